@@ -16,7 +16,10 @@ import { FIRST_HELP, listOfCommands, ROOT } from './root.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
-/** The Kafka tool that takes over a line of one of ottla's commands. Kafka's parser takes one dash or two. */
+/**
+ * The Kafka tool that handles these arguments instead of ottla's command, if any. Kafka's parser accepts one dash or
+ * two.
+ */
 function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly string[]): string | undefined {
   const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   const names = options.flatMap((word) => /^--?([^=]+)/.exec(word)?.[1] ?? []);
@@ -54,7 +57,7 @@ async function runDeclared(parser: CommandParser, argv: readonly string[], io: C
   }
 }
 
-/** Other words than a subcommand are dropped, so that `ottla help exec -- rm x` runs nothing. */
+/** Drops all arguments but the subcommand, so that `ottla help exec -- rm x` runs nothing. */
 async function runHelp(
   root: CommandParser,
   [topic = 'help', next = '']: readonly string[],
@@ -79,7 +82,7 @@ async function dispatch(
   const runNamed = async (name = ''): Promise<number> => {
     const module = await COMMANDS.get(name)?.();
     if (module === undefined) {
-      // The rest of the line may ask for JSON.
+      // The remaining arguments may request JSON output.
       attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
       throw unknownWord(root, word);
     }
@@ -97,7 +100,7 @@ async function dispatch(
   return runNamed(await resolveName(word));
 }
 
-/** Runs the words after `ottla`, and resolves to the exit code. */
+/** Runs the CLI with the arguments after `ottla`, and resolves to the exit code. */
 export async function runProgram(argv: readonly string[], io: CommandContext): Promise<number> {
   const root = await new CommandParser('ottla').apply(ROOT, io);
   try {

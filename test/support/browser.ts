@@ -53,7 +53,7 @@ export async function disabledReason(page: Page, name: string): Promise<string |
   return page.getByRole('tooltip').textContent();
 }
 
-/** This rule is not among the default ones, but people who steer by voice depend on it. */
+/** This rule is off by default, but voice control users depend on it. */
 const AXE_OPTIONS: axe.RunOptions = {
   rules: { 'label-content-name-mismatch': { enabled: true } },
   resultTypes: ['violations'],
@@ -72,7 +72,7 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
       page.emulateMedia({ colorScheme, reducedMotion: 'reduce' }),
       page.setViewportSize({ width, height: 800 }),
     ]);
-    // The pictures are laid out again in the frame after a change of the size.
+    // The charts are laid out again in the frame after a resize.
     await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))');
     const { violations } = await page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(AXE_OPTIONS)})`);
     for (const { id, impact, nodes } of violations)

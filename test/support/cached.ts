@@ -16,7 +16,10 @@ function tryToLock(path: string): FileLock | undefined {
   }
 }
 
-/** Returns a folder in node_modules/.cache that `fill` has filled for these files. One test file fills it, and the others wait. */
+/**
+ * Returns a directory in node_modules/.cache, keyed by the contents of `paths` and populated by `fill`. One test file
+ * fills it while the others wait.
+ */
 export async function cached(
   name: string,
   paths: readonly string[],

@@ -27,7 +27,7 @@ export interface NodeReport {
   readonly partitionsOutOfSync: number;
 }
 
-/** A cluster of node processes in a temporary folder. Tests control it with the commands of `ottla cluster`. */
+/** A cluster of node processes in a temporary directory. Tests control it with the commands of `ottla cluster`. */
 export class TestCluster {
   readonly folder: string;
   readonly started: StartedCluster;

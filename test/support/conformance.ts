@@ -1,3 +1,7 @@
+/**
+ * Runs the conformance kit: a script that replays recorded command lines of Apache Kafka's tools and compares the
+ * output.
+ */
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
@@ -17,12 +21,12 @@ export interface KitResult {
 }
 
 export interface KitRun {
-  /** The tools to test: a folder, or a command that takes the name of a tool. */
+  /** The tools to test: a directory, or a command that takes the name of a tool. */
   readonly tools: string;
   readonly bootstrap: string;
-  /** The broker's data folder. Without it, cases that read the folder are skipped. */
+  /** The broker's data directory. Without it, cases that read the directory are skipped. */
   readonly dataDir?: string;
-  /** `host:port,...` of the brokers that learn of changes late. The kit waits for them after each change. */
+  /** `host:port,...` of the brokers whose metadata may lag. The kit waits for them after each change. */
   readonly lateBrokers?: string;
   /** The names of the cases to run. */
   readonly only: readonly string[];
@@ -37,7 +41,7 @@ const conformanceKit = join(repository, 'test/conformance/conformance');
 const CASES = join(repository, 'test/conformance/cases');
 const KIT_TIMEOUT_MS = 3_000_000;
 
-/** Starts the server for the kit's option `--settle`. */
+/** Starts the server for the kit's `--settle` option. It closes each connection once the brokers have caught up. */
 async function startSettler(brokers: string): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => {});
@@ -50,7 +54,6 @@ async function startSettler(brokers: string): Promise<Server> {
   return server;
 }
 
-/** Runs the conformance kit. */
 export async function runKit(kit: KitRun): Promise<KitResult> {
   const { tools, bootstrap, dataDir, lateBrokers, only, cases, slow = 1 } = kit;
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
@@ -97,7 +100,9 @@ const PLACES: readonly (readonly [pattern: string, text: string])[] = [
   ['(?:\\$BOOTSTRAP|\\$CONTROLLER|localhost:\\d{5})  \\(\\d\\)', '<COORDINATOR>'],
 ];
 
-/** Copies all cases to a folder, and changes their expected output so that it is correct for any number of brokers. */
+/**
+ * Copies all cases to a directory, and changes their expected output so that it is correct for any number of brokers.
+ */
 export function casesForSeveralBrokers(folder: string): string {
   const target = join(folder, 'cases');
   mkdirSync(target);

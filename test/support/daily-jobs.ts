@@ -1,4 +1,4 @@
-/** The table of daily jobs in the manual, and the effect that each of its lines must have. */
+/** The manual's table of everyday tasks ("jobs"), and the effect that each of its command lines must have. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -17,7 +17,7 @@ import { until } from './wait.ts';
 const COLUMNS = ['job', 'ottla', "Kafka's tools", 'rpk', 'kcat'] as const;
 const ROWS = tableOf('reference/cli.md', `| ${COLUMNS.join(' | ')} |`);
 
-/** The jobs that a tool has a line for, each with that line. */
+/** The jobs for which a tool has a command line, each with that command line. */
 export function linesOf(tool: (typeof COLUMNS)[number]): [job: string, line: string][] {
   return ROWS.flatMap((row) => {
     const line = /^`(.+)`$/.exec(row[COLUMNS.indexOf(tool)] ?? '')?.[1];
@@ -43,7 +43,7 @@ const RECORDS = [
 const ENDS = { version: 1, partitions: [0, 1].map((partition) => ({ topic: 'orders', partition, offset: -1 })) };
 const FILES = { 'lines.txt': 'tea\nmilk\n', 'pairs.txt': 'anna:tea\nbob:milk\n', 'ends.json': JSON.stringify(ENDS) };
 
-/** The state that a line has left behind. */
+/** The state after a command has run. */
 class Scene {
   readonly broker: Broker;
   readonly admin: KafkaClient;

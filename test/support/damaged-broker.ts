@@ -69,7 +69,10 @@ export class DamagedBroker {
       .map((name) => this.path(directory, name));
   }
 
-  /** Flips a bit in a batch of a partition's first segment, or cuts the file before it. A negative index counts from the end. */
+  /**
+   * Flips a bit in a batch of a partition's first segment, or truncates the file before it. A negative index counts
+   * from the end.
+   */
   damage(how: 'flip' | 'cut', directory: string, index: number): void {
     const [path = ''] = this.files(directory);
     const bytes = readFileSync(path);

@@ -1,7 +1,8 @@
 /**
- * A proxy that makes a plaintext cluster distant, and counts the requests and serial round trips of its clients. It replaces the
- * advertised ports in responses with its own, so the brokers need no special listener. It also hides the config by which ottla
- * recognizes its own brokers, so a command that finds no local instance treats them as Apache Kafka.
+ * A proxy that adds network latency to a plaintext cluster, and counts the requests and serial round trips of its
+ * clients. It replaces the advertised ports in responses with its own, so the brokers need no special listener. It also
+ * hides the config by which ottla recognizes its own brokers, so a command that finds no local instance treats them as
+ * Apache Kafka.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { HTTP_SIGN } from '../../src/base/own-clients.ts';
@@ -28,7 +29,10 @@ export interface ProxyOptions {
 }
 
 export interface Traffic {
-  /** The longest chain of TCP connects and requests in which each began after the answer to the one before had arrived. */
+  /**
+   * The longest chain of TCP connects and requests in which each began after the response to the previous one had
+   * arrived.
+   */
   readonly roundTrips: number;
   readonly connections: number;
   readonly requests: Partial<Record<ApiName, number>>;
@@ -98,7 +102,7 @@ export class DelayingProxy {
   readonly #sockets = new Set<Socket>();
   readonly #replacements: [Buffer, Buffer][] = [];
   #events: { readonly name: ApiName | 'connect'; readonly depth: number; isProbe?: boolean }[] = [];
-  /** The length of the longest chain whose last answer has reached the client. */
+  /** The length of the longest chain whose last response has reached the client. */
   #answeredDepth = 0;
 
   private constructor(options: ProxyOptions) {
@@ -139,7 +143,7 @@ export class DelayingProxy {
       rounds[depth - 1] = round.set(label, (round.get(label) ?? 0) + 1);
     }
     const lines = rounds.map((round, at) => `${at + 1}: ${Array.from(round, (it) => it.join(' x')).join(', ')}`);
-    // Loopback completes a connect at once. At a distance, the client would wait a round trip for each probe.
+    // Loopback completes a connect at once. Over a real network, the client would wait a round trip for each probe.
     const probeCount = new Set(events.flatMap(({ isProbe, depth }) => (isProbe ? depth : []))).size;
     const connections = events.filter(({ name }) => name === 'connect').length;
     return { roundTrips: rounds.length + probeCount, connections, requests, trace: lines.join('\n') };

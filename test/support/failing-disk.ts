@@ -4,10 +4,13 @@ import { withSlashes } from './system.ts';
 type Operation = 'read' | 'write';
 type Answer = (error: Error | undefined) => void;
 
-/** The machine's disk, with one folder in which all operations can be made to fail. */
+/** A file system with one directory in which operations can be made to fail. */
 export interface FailingDisk {
   readonly fileSystem: FileSystem;
-  /** Lets all operations below the folder fail with this error code, or only reads or writes if `operation` is given. */
+  /**
+   * Makes all operations below the directory fail with this error code, or only reads or writes if `operation` is
+   * given.
+   */
   fail(code: string, operation?: Operation): void;
   repair(): void;
 }
@@ -23,10 +26,6 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'path',
 ]);
 
-/**
- * @param folder the folder in which operations can fail
- * @param disk the file system with the folder
- */
 export function failingDisk(folder: string, disk: FileSystem = nodeFileSystem): FailingDisk {
   let failure: { readonly code: string; readonly operation: Operation | undefined } | undefined;
   const check = (call: string, path: string): void => {

@@ -6,11 +6,11 @@ import { connectTo } from './raw-client.ts';
 
 export interface Filling {
   readonly partitions: number;
-  /** The number of batches; they go to the partitions in turn. */
+  /** The number of batches, distributed round-robin over the partitions. */
   readonly batches: number;
   readonly recordsInBatch: number;
   readonly codec?: CodecName;
-  /** The value and the time of a record, by the number of its batch and its place in that. */
+  /** The value and timestamp of a record, by its batch number and its index in the batch. */
   record(batch: number, index: number): readonly [value: Buffer, timestamp: number];
 }
 

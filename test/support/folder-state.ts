@@ -1,14 +1,17 @@
-/** State that one kind of broker leaves in a data folder, and that the other kind continues. */
+/** State that ottla or Apache Kafka writes to a data directory, and that the other must be able to load. */
 import type { Note } from './side-by-side.ts';
 
 /** Writes state through a running broker. */
 export type FolderState = (bootstrap: string) => Promise<WrittenState>;
 
 export interface WrittenState {
-  /** Changes the folder after the broker has stopped, for state that a running broker does not stay in. */
+  /** Modifies the directory after the broker has stopped, for states that are only transient in a running broker. */
   whileStopped?(dataDir: string): void;
-  /** Continues on a copy of the folder. It runs for ottla and for Apache Kafka at once, and their notes must be equal. */
+  /**
+   * Continues on a copy of the directory. It runs against both ottla and Apache Kafka, and their recorded observations
+   * must be equal.
+   */
   goOn(bootstrap: string, note: Note): Promise<void>;
-  /** The fields whose values may differ in the notes. */
+  /** The fields whose values may differ between the observations. */
   readonly hidden?: readonly string[];
 }

@@ -1,7 +1,6 @@
 import { apacheKafka, BackgroundProcess } from './processes.ts';
 import { until } from './wait.ts';
 
-/** A record that a member has read. */
 export interface Read {
   readonly offset: number;
   readonly value: string;
@@ -13,10 +12,10 @@ interface RecordData extends Read {
 }
 
 /**
- * A member of a consumer group: Kafka's verifiable consumer in a separate process. It commits exactly the records that it
- * printed, even when it leaves. Other consumers do not. If kafkajs's consumer is stopped while the list of brokers
- * changes, it may skip its last commit, or loop forever and block the event loop, so that not even the time limit of the
- * test ends it. kcat may commit a record that it did not print.
+ * A member of a consumer group: Kafka's verifiable consumer in a separate process. It commits exactly the records that
+ * it printed, even when it leaves. Other consumers do not. If kafkajs's consumer is stopped while the list of brokers
+ * changes, it may skip its last commit, or loop forever and block the event loop, so that not even the test timeout
+ * ends it. kcat may commit a record that it did not print.
  */
 export class GroupMember {
   readonly #consumer: BackgroundProcess;

@@ -1,4 +1,4 @@
-/** A broker with logins, ACLs and delegation tokens, for the tests of tools and tokens. */
+/** A broker with SASL, ACLs and delegation tokens, for the tests of tools and tokens. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ export function passwordOf(user: string): string {
   return `${user}-secret`;
 }
 
-/** The configs of a node with the listeners PLAINTEXT, for nodes and administrators, and LOGIN. */
+/** The configs of a node with two listeners: PLAINTEXT for nodes and administrators, and LOGIN for SASL clients. */
 export const GUARDED: Readonly<Record<string, string>> = {
   'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT,SSL:SSL,MUTUAL:SSL',
   'sasl.enabled.mechanisms': 'PLAIN',

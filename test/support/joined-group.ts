@@ -17,7 +17,7 @@ export async function joinAlone(connection: KafkaConnection, joining: Joining): 
   const timeouts = { sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
   const protocols = [{ name: protocol, metadata: Buffer.alloc(0) }];
   await until(`a member joins ${JSON.stringify(groupId)}`, async () => {
-    // The first search for a coordinator creates its topic.
+    // The first FindCoordinator request creates __consumer_offsets.
     await connection.send(findCoordinatorRequest, findCoordinatorResponse, 2, { key: groupId });
     const member = { groupId, groupInstanceId, memberId: '', protocolType, protocols, ...timeouts };
     const { errorCode, generationId, memberId } = await connection.send(joinGroupRequest, joinGroupResponse, 5, member);

@@ -5,7 +5,7 @@ import { until } from './wait.ts';
 
 /** The options of a node of Apache Kafka. */
 export interface KafkaNodeOptions {
-  /** The folder for the node's files; no other node may use it. */
+  /** The directory for the node's files; no other node may use it. */
   readonly folder: string;
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export class KafkaNode {
     this.#process = process;
   }
 
-  /** Formats a folder, starts Kafka on it, and waits until Kafka logs that it has started. */
+  /** Formats the storage, starts Kafka on it, and waits until Kafka logs that it has started. */
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
     const { folder, clusterId, properties, format = [] } = options;
     const dataDir = join(folder, 'data');

@@ -4,7 +4,6 @@ import { jaasConfig } from '../../src/security/setup/choice.ts';
 
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
-/** The client properties for a login. */
 export function login(name: string, password: string, mechanism = 'PLAIN'): Record<string, string> {
   const options = Object.entries({ username: name, password });
   const module = mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram';
@@ -23,7 +22,7 @@ export async function withClient<T>(
   }
 }
 
-/** The topics that a client sees; 'refused' when its login or its handshake fails. */
+/** The topics that a client sees; 'refused' when authentication or the TLS handshake fails. */
 export async function topicsSeen(properties: Readonly<Record<string, string>>): Promise<string[] | 'refused'> {
   try {
     return (await withClient(properties, listTopics)).map(({ name }) => name).sort();
@@ -33,7 +32,7 @@ export async function topicsSeen(properties: Readonly<Record<string, string>>): 
   }
 }
 
-/** The mechanisms with which a user gets in. */
+/** The mechanisms with which a user can authenticate. */
 export async function mechanismsOf(properties: Readonly<Record<string, string>>, name: string, password: string) {
   const seen = await Promise.all(
     MECHANISMS.map((mechanism) => topicsSeen({ ...properties, ...login(name, password, mechanism) })),

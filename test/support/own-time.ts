@@ -5,7 +5,7 @@ import { type Clock, systemClock, type Timer } from '../../src/base/clock.ts';
 const { nodeTiming } = performance;
 const { cpuUsage } = process;
 
-/** The processor time costs a system call, and the broker reads its clock many times for each request. */
+/** Reading the CPU time costs a system call, and the broker reads its clock many times for each request. */
 const SAMPLE_MS = 10;
 
 function idleAndProcessorMs(): number {
@@ -14,8 +14,9 @@ function idleAndProcessorMs(): number {
 }
 
 /**
- * The clock `real`, without the time in which this process had work but got no processor, or was blocked by the disk. A time limit
- * then does not expire because the machine is busy. The process's own work still counts, and the time of day is not changed.
+ * Wraps `real` to exclude the time in which this process waited for a CPU or was blocked by the disk, so that timeouts
+ * do not expire just because the machine is busy. The process's own work still counts, and the wall-clock time is
+ * unchanged.
  */
 export function ownTimeClock(real: Clock = systemClock, usedMs: () => number = idleAndProcessorMs): Clock {
   let sampledAtMs = real.monotonicMs();
@@ -27,7 +28,7 @@ export function ownTimeClock(real: Clock = systemClock, usedMs: () => number = i
     const realMs = real.monotonicMs();
     if (realMs - sampledAtMs >= SAMPLE_MS) {
       const ownMs = usedMs();
-      // Other threads add to the processor time, so it can run faster than the real time.
+      // Other threads add to the CPU time, so it can advance faster than real time.
       lostMs += Math.max(0, realMs - sampledAtMs - (ownMs - sampledOwnMs));
       sampledAtMs = realMs;
       sampledOwnMs = ownMs;

@@ -7,14 +7,16 @@ import { fileURLToPath } from 'node:url';
 import { IS_WINDOWS } from './system.ts';
 import { until } from './wait.ts';
 
-/** The nearest parent folder that has a package.json. A bundled benchmark is in another folder than its source. */
+/**
+ * The nearest parent directory that has a package.json. A bundled benchmark is not in the same directory as its source.
+ */
 function findRepository(): string {
   let folder = dirname(fileURLToPath(import.meta.url));
   while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder);
   return folder;
 }
 
-/** The repository's root folder. */
+/** The repository's root directory. */
 export const repository = findRepository();
 /** The script that runs the released Apache Kafka 4.4.0: any of its tools, or a broker. */
 export const apacheKafka = join(repository, 'test/kafka/kafka');
@@ -69,7 +71,7 @@ function withoutExtraCertificates(options: RunOptions): RunOptions {
   return { ...options, env: { NODE_EXTRA_CA_CERTS: undefined, ...options.env } };
 }
 
-/** The variables for a program that fetches packages: the machine's NODE_EXTRA_CA_CERTS, which test/runner/setup.ts puts aside. */
+/** The environment for a program that downloads packages: restores NODE_EXTRA_CA_CERTS, which the test setup unsets. */
 export function forRegistry(): NodeJS.ProcessEnv {
   return { NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] };
 }
@@ -194,10 +196,10 @@ export function residentBytes({ ready }: ServedBroker): number {
   return 1024 * Number(/VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${ready.pid}/status`, 'utf8'))?.[1] ?? 0);
 }
 
-/** Linux measures the processor time of processes in hundredths of a second. */
+/** Linux reports CPU time in hundredths of a second. */
 const TICK_MS = 10;
 
-/** The processor time that a broker has used since its start; 0 when it has ended. */
+/** The CPU time that a broker has used since its start; 0 when it has exited. */
 export function cpuMs({ process: { exit }, ready }: ServedBroker): number {
   if (exit !== undefined) return 0;
   const stat = readFileSync(`/proc/${ready.pid}/stat`, 'utf8');
@@ -255,14 +257,17 @@ export async function freePort(): Promise<number> {
 }
 
 /**
- * Creates a temporary folder for a test; remove it with {@link removeFolder}. Its path is the real one: macOS names the
- * temporary folder through a link, and Windows may name it by a short form.
+ * Creates a temporary directory for a test; remove it with {@link removeTempDir}. Returns the real path, because the
+ * temp directory is a symlink on macOS, and may be a short name on Windows.
  */
 export function temporaryFolder(): string {
   return mkdtempSync(join(realpathSync.native(tmpdir()), 'ottla-test-'));
 }
 
-/** Windows removes no folder with an open file. There the folder of a test that ends like a crash may stay. */
+/**
+ * Windows cannot remove a directory with an open file, so the directory of a test that simulates a crash may remain
+ * there.
+ */
 export function removeFolder(folder: string): void {
   try {
     rmSync(folder, { recursive: true, force: true });
@@ -283,8 +288,8 @@ export function isInstalled(command: string): boolean {
 export const HAS_TERMINALS = process.platform === 'linux' && isInstalled('script');
 
 /**
- * Tells whether tests must be skipped because a foreign program is not installed. With OTTLA_INTEROP=required, as in CI, a
- * missing program is an error instead.
+ * True when tests must be skipped because a third-party program is not installed. With OTTLA_INTEROP=required, as in
+ * CI, a missing program is an error instead.
  */
 export function isMissing(...commands: string[]): boolean {
   const missing = commands.filter((command) => !isInstalled(command));

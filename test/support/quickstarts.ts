@@ -73,7 +73,10 @@ export async function playKraftQuickstart(home: KafkaHome, file = 'server', mode
   expect(await home.sh('rm -rf /tmp/kafka-logs /tmp/kraft-combined-logs; find . -name meta.properties')).toBe('');
 }
 
-/** One copy gets new lines, and the other one the edits that scripts make to Kafka's own file. */
+/**
+ * One copy of server.properties gets appended lines, and the other the sed edits that scripts apply to Apache Kafka's
+ * file.
+ */
 export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   const { sh, start } = home;
   await start('zookeeper');

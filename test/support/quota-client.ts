@@ -44,7 +44,7 @@ export class QuotaClient {
     return { ...response, sizeBytes: response.responses[0]?.partitions[0]?.records?.length ?? 0 };
   }
 
-  /** Asks for topics, which the broker may create. */
+  /** Sends a Metadata request, which may auto-create the topics. */
   metadata(...names: string[]) {
     return this.connection.send(metadataRequest, metadataResponse, 12, { topics: names.map((name) => ({ name })) });
   }

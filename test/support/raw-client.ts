@@ -77,7 +77,7 @@ export async function connectTo(bootstrap: string): Promise<KafkaConnection> {
   return new KafkaConnection(socket);
 }
 
-/** Sends one batch of values with acks=all, and returns its base offset. Throws an Error when the broker refuses it. */
+/** Sends one batch of values with acks=all, and returns its base offset. Throws when the broker rejects it. */
 export async function produceBatch(
   connection: KafkaConnection,
   topic: string,

@@ -1,4 +1,7 @@
-/** The steps of SASL logins over a raw connection. SCRAM is written out here, so that it does not share ottla's mistakes. */
+/**
+ * SASL authentication over a raw connection. SCRAM is implemented independently here, so that it cannot share ottla's
+ * bugs.
+ */
 import { createHash, createHmac, type KeyObject, pbkdf2Sync, sign } from 'node:crypto';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
@@ -32,7 +35,7 @@ export function sendToken(connection: KafkaConnection, token: string | Buffer) {
   return connection.send(saslAuthenticateRequest, saslAuthenticateResponse, 2, { authBytes: Buffer.from(token) });
 }
 
-/** The client's last SCRAM message, and the answer that a broker with the same password gives to it. */
+/** The client-final SCRAM message, and the server-final message expected in response. */
 export function scramFinal(mechanism: ScramName, password: string, first: string, challenge: string, noncePrefix = '') {
   const [, nonce, salt = '', iterations] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge) ?? [];
   const hash = hashOf(mechanism);
@@ -49,7 +52,7 @@ export function scramFinal(mechanism: ScramName, password: string, first: string
   };
 }
 
-/** Logs in with SCRAM, and returns the last response. Throws an Error when the broker does not prove that it knows the keys. */
+/** Authenticates with SCRAM, and returns the last response. Throws when the server signature is wrong. */
 export async function scramLogin(
   connection: KafkaConnection,
   mechanism: ScramName,
@@ -68,7 +71,7 @@ export async function scramLogin(
   return response;
 }
 
-/** Adds a SCRAM user through a listener without logins, and waits until the user can log in at another one. */
+/** Adds a SCRAM user through a plaintext listener, and waits until the user can authenticate on the SASL listener. */
 export async function addScramUser(
   open: string,
   guarded: string,
@@ -92,7 +95,7 @@ export async function addScramUser(
   });
 }
 
-/** The first message of an OAUTHBEARER login. */
+/** The client's initial OAUTHBEARER message. */
 export function bearer(token: string, extensions = '', authorizationId = ''): string {
   return `n,${authorizationId},\x01auth=Bearer ${token}\x01${extensions}\x01`;
 }

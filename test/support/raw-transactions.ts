@@ -1,4 +1,6 @@
-/** A transactional producer and a read_committed reader on the raw protocol. The producer retries nothing by itself. */
+/**
+ * A transactional producer and a read_committed consumer on the raw protocol. The producer retries nothing by itself.
+ */
 import type { ExactInt64 } from '../../src/base/java/exact-int64.ts';
 import { ErrorCode, errorInfo } from '../../src/protocol/error-codes.ts';
 import type { ProduceResponse } from '../../src/protocol/messages/00-produce.ts';

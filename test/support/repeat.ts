@@ -1,4 +1,7 @@
-/** How tests, the simulation and the crash test name the command that repeats a failure. The soak collects these lines. */
+/**
+ * Precedes the command that reproduces a failure in tests, the simulation and the crash test. The soak run collects
+ * these lines.
+ */
 
 export const REPEAT_PREFIX = 'To repeat it: ';
 

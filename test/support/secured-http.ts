@@ -1,4 +1,4 @@
-/** A secured broker with a page, and HTTP requests to it, for tests of the page, the registry and the doctor. */
+/** A secured broker and HTTP requests to it, for tests of the web UI, the schema registry and the doctor. */
 import { writeFileSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -47,13 +47,13 @@ export function plainUsers(listenerName: string): Record<string, string> {
   };
 }
 
-/** The settings of a client that logs in with PLAIN. */
+/** The settings of a client that authenticates with SASL/PLAIN. */
 export function loginOf(user: string, protocol = 'SASL_SSL', password = `${user}-secret`): Record<string, string> {
   const jaas = `${PLAIN_MODULE} username="${user}" password="${password}";`;
   return { 'security.protocol': protocol, 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas, ...TRUST };
 }
 
-/** A broker whose only listener for clients has TLS, logins and ACLs. `node` and `admin` are super users. */
+/** A broker whose only client listener has TLS, SASL and ACLs. `node` and `admin` are super users. */
 export const SECURED = {
   listeners: 'CLIENTS://localhost:0',
   'listener.security.protocol.map': 'CLIENTS:SASL_SSL,CONTROLLER:PLAINTEXT',

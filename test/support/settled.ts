@@ -9,11 +9,11 @@ const [SET, DELETE] = [0, 1];
 const MARK = { name: 'share.auto.offset.reset', value: 'earliest' };
 
 /**
- * Waits until the brokers have applied every change that the controller has confirmed: topics, configs, leaders and all else.
- * The brokers may be ottla's or Apache Kafka's, and must not need a login.
- *
- * Brokers apply the metadata log in order, so a config of an unused group serves as a mark. The mark is set and then removed.
- * This leaves nothing behind, and gives Kafka the time to open new logs, which it does after it shows a change.
+ * Waits until the brokers have applied every change that the controller has committed: topics, configs, leaders and all
+ * else. The brokers may be ottla's or Apache Kafka's, and must not require authentication.
+ * Brokers apply the metadata log in order, so a config of an unused group serves as a marker. The marker is set and
+ * then removed. This leaves nothing behind, and gives Kafka time to open new logs, which it does after it publishes a
+ * change.
  * @param bootstrap `host:port,...` of all brokers to wait for
  */
 export async function untilSettled(bootstrap: string): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * Shell idioms around Kafka's scripts, with the output that Apache Kafka 4.4 gives. test/processes runs the table with ottla's
- * scripts, and test/foreign with Apache Kafka's classes.
+ * Shell idioms around Kafka's scripts, with the output that Apache Kafka 4.4 gives. The same table runs against ottla's
+ * scripts and against Apache Kafka's classes.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -90,7 +90,7 @@ const IDIOMS: Readonly<Record<string, Idiom>> = {
     prints: '1 2',
     except: { 'kafka-console-producer': '1' },
   },
-  // SIGALRM makes the time limit expire.
+  // SIGALRM makes the timeout expire.
   'under timeout': { script: `timeout 100 ${IN_BACKGROUND}; kill -ALRM $pid; wait $pid; echo $?`, prints: '124' },
   SIGHUP: endsBy('HUP', '129'),
   SIGINT: endsBy('INT', '130'),

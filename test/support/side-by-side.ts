@@ -8,7 +8,7 @@ import { until } from './wait.ts';
 export type Body = Readonly<Record<string, unknown>>;
 export type Case = readonly [apiKey: number, version: number, body: Body];
 
-/** The addresses of two brokers with the same configs. */
+/** The addresses of an ottla broker (`ours`) and an Apache Kafka broker (`theirs`) with the same configs. */
 export interface BrokerPair {
   readonly ours: string;
   readonly theirs: string;
@@ -18,7 +18,7 @@ export interface BrokerPair {
 const OWN_FIELDS = ['sessionId', 'clusterId', 'port', 'topicId', 'logDir', 'totalBytes', 'usableBytes'];
 const NONE = new Set<unknown>([null, 0, 'AAAAAAAAAAAAAAAAAAAAAA']);
 
-/** Hides what may differ: the content of bytes, and the values of the cluster's own fields and of `hidden`. */
+/** Masks what may differ: the content of buffers, and the values of cluster-specific fields and of `ignoredFields`. */
 export function comparable(value: unknown, hidden: readonly string[] = [], key = ''): unknown {
   if (value instanceof Buffer) return `<${value.length} bytes>`;
   if (Array.isArray(value)) return value.map((element) => comparable(element, hidden));
@@ -54,15 +54,17 @@ export async function untilAnswered(bootstrap: string, request: Case): Promise<v
   });
 }
 
-/** Waits until a broker knows the topics. Kafka's controller answers a change before its brokers have heard of it. */
+/**
+ * Waits until a broker knows the topics. Kafka's controller acknowledges a change before the brokers have applied it.
+ */
 export function untilTopicsKnown(bootstrap: string, ...names: string[]): Promise<void> {
   return untilAnswered(bootstrap, [3, 9, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }]);
 }
 
-/** Notes a response for the comparison, and returns it. */
+/** Records a response for the comparison, and returns it. */
 export type Note = <T>(what: string, response: T) => T;
 
-/** Runs a script against each broker, and expects that it notes the same responses. */
+/** Runs a script against each broker, and expects it to record the same responses. */
 export async function expectSameNotes(
   { ours, theirs }: BrokerPair,
   script: (bootstrap: string, note: Note) => Promise<void>,
@@ -82,7 +84,7 @@ export async function expectSameNotes(
   expect(ourNotes.length).toBe(theirNotes.length);
 }
 
-/** Expects that both brokers answer the requests in the same way. */
+/** Expects both brokers to return the same responses to the requests. */
 export function expectSameAnswers(pair: BrokerPair, cases: readonly Case[], hidden?: readonly string[]): Promise<void> {
   const script = async (bootstrap: string, note: Note): Promise<void> => {
     for (const request of cases) {

@@ -1,4 +1,4 @@
-/** Streams groups on a running broker or cluster of any kind, for tests of tools and data folders. */
+/** Streams groups on a running broker or cluster of any kind, for tests of tools and data directories. */
 
 import type { MetadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import type { FindCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';

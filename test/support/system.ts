@@ -3,7 +3,7 @@
 /** Windows has no sh, no file modes, and no signals that a process can handle. Tests of these are skipped there. */
 export const IS_WINDOWS = process.platform === 'win32';
 
-/** The variables that give a process a temporary folder of its own. */
+/** The environment variables that give a process its own temporary directory. */
 export function withTemporaryFolder(folder: string): { TMPDIR: string; TEMP: string } {
   return { TMPDIR: folder, TEMP: folder };
 }

@@ -6,7 +6,7 @@ import { type Broker, startBroker, type TopicDefinition } from '../../src/index.
 import { type CapturedOptions, type Runnable, runCaptured, runTool, type ToolResult, TypingIo } from './tool-io.ts';
 import { until } from './wait.ts';
 
-/** A broker in this process, for tests that run tools against it, and a folder for their files. */
+/** A broker in this process, for tests that run tools against it, and a directory for their files. */
 export class ToolBench {
   readonly broker: Broker;
   readonly folder = mkdtempSync(join(tmpdir(), 'ottla-test-'));
@@ -31,7 +31,7 @@ export class ToolBench {
     return runCaptured(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], options);
   }
 
-  /** Runs a tool at a terminal, and presses Ctrl-C when its stderr matches `told`. */
+  /** Runs a tool on a terminal, and presses Ctrl-C when its stderr matches `pattern`. */
   async runUntilTold(tool: Runnable, argv: readonly string[], told: RegExp): Promise<ToolResult> {
     const io = new TypingIo();
     const result = runTool(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
@@ -39,7 +39,7 @@ export class ToolBench {
     return result;
   }
 
-  /** Writes a file into the folder; returns its path. */
+  /** Writes a file into the directory; returns its path. */
   file(name: string, text: string): string {
     const path = join(this.folder, name);
     writeFileSync(path, text);

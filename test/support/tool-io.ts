@@ -76,7 +76,7 @@ export class TestIo implements CommandContext {
   }
 }
 
-/** A person at a terminal. Data that a test writes to `stdin` counts as typed. */
+/** Simulates an interactive terminal. Data that a test writes to `stdin` counts as typed. */
 export class TypingIo extends TestIo {
   override readonly stdin = new PassThrough();
   override readonly terminal: TerminalFlags = { stdin: true, stdout: true, stderr: true };

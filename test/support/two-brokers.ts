@@ -1,4 +1,7 @@
-/** Two brokers in this process, and a world of variables and folders in which ottla's commands can reach either. */
+/**
+ * Two brokers in this process, with isolated environment variables and directories, to test which one a command
+ * connects to.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -19,7 +22,7 @@ export type Variables = Record<string, string | undefined>;
 
 export interface Call {
   readonly env?: Variables;
-  /** True when stderr is a terminal. Stdin never is one, so no command asks. */
+  /** True when stderr is a terminal. Stdin never is one, so no command prompts. */
   readonly isWatched?: boolean;
   readonly stdin?: string;
   /** The name of the program; `ottla` by default. */

@@ -1,7 +1,7 @@
 /** Options for a wait of the library that must succeed. Its default of 4 s is too short for a busy machine. */
 export const PATIENT = { timeoutMs: 60_000 } as const;
 
-/** A time limit that no test outlasts. A wait with this limit ends only through the event that the test causes. */
+/** A timeout that no test outlasts. A wait with it ends only through the event that the test causes. */
 export const NEVER_MS = 3_600_000;
 
 /** Waits until `probe` returns something other than undefined or false; throws after `timeoutMs`. */

@@ -1,4 +1,7 @@
-/** Lets the batches of piped input grow beyond batch.size. This saves a request, and at a distance a round trip, for every 16 KB. */
+/**
+ * Lets the batches of piped input grow beyond batch.size. This saves one request, and on a remote cluster one round
+ * trip, per 16 KB.
+ */
 import { within } from '../../base/waiting/deadline.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import type { Producer } from '../../client/producer/producer.ts';
@@ -31,7 +34,7 @@ export class LargeBatches {
   /** The topics whose limits have not been requested. */
   readonly #newTopics: string[] = [];
   #inputBytes = 0;
-  /** The amount of input at which the broker must have answered the batches of a guessed size. */
+  /** The input position at which to flush, to learn whether the broker accepts a guessed batch size. */
   #trialEndBytes = Number.POSITIVE_INFINITY;
 
   constructor(producer: Producer, options: LargeBatchOptions = {}) {
@@ -45,7 +48,10 @@ export class LargeBatches {
     this.#newTopics.push(topic);
   }
 
-  /** Yields an input in pieces, with {@link afterInput} between them. Only a small first piece is sent before the limits are known. */
+  /**
+   * Yields the input in slices, with {@link afterInput} between them. Only a small first slice is sent before the
+   * limits are known.
+   */
   async *paced(stream: AsyncIterable<unknown>): AsyncGenerator<Buffer> {
     for await (const chunk of stream) {
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));

@@ -30,8 +30,8 @@ export async function wholeRanges(
 }
 
 /**
- * Removes the records before `start` from the ranges. A reader must still check each record: times need not be in order, and a range
- * that ends before `start` only becomes empty.
+ * Advances each range to `start`. The consumer must still check each record: timestamps need not be in order, and a
+ * range that ends before `start` just becomes empty.
  */
 export async function cutRanges<Range extends OffsetRange>(
   client: KafkaClient,

@@ -12,7 +12,7 @@ import type { CommandContext } from '../framework/context.ts';
 import { siblingTool } from '../kafka/group-tools/sibling-tools.ts';
 import { suggestOnTarget } from '../targeting/suggested-command.ts';
 
-/** A transaction that is open at two checks in a row holds consumers up long enough to be noticed. */
+/** A transaction is reported when it is open at two consecutive checks. */
 const CHECK_INTERVAL_MS = 2000;
 
 /** Names the open transaction with the lowest offset, and the command that shows more. */
@@ -34,7 +34,10 @@ export async function holdUpText(
   );
 }
 
-/** Says why a consumer of committed records does not reach the end of some partitions; undefined when no transaction is open. */
+/**
+ * Explains why a read_committed consumer does not reach the end of some partitions; undefined when no transaction is
+ * open.
+ */
 export async function openTransactionsText(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
@@ -43,7 +46,7 @@ export async function openTransactionsText(
   return holdUpText(client, openTransactions(await transactionalProducers(client, partitions)), io);
 }
 
-/** Reports once each producer whose transaction holds a consumer up. Ends when the client is closed. */
+/** Reports, once per producer, an open transaction that blocks the consumer. Ends when the client is closed. */
 export async function watchOpenTransactions(
   client: KafkaClient,
   partitions: () => readonly TopicPartition[],

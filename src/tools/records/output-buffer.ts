@@ -7,14 +7,14 @@ const SMALL_COPY_BYTES = 320;
 /** Up to this size a loop over bytes is faster than a call of `set`. */
 const TINY_BYTES = 12;
 const BILLION = 1_000_000_000;
-/** The letter behind the backslash, for the bytes that JSON writes so. */
+/** Maps a byte to the letter of its JSON escape. */
 const JSON_LETTERS = new Uint8Array(256);
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
   JSON_LETTERS[byte?.charCodeAt(0) ?? 0] = letter?.charCodeAt(0) ?? 0;
 
 /**
- * Collects small pieces in large chunks. Each chunk is passed to `sink` once and never changed afterwards, so a stream may keep
- * it.
+ * Coalesces small writes into large chunks. Each chunk is passed to `sink` once and never changed afterwards, so a
+ * stream may keep it.
  */
 export class OutputBuffer {
   readonly #sink: (chunk: Buffer) => void;
@@ -26,7 +26,7 @@ export class OutputBuffer {
   #source = EMPTY_BUFFER;
   #sourceView: DataView = EMPTY_VIEW;
 
-  /** @param capacity the size of a chunk in bytes; a larger piece makes a larger chunk */
+  /** @param capacity the size of a chunk in bytes; a larger write gets a larger chunk */
   constructor(
     sink: (chunk: Buffer) => void,
     capacity = 256 * 1024,
@@ -89,7 +89,7 @@ export class OutputBuffer {
     this.#end += this.#bytes.write(text, this.#end);
   }
 
-  /** Adds a whole number in decimal digits. */
+  /** Appends an integer in decimal. */
   integer(value: number): void {
     if (value < 0 || value > Number.MAX_SAFE_INTEGER) this.text(String(value));
     else if (value < BILLION) this.#digits(value | 0, 1);

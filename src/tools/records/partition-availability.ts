@@ -1,10 +1,10 @@
-/** Tells the user of a consumer once about each partition that cannot be read, and when all are back. */
+/** Warns once about each partition that a consumer cannot fetch from, and reports when all are available again. */
 import { plural } from '../../base/text/counts.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 const CHECK_MS = 500;
-/** A leader election is over after fewer checks. */
+/** High enough to ride out a normal leader election. */
 const CHECKS_BEFORE_WARNING = 3;
 /** An unavailable partition has been reported after this time. */
 export const UNAVAILABLE_AFTER_MS = CHECKS_BEFORE_WARNING * CHECK_MS;

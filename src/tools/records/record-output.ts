@@ -6,12 +6,15 @@ import type { CommandContext } from '../framework/context.ts';
 import { OutputBuffer } from './output-buffer.ts';
 import { Stop } from './stop.ts';
 
-/** The limits of one write in a group. The smaller one leaves room for a record within PIPE_BUF, up to which a write is atomic. */
+/**
+ * Bounds of the write size when offsets are committed. The minimum plus one record fits in PIPE_BUF, up to which a pipe
+ * write is atomic.
+ */
 const MIN_GROUP_WRITE_BYTES = 2 * 1024;
 const MAX_GROUP_WRITE_BYTES = 64 * 1024;
 /** After a write that took this long, writes are small again, so that a signal or a rebalance finds little in flight. */
 const SLOW_WRITE_MS = 100;
-/** The part of the two seconds after a signal in which the reader may take the last write. The commit needs the rest. */
+/** How much of the two-second grace period after a signal is spent draining stdout. The commit needs the rest. */
 const DRAIN_MS = 800;
 
 // A closed pipe shows only at the next write. Kafka's consumer writes each record separately, so it ends as soon as `head` has exited
@@ -32,7 +35,10 @@ export function rebalanceWarning(recordCount: number): string {
   return repeatWarning(recordCount, 'the group rebalanced before the last offsets were committed');
 }
 
-/** The stdout of a consumer. It paces the polls to the reader, and confirms records only when they are written. */
+/**
+ * The stdout of a consumer. It applies the pipe's backpressure to polling, and confirms records for commit only once
+ * they are written.
+ */
 export class RecordOutput {
   readonly buffer: OutputBuffer;
   readonly stop = new Stop();

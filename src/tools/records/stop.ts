@@ -1,4 +1,7 @@
-/** Ends waits early. A race with one lasting promise would do that too, but would keep the memory of every wait until the stop. */
+/**
+ * Cancels pending waits. Racing against one long-lived promise would also work, but would leak memory for every wait
+ * until the stop.
+ */
 export class Stop {
   #isStopped = false;
   readonly #waiting = new Set<(result: undefined) => void>();

@@ -22,7 +22,7 @@ const NONE_YET = 'There are no topics yet.';
 const NONE_VISIBLE = 'There are no topics, or none that you may see.';
 export const LIST_HINT = 'Run ottla topics for a list.';
 
-/** The user's own timeouts take the place of ottla's. */
+/** Timeouts that the user has configured override the default. */
 function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
   const given = (name: string): number => (values.isSet(name) ? values.number(name) : 0);
   const requestMs = Math.max(TOPICS_TIMEOUT_MS, given('request.timeout.ms'));
@@ -78,7 +78,7 @@ export async function createdTopicText(client: KafkaClient, topic: string): Prom
   return `created the topic ${topic}${similar === undefined ? '' : `; did you mean ${similar}?`}`;
 }
 
-/** A line of one of ottla's commands for a topic, in the cluster that the running command was given. */
+/** A suggested ottla command for a topic, on the same cluster as the running command. */
 export function topicCommand(command: string, topic: string, io: CommandContext): string {
   return suggestOnTarget(io, command, topic.startsWith('-') ? ['--', topic] : [topic]);
 }
@@ -104,7 +104,7 @@ export async function partitionCounts(
   const deadlineMs = clock.nowMs() + topicsTimeoutMs(client);
   const created = new Set<string>();
   const found = await pollUntil(client.polling(topicsTimeoutMs(client), RETRY_MS), async () => {
-    // After a hang-up, the next attempt finds out whether the broker requires authentication.
+    // After a disconnect, the next attempt detects whether the broker requires authentication.
     await client.fetchMetadata(topics, deadlineMs).catch((error: unknown) => {
       if (!(error instanceof PeerError && error.kind === 'gone')) throw error;
       return client.fetchMetadata(topics, deadlineMs);
@@ -136,7 +136,7 @@ export async function partitionCounts(
 async function createTopic(client: KafkaClient, name: string, partitions: number | true): Promise<boolean> {
   const numPartitions = partitions === true ? undefined : partitions;
   const { planCreation } = await import('../../operations/create-topics.ts');
-  // The broker that was asked may not have heard of a topic that another client has just created.
+  // The broker's metadata may not yet include a topic that another client has just created.
   const [report] = await (await planCreation({ client }, [{ name, numPartitions }], { ifNotExists: true })).apply();
   const { failure, created } = report ?? {};
   if (failure === undefined) return created !== undefined;

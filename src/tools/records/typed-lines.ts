@@ -10,7 +10,10 @@ import { draw } from '../terminal/terminal.ts';
 const HISTORY_LINES = 1000;
 /** Control characters except tabs and line ends: keys that edit the line. */
 const EDITING_KEY = /(?![\t\r\n])\p{Cc}/u;
-/** A terminal sends a long text in several pieces. They are joined first, because each insertion draws the whole line again. */
+/**
+ * A terminal delivers a long paste in several chunks. They are joined first, because each insertion redraws the whole
+ * line.
+ */
 const LONG_PIECE = 500;
 const NEXT_PIECE_MS = 20;
 
@@ -41,7 +44,7 @@ class Paste {
     this.#insert = insert;
   }
 
-  /** Adds a piece of input to the pasted text. Returns false when the piece is a single key or contains editing keys. */
+  /** Returns false when the chunk is not pasted text: it is a single key, or contains editing keys. */
   takes(piece: string): boolean {
     if (piece.length < 2 || EDITING_KEY.test(piece)) return false;
     this.#text += piece;
@@ -144,7 +147,7 @@ export class TypedLines {
       paste.end();
       editor.close();
     });
-    // An earlier question has paused stdin, and adding a listener does not resume it.
+    // An earlier prompt may have paused stdin, and adding a listener does not resume it.
     stdin.resume();
     try {
       yield* this.#batches(editor);
@@ -154,7 +157,7 @@ export class TypedLines {
     }
   }
 
-  /** Forgets the lines that were not yielded yet. Returns their number. */
+  /** Discards the lines that were not yielded yet, and returns their count. */
   drop(): number {
     const count = this.#lines.length;
     this.#lines = [];

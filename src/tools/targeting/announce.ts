@@ -1,4 +1,4 @@
-/** Settles the target of a command, and tells the user about it and about the settings that have no effect. */
+/** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
 import { safeLine } from '../../base/text/escape.ts';
 import { isClassicClusterId } from '../../instances/classic-clusters.ts';
 import { localInstances } from '../../instances/instances.ts';
@@ -10,7 +10,7 @@ import { addressesOf, isAmong, isOnlyLocal, type LocalCluster, localClusters } f
 import type { ClientUse } from './settings/warnings.ts';
 import { findTarget, type Origin, type Target, type TargetQuestion, TYPED_ADDRESS } from './target.ts';
 
-/** The work that a command has for its target. */
+/** How a command uses its target cluster. */
 export interface Purpose {
   /** The kinds of clients that get the settings; by default an admin client. */
   readonly uses?: readonly ClientUse[];
@@ -20,7 +20,7 @@ export interface Purpose {
   readonly destroys?: boolean;
   /** True when a change is possible, although the command does not announce one. */
   readonly mayChangeData?: boolean;
-  /** True when the address in the question is a default, and not the user's. */
+  /** True when the requested address is a default, not one that the user gave. */
   readonly isAssumed?: boolean;
   /** True when the address is that of controllers. */
   readonly usesControllers?: boolean;
@@ -32,7 +32,7 @@ export interface Purpose {
   readonly imitatesKafka?: boolean;
 }
 
-/** A script does not show that these have chosen its cluster. */
+/** Origins that are not visible in a script's text. */
 const UNSEEN: readonly Origin[] = ['one of several local brokers', 'ottla profile use'];
 
 function isWorthNaming(
@@ -40,10 +40,11 @@ function isWorthNaming(
   changesData: boolean,
   io: CommandContext,
 ): boolean {
-  // An address that has just been typed tells nothing.
+  // No need to echo an explicit or unambiguous address.
   if (origin === '--bootstrap-server' || origin === 'the only local broker') return false;
   if (!isWatched(io)) return changesData && UNSEEN.includes(origin);
-  // An export is easily forgotten. The file that ottla has written for a local broker leads nowhere else.
+  // An exported variable may be stale. The file that ottla wrote for a local broker is safe, since it points only to
+  // that broker.
   const isOwnFile = (): boolean => runningNodes(io.env).some((node) => node.commandConfig === commandConfig);
   if (origin === 'OTTLA_COMMAND_CONFIG' && !isOwnFile()) return true;
   return !isOnlyLocal(bootstrapServers, io.env);
@@ -108,7 +109,7 @@ async function announce(target: Target, purpose: Purpose, io: CommandContext): P
   const isGuess = destroys === true && (isAssumed || !target.isNamed) && hasOtherInstance(target, io);
   io.target.resolved = target;
   const isQuiet = imitatesKafka && !isWatched(io);
-  // A script that only reads is told about its own line, and not about the variables.
+  // A read-only script is warned only about its command line, not about environment variables.
   const warnings = isQuiet
     ? []
     : target.overruled.filter((text) => isWatched(io) || changesData || text.startsWith(TYPED_ADDRESS));

@@ -5,7 +5,7 @@ import type { SettingsLayer } from '../../security/client-settings/layers.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { warn } from '../framework/warnings.ts';
 
-/** A reader without a stderr prints no warnings. */
+/** Without a stderr, no warnings are printed. */
 type Reader = Pick<CommandContext, 'cwd'> & Partial<Pick<CommandContext, 'stderr' | 'warnings' | 'target'>>;
 
 /** The file of client settings: the one that an option names, else that of OTTLA_COMMAND_CONFIG. */

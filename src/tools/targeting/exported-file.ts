@@ -1,4 +1,7 @@
-/** Keeps the credentials in the file of OTTLA_COMMAND_CONFIG with their own address. An export is easily forgotten. */
+/**
+ * Guards against using the credentials of OTTLA_COMMAND_CONFIG for another cluster, because an exported variable may be
+ * stale.
+ */
 
 import { PROBE_ID } from '../../base/own-clients.ts';
 import { KafkaClient } from '../../client/index.ts';

@@ -45,7 +45,10 @@ export function runningAddresses({ bootstrapServers, guard }: Target, env: Env):
   return running.join() || bootstrapServers;
 }
 
-/** @param allowsForeign true when a program that the registry does not know may serve the cluster */
+/**
+ * Returns a function that finds the unrelated process, if any, that now owns a port.
+ * @param allowsUnregistered true when a process outside the instance registry may serve the cluster
+ */
 function strangerFinder(
   clusterId: string,
   addresses: string,
@@ -86,7 +89,8 @@ function instanceOfFile(
 export function guardOf(target: Omit<Target, 'guard'>, io: Place): ClusterGuard {
   const { env, stderr, warnings } = io;
   const { profile, bootstrapServers } = target;
-  // A selected instance does not own its port when the user has typed the address, unless it lends its credentials.
+  // With an explicit address, the command is pinned to the selected instance only if it uses that instance's
+  // credentials.
   const isByName = profile?.clusterId !== undefined && (profile.layer !== undefined || /profile/i.test(target.origin));
   const ofFile = target.clusterId === undefined && !isByName ? instanceOfFile(target, io) : undefined;
   const clusterId = target.clusterId ?? (isByName ? profile.clusterId : ofFile?.clusterId);

@@ -31,7 +31,7 @@ export function addressesOf(cluster: LocalCluster): string {
   return cluster.map(({ bootstrapServers }) => bootstrapServers).join(',');
 }
 
-/** The addresses of a list in a form that can be compared. All names of this machine count as one. */
+/** Normalizes a list of addresses for comparison. All loopback names become `localhost`. */
 export function placesOf(addresses: string): string[] {
   return normalizeAddresses(addresses)
     .split(',')
@@ -53,7 +53,7 @@ export function isAmong(addresses: string, others: string): boolean {
   return placesOf(addresses).some((place) => known.includes(place));
 }
 
-/** True when one broker or cluster runs here, and the addresses are its own. */
+/** True when exactly one local broker or cluster is running, and the addresses belong to it. */
 export function isOnlyLocal(addresses: string, env: CommandContext['env']): boolean {
   const [only, ...others] = localClusters(env);
   const own = (only ?? []).flatMap((node) =>

@@ -97,7 +97,10 @@ export function namedCluster(name: string, origin: string, io: Place, withCreden
   return { name, description, bootstrapServers: addressIn(properties) ?? '', layer, isReadOnly, registryUrl };
 }
 
-/** The cluster of a name, if some of the addresses are its own. It has its credentials only if they are wanted, and all of them are. */
+/**
+ * The named cluster, if any of `addresses` belongs to it. Its credentials are included only if requested and all the
+ * addresses belong to it.
+ */
 export function namedClusterAt(
   name: string,
   addresses: string,

@@ -19,7 +19,7 @@ export const REGISTRY_SETTING = 'schema.registry.url';
 /** The form in which Kafka's EnvVarConfigProvider names a variable. */
 const VARIABLE = /\$\{env:([A-Za-z_]\w*)\}/g;
 
-/** True for the read-only switch, and for a name that may be meant as it. */
+/** True for the read-only setting and its likely misspellings. */
 function mayBeReadOnlySwitch(name: string): boolean {
   return name !== CONNECT_TO_SETTING && /^ottla\.|read.?only/i.test(name);
 }
@@ -33,7 +33,10 @@ export interface ProfileFile {
   readonly schemaRegistryUrl: string | undefined;
 }
 
-/** A misspelt switch must not leave a profile writable. Throws TargetError. */
+/**
+ * Throws TargetError for an unknown ottla setting, so that a misspelt read-only setting cannot leave a profile
+ * writable.
+ */
 export function checkOwnSettings(properties: ReadonlyMap<string, string>, origin: string): void {
   const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && mayBeReadOnlySwitch(key));
   if (unknown !== undefined)
@@ -75,11 +78,11 @@ export function withVariables({ name: profile, properties }: ProfileFile, env: C
 /** A profile that is read-only, or may be. */
 export interface ReadOnlyProfile {
   readonly name: string;
-  /** Undefined when the file does not tell. */
+  /** Undefined when it cannot be read from the file. */
   readonly bootstrapServers: string | undefined;
-  /** The cluster that has last answered at that address. */
+  /** The cluster ID last seen at that address. */
   readonly clusterId: string | undefined;
-  /** The flaw of the file, with its remedy. */
+  /** Why the file is invalid, with a hint. */
   readonly problem: string | undefined;
 }
 
@@ -103,13 +106,16 @@ export function forgetCluster(name: string, env: CommandContext['env']): void {
   rmSync(clusterPath(name, env), { force: true });
 }
 
-/** Describes a flaw that keeps a profile from being read. */
+/** Formats the error that keeps a profile from being read, with its hint. */
 export function problemText(error: unknown): string {
   const hint = error instanceof CommandError ? error.details.hint : undefined;
   return messageOf(error) + (hint ? `. ${hint}` : '');
 }
 
-/** Reads as much of a profile as its flaws allow. Returns undefined only when it is certainly not read-only. Never throws. */
+/**
+ * Reads a possibly invalid profile on a best-effort basis. Returns undefined only when it is certainly not read-only.
+ * Never throws.
+ */
 export function readOnlyProfileOf(name: string, env: CommandContext['env']): ReadOnlyProfile | undefined {
   if (!profileNames(env).includes(name)) return undefined;
   const path = profilePath(profileDirectory(env) ?? '', name);

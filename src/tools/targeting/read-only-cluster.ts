@@ -24,7 +24,7 @@ import { type ReadOnlyProfile, rememberCluster } from './profile-file.ts';
 import { settingsOf, type Target } from './target.ts';
 
 const PATIENCE_MS = 5000;
-/** The time for a port of this machine, which may be a tunnel to a cluster that is down. */
+/** The timeout for a local port, which may be a tunnel to a cluster that is down. */
 const LOCAL_PATIENCE_MS = 1000;
 
 /** True when each address names this machine. It uses no DNS, which may be slow. */
@@ -37,7 +37,7 @@ export function isOnThisMachine(addresses: string): boolean {
   });
 }
 
-/** Asks each address once, and resolves to the first answer; undefined when there is none. */
+/** Queries each address once, and resolves to the first response; undefined when there is none. */
 async function askAt<T>(
   settings: Properties,
   ask: (connection: Connection, config: ClientConfig) => Promise<T>,
@@ -72,7 +72,7 @@ function advertisedBy({ brokers }: ClusterAnswer): string {
   return brokers.map(hostPortText).join();
 }
 
-/** The addresses of a cluster that are known without asking the profile's brokers. */
+/** The addresses of a cluster that are known without contacting the profile's brokers. */
 function addressesOf(answer: ClusterAnswer, { env }: CommandContext): string {
   const { clusterId } = answer;
   if (clusterId === undefined) return advertisedBy(answer);
@@ -81,7 +81,9 @@ function addressesOf(answer: ClusterAnswer, { env }: CommandContext): string {
   return [advertisedBy(answer), ...ports.map((port) => `localhost:${port}`)].join();
 }
 
-/** Returns the remedy when the cluster may be the profile's, and undefined when it may be changed. */
+/**
+ * Returns the hint for rejecting a change when the cluster may be the profile's; undefined when changes are allowed.
+ */
 async function remedyFor(
   profile: ReadOnlyProfile,
   answer: ClusterAnswer,
@@ -107,7 +109,7 @@ async function remedyFor(
   const isNear = isOnThisMachine(bootstrapServers);
   const isListed = isAmong(bootstrapServers, addressesOf(answer, io));
   if (isLocal && !isListed && (!isNear || rememberedId !== undefined)) return undefined;
-  // The credentials of a file that others can change go nowhere.
+  // Credentials from a file that other users can modify are never sent.
   const layer = attempt(() => namedCluster(name, '--profile', io).layer);
   const settings = attempt(() => kafkaSettings(layer ? [layer] : [], io.cwd)) ?? new Map<string, string>();
   settings.set('bootstrap.servers', bootstrapServers);
@@ -126,8 +128,8 @@ async function remedyFor(
 }
 
 /**
- * Returns the target, which is read-only when it belongs to the profile's cluster. A target that does not answer yet is examined when
- * it does.
+ * Returns the target, marked read-only when it belongs to the profile's cluster. A target that does not respond yet is
+ * checked when it first does.
  * @param addressSetting `bootstrap.servers` or `bootstrap.controllers`
  */
 export async function withReadOnlyCluster(

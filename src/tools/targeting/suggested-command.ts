@@ -4,7 +4,10 @@ import type { CommandPrefix } from '../../inspect/words.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { credentialOptionsOf, isDefaultAddress, type Target, tunnelOptionsOf } from './target.ts';
 
-/** True when only an option leads to the target. JSON may be used in another shell, so it keeps a typed address. */
+/**
+ * True when the target can only be reached with an explicit address. JSON output may be used in another shell, so it
+ * always keeps one that the user gave.
+ */
 function needsAddress(target: Target, io: CommandContext): boolean {
   const isTyped = target.origin === '--bootstrap-server' || target.origin === '-X';
   return isTyped && (io.output === 'json' || !isDefaultAddress(target, io));
@@ -20,11 +23,11 @@ function settingsWords({ origin, profile, commandConfig, connectTo }: Target, { 
   ];
 }
 
-/** Does the same as {@link offeredCommand}, with the options for the target before the other words. */
+/** Like {@link suggestedCommand}, with the target's options before the other arguments. */
 export function suggestOnTarget(io: CommandContext, command: string, words: readonly string[]): string {
   const { resolved: target, addressOption = '--bootstrap-server' } = io.target;
   if (target === undefined) return offeredCommand(command, words);
-  // A line with Kafka's name must also work with Kafka's own tool.
+  // A command with a Kafka tool's name must also work with Apache Kafka's tool.
   const isOwn = /^ottla (?!kafka-)/.test(command) && addressOption === '--bootstrap-server';
   const hasAddress = isOwn ? needsAddress(target, io) : ['--bootstrap-server', '-X'].includes(target.origin);
   const address = hasAddress ? [isOwn ? '-b' : addressOption, target.bootstrapServers] : [];

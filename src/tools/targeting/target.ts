@@ -1,4 +1,4 @@
-/** The one place that decides which Kafka a command works on, and with which settings. */
+/** Resolves the target of a command: the cluster that it connects to, and its client settings. */
 
 import { attempt } from '../../base/errors.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
@@ -29,7 +29,7 @@ import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster
 import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';
 import { mergedOptions, TargetError, type TargetOptions } from './words.ts';
 
-/** The ways to name a Kafka. The first one that is used decides. */
+/** The sources of a target's address, in order of precedence. */
 export type Origin =
   | '--bootstrap-server'
   | '-X'
@@ -47,10 +47,10 @@ export type Origin =
 interface Address {
   readonly bootstrapServers: string;
   readonly origin: Origin;
-  /** The origin in words, such as `from OTTLA_BOOTSTRAP_SERVERS`. */
+  /** The origin for display, such as `from OTTLA_BOOTSTRAP_SERVERS`. */
   readonly source: string;
   readonly profile?: NamedCluster;
-  /** The name of the local instance that ottla has found by itself. */
+  /** The name of the auto-discovered local instance. */
   readonly instanceName?: string | undefined;
   /** The cluster of that instance. */
   readonly clusterId?: string | undefined;
@@ -59,7 +59,7 @@ interface Address {
 }
 
 export interface Target extends Address {
-  /** False when ottla has found the address by itself, on this machine. */
+  /** False when the address was auto-discovered on this machine, or is the default. */
   readonly isNamed: boolean;
   /** The client settings as the user wrote them. Later layers win. */
   readonly layers: readonly SettingsLayer[];
@@ -69,9 +69,9 @@ export interface Target extends Address {
   readonly connectTo: string | undefined;
   /** The file among the layers. */
   readonly commandConfig: string | undefined;
-  /** Sentences about the ways to name a Kafka that the user has used, and that have no effect. */
+  /** Warnings about address sources that are set but overridden. */
   readonly overruled: readonly string[];
-  /** Keeps all clients of the command with one cluster. */
+  /** Pins all clients of the command to one cluster. */
   readonly guard: ClusterGuard;
   /** The name of the read-only profile to whose cluster the address belongs. */
   readonly readOnlyProfile?: string | undefined;
@@ -83,7 +83,7 @@ export interface Target extends Address {
 export interface TargetState {
   /** The options on the command line; undefined when it has none. */
   options?: TargetOptions | undefined;
-  /** An option that the line has twice, with different values. */
+  /** An option that was given twice with different values. */
   repeatedOption?: string | undefined;
   resolved?: Target;
   /** The explanation for a rejected change, when the command line has not named the read-only profile. */
@@ -102,7 +102,7 @@ export type Place = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
   Partial<Pick<CommandContext, 'stderr' | 'warnings' | 'target' | 'resolveHost'>>;
 
 export interface TargetQuestion extends TargetOptions {
-  /** True for the commands for tests, which use OTTLA_URL. */
+  /** True for the test API commands, which use OTTLA_URL. */
   readonly takesUrl?: boolean;
   /** The local cluster to take in place of the likeliest one. */
   readonly localCluster?: LocalCluster | undefined;
@@ -159,7 +159,10 @@ function addressOfLayer(
   throw new TargetError(wrong, 'Nothing was done, because the command might have acted on the wrong broker or data.');
 }
 
-/** The address of `--profile`. The other options may choose some of its brokers, but its credentials go nowhere else. */
+/**
+ * The address of `--profile`. Other options may select a subset of its brokers, but its credentials are never sent
+ * elsewhere.
+ */
 async function addressOfProfileOption(name: string, others: readonly (Address | undefined)[], io: Place) {
   const own = await profileAddress(name, '--profile', io);
   const named = others.filter((other) => other !== undefined);
@@ -169,7 +172,7 @@ async function addressOfProfileOption(name: string, others: readonly (Address | 
   throw new TargetError(both, 'Leave one out: the credentials of a profile are only for its own address.');
 }
 
-/** The layers of a command line. The file of the variable is only read when no profile takes its place. */
+/** The settings from `-X` and from the config file. OTTLA_COMMAND_CONFIG is not read with `--profile`. */
 interface Layers {
   readonly given: SettingsLayer | undefined;
   readonly file: SettingsLayer | undefined;
@@ -208,7 +211,10 @@ async function chooseAddress(question: TargetQuestion, { given, file }: Layers, 
     : profileAddress(remembered, 'ottla profile use', io);
 }
 
-/** The ways that name another Kafka and have lost, although the user may not expect that. An option is expected to beat a variable. */
+/**
+ * Warnings about sources that point to another cluster and are overridden unexpectedly. An option overriding a variable
+ * is expected.
+ */
 function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, env: Place['env']): string[] {
   const differs = (other: string | undefined): boolean => Boolean(other) && !isAmong(other ?? '', bootstrapServers);
   const isVariable = ['OTTLA_COMMAND_CONFIG', 'OTTLA_BOOTSTRAP_SERVERS'].includes(origin);
@@ -225,7 +231,10 @@ function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, e
   return losers.map((loser) => `${loser} has no effect, because ${origin} names ${bootstrapServers}`);
 }
 
-/** The chosen profile also holds when its address is named in another way. Test brokers set the variable, and have their own credentials. */
+/**
+ * The selected profile also applies when its address is given another way, except with OTTLA_BOOTSTRAP_SERVERS: test
+ * brokers set that, and have their own credentials.
+ */
 async function chosenProfileAt(
   address: Address,
   wantsCredentials: boolean,
@@ -333,7 +342,7 @@ export function settingsOf(
   if (tunnels.length > 0) settings.set(CONNECT_TO_SETTING, tunnels.map(tunnelText).join());
   // No other layer can make a read-only profile writable.
   if (readOnlyProfile !== undefined)
-    // The bare word would turn the setting off.
+    // A profile name that reads as false would turn the setting off, so it gets a suffix.
     return settings.set(READ_ONLY_SETTING, profileIn(readOnlyProfile) ?? `${readOnlyProfile}.properties`);
   if (profileIn(settings.get(READ_ONLY_SETTING)) === undefined) settings.delete(READ_ONLY_SETTING);
   return settings;

@@ -13,19 +13,19 @@ export interface TargetOptions {
   readonly propertyOptions?: ReadonlyMap<string, string> | undefined;
 }
 
-/** The options, variables or files name no Kafka that can be used. The message is a sentence for people. */
+/** The options, variables or files do not identify a usable cluster. The message is user-facing. */
 export class TargetError extends CommandError {
   constructor(message: string, hint?: string) {
     super('INVALID_TARGET', message, { hint, outcome: 'refused' });
   }
 }
 
-/** A name stands for nothing that runs. A broker of that name may start later. */
+/** The named instance does not exist or is not running. It may start later. */
 export class AbsentCluster extends TargetError {}
 
 export const NEEDS_NO_TARGET = 'this command connects to no Kafka, so it takes no option before its name';
 
-/** Later options win, and the settings of both count. */
+/** Later options win; the client properties are merged. */
 export function mergedOptions<Options extends TargetOptions>(first: Options | undefined, second: Options): Options {
   const given = Object.entries(second).filter(([, value]) => value !== undefined);
   const commandProperty = { ...first?.commandProperty, ...second.commandProperty };

@@ -1,4 +1,4 @@
-/** The questions for a new topic. */
+/** The prompts for a new topic. */
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import type { KafkaClient } from '../../client/index.ts';

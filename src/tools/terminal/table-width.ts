@@ -4,19 +4,22 @@ import { groupBy } from '../../base/get-or-insert.ts';
 /** A column of a table, with the ways to save space when the window is too narrow. */
 export interface TableColumn {
   readonly title: string;
-  /** The column may be left out; the column with the lowest number is left out first. */
+  /** If set, the column may be dropped, lowest number first. */
   readonly leaveOut?: number;
-  /** The cells may be cut: in the middle if both ends matter, or at the end. See {@link fitColumns} for the order. */
+  /**
+   * If set, cells may be truncated: in the middle if both ends matter, or at the end. See {@link fitColumns} for the
+   * order.
+   */
   readonly shorten?: 'middle' | 'end';
 }
 
 /** The number of blanks between two columns. */
 export const COLUMN_GAP = 2;
-/** Cells are not cut below this width as long as there is another way to save space. */
+/** Cells are not truncated below this width while there is another way to save space. */
 const SHORTENED_WIDTH = 14;
-/** A column that is cut in any case claims this width before other columns are left out for it. */
+/** A column that must be truncated anyway shrinks to this width before other columns are dropped for it. */
 const CLAIMED_WIDTH = 28;
-/** The smallest width for the last step, which cuts names in the middle. */
+/** The minimum width in the last step, which truncates names in the middle. */
 const LEAST_WIDTH = 6;
 
 /** East Asian characters and emoji take two columns. */
@@ -47,7 +50,7 @@ function startOf(characters: readonly string[], width: number): string {
   return text;
 }
 
-/** Cuts a text to a width and marks the cut with `…`. The colour of the text is kept. */
+/** Truncates a text to a width with `…`, keeping its colour. */
 export function shortenTo(text: string, width: number, where: 'middle' | 'end'): string {
   if (shownWidth(text) <= width) return text;
   const [, opening = '', inner = text, closing = ''] = COLOURED.exec(text) ?? [];
@@ -57,7 +60,7 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
 }
 
-/** A text, with the places at which it first differs from each other text. */
+/** A text, with the positions at which it first differs from each other text. */
 interface Marked {
   readonly row: number;
   readonly characters: readonly string[];
@@ -77,7 +80,9 @@ function markDifferences(texts: readonly Marked[]): void {
   }
 }
 
-/** Keeps the start, the end and the marked places, with as much around each as fits; undefined when not even they fit. */
+/**
+ * Keeps the start, the end and the marked positions, with as much context as fits; undefined when not even they fit.
+ */
 function aroundPlaces({ characters, places }: Marked, width: number): string | undefined {
   let best: string | undefined;
   for (let reach = 0; reach < width; reach++) {
@@ -93,7 +98,10 @@ function aroundPlaces({ characters, places }: Marked, width: number): string | u
   return best;
 }
 
-/** Cuts the texts of a column. If different texts would look the same, they are cut so that the places of their differences show. */
+/**
+ * Truncates the cells of a column. Different texts that would look the same are truncated so that their differences
+ * stay visible.
+ */
 export function shortenApart(texts: readonly string[], width: number, where: 'middle' | 'end'): string[] {
   const shown = texts.map((text) => shortenTo(text, width, where));
   const confusing = [...groupBy([...shown.keys()], (row) => shown[row]).values()]
@@ -115,8 +123,8 @@ const ESCAPE = String.fromCharCode(27);
 const TAB_WIDTH = 8;
 
 /**
- * The start of a text that fills so many lines of a window; undefined when all of the text fits. Its only control characters are line
- * feeds, tabs and colour codes. A colour that is open at the cut is closed.
+ * Truncates a text to `lineCount` terminal lines; undefined when all of it fits. Its only control characters must be
+ * line feeds, tabs and colour codes. A colour left open by the truncation is reset.
  */
 export function startOfLines(text: string, lineCount: number, columns: number): string | undefined {
   let [lines, used, colours] = [1, 0, 0];
@@ -143,7 +151,10 @@ export function wrapped(text: string, columns: number): string {
   return text.replaceAll(new RegExp(`(?=.{${columns + 1}})(.{1,${columns}}) +`, 'g'), '$1\n');
 }
 
-/** Narrows the widest columns first, until all columns fit into `room`. No column gets narrower than its minimum width. */
+/**
+ * Narrows the widest columns first, until all fit into `availableWidth`. No column gets narrower than its minimum
+ * width.
+ */
 function narrow(widths: readonly number[], minWidths: readonly number[], room: number): number[] {
   const narrowed = [...widths];
   let excess = narrowed.reduce((sum, width) => sum + width, 0) - room;
@@ -162,15 +173,16 @@ export interface MeasuredColumn extends TableColumn {
   readonly index: number;
   /** The width of its widest cell or title. */
   readonly width: number;
-  /** True for numbers, which are never cut. */
+  /** True for numbers, which are never truncated. */
   readonly isNumeric: boolean;
 }
 
 const total = (columns: readonly MeasuredColumn[]) => columns.reduce((sum, { width }) => sum + width, 0);
 
 /**
- * Chooses the columns of a table and their widths, so that a row fits into one line of the window. The optional columns give way in
- * their order: each is first cut, if it may be, and then left out. Then the other cells that may be cut are cut, and at last the names.
+ * Chooses the columns of a table and their widths, so that a row fits into one terminal line. Each optional column, in
+ * order, is first truncated if allowed, and then dropped. Then the other truncatable columns are truncated, and finally
+ * the names.
  */
 export function fitColumns<Column extends MeasuredColumn>(
   columns: readonly Column[],

@@ -4,12 +4,12 @@ import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { COLUMN_GAP, fitColumns, shortenApart, shownWidth, type TableColumn } from './table-width.ts';
 
-/** True when questions may be asked: stdin and stdout are a terminal. */
+/** True when prompts are possible: stdin and stdout are a terminal. */
 export function canAsk(io: CommandContext): boolean {
   return io.terminal.stdin && io.terminal.stdout;
 }
 
-/** True when a person reads all output: stdout and stderr are a terminal. */
+/** True when both stdout and stderr are a terminal. */
 export function isWatched(io: CommandContext): boolean {
   return io.terminal.stdout && io.terminal.stderr;
 }
@@ -73,7 +73,7 @@ export function askPassword(message: string): Promise<string> {
   return prompt<string>({ type: 'password', message, mask: '*', validate });
 }
 
-/** Returns a check for an answer that must be a whole number between two bounds. */
+/** Returns a validator for an integer within inclusive bounds. */
 export function numberProblem(min: number, max = Number.MAX_SAFE_INTEGER): ProblemOf {
   const bounds = max === Number.MAX_SAFE_INTEGER ? `from ${min} up` : `from ${min} to ${max}`;
   return (answer) => {
@@ -82,7 +82,6 @@ export function numberProblem(min: number, max = Number.MAX_SAFE_INTEGER): Probl
   };
 }
 
-/** Asks the user to choose one of some texts. */
 export async function askChoice(message: string, choices: readonly string[]): Promise<string> {
   return prompt<string>({
     type: 'select',
@@ -140,17 +139,17 @@ export async function askBeforeDeletion(io: CommandContext, message: string): Pr
     throw new CommandError('CANCELLED', 'nothing was deleted', { outcome: 'refused' });
 }
 
-/** The table has no lines, so that its text is easy to copy and each row takes one line. */
+/** The table has no borders, so that its text is easy to copy and each row takes one line. */
 const NO_LINES = Object.fromEntries(
   ['top', 'bottom', 'mid', 'left', 'right'].flatMap((side) =>
     ['', '-mid', '-left', '-right'].map((corner) => [`${side}${corner}`, '']),
   ),
 );
 
-/** The time of cli-table3 grows with the square of its rows, so it gets a long table in parts. */
+/** cli-table3 takes quadratic time in the number of rows, so a long table is rendered in chunks. */
 const ROWS_A_PART = 40;
 
-/** The text of a cell, which may be any name. The colour is separate, because a name must not bring its own. */
+/** A table cell. Its text is untrusted and gets escaped, so the colour is given separately. */
 export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
 
 /** True when a column holds only numbers, or `-` for unknown ones. */
@@ -159,9 +158,9 @@ function isNumeric(texts: readonly string[]): boolean {
 }
 
 /**
- * Formats rows as a table for a terminal, with a bold heading. Columns of numbers are aligned to the right.
- * @param head titles, or columns that may be left out or cut when the window is too narrow
- * @param columns the width of the window, which no line exceeds; without it the table is as wide as necessary
+ * Formats rows as a table for a terminal, with a bold heading. Numeric columns are right-aligned.
+ * @param head titles, or columns that may be dropped or truncated when the terminal is too narrow
+ * @param columns the terminal width, which no line exceeds; unlimited by default
  */
 export async function terminalTable(
   head: readonly (string | TableColumn)[],
@@ -180,7 +179,7 @@ export async function terminalTable(
       const cell = rows[row]?.[index];
       return typeof cell === 'object' ? chalk[cell.colour](text) : text;
     });
-    // Every part gets the heading, which is as wide as the column, so that all parts are aligned.
+    // Every chunk gets the heading, padded to the column width, so that all chunks align.
     const padding = ' '.repeat(Math.max(0, width - shownWidth(title)));
     return { cells, isNumeric, heading: isNumeric ? padding + chalk.bold(title) : chalk.bold(title) + padding };
   });
@@ -205,7 +204,7 @@ export async function terminalTable(
   return text;
 }
 
-/** Prints rows as a table that fits the window, or the sentence `whenEmpty`, if it is given, when there are no rows. */
+/** Prints rows as a table that fits the terminal. With no rows, prints `whenEmpty` instead if it is given. */
 export async function writeTable(
   io: CommandContext,
   head: readonly (string | TableColumn)[],

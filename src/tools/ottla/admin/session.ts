@@ -1,4 +1,4 @@
-/** The admin client with which a subcommand of `ottla topics` or `ottla groups` does all its work. */
+/** The admin client and parsed arguments of an admin subcommand, such as those of `ottla topics` and `ottla groups`. */
 import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
@@ -16,14 +16,17 @@ export interface AdminSession<Options = AdminOptions> {
   readonly target: Target;
   readonly io: CommandContext;
   readonly look: FirstLook;
-  /** The topics or groups on the command line, each once. */
+  /** The topics or groups on the command line, deduplicated. */
   readonly names: readonly string[];
   readonly options: Options;
   /** True when the user has set default.api.timeout.ms. */
   readonly hasOwnTimeout?: boolean;
 }
 
-/** Connects and runs `work`. An error has the outcome `refused` unless it names another: only `applyChange` changes anything. */
+/**
+ * Connects and runs `work`. An error's outcome defaults to `refused` (nothing changed), because only `applyChange`
+ * modifies the cluster.
+ */
 export async function withSession<Options extends AdminOptions, T>(
   args: readonly string[],
   options: Options,
@@ -36,7 +39,8 @@ export async function withSession<Options extends AdminOptions, T>(
     return await withTargetAdmin(io, async (admin, open) => {
       if (!io.writes) beginSnapshot(admin, open.settings);
       const look = await firstLook(admin);
-      // Every view needs these answers. They arrive while the other brokers are being connected, and the view sees any failure.
+      // Prefetch what every view needs while the other brokers are being connected. A failure surfaces when the view
+      // awaits the result.
       if (!io.writes) void Promise.allSettled([allowedTo(admin), isRemote(open.target, admin, io)]);
       const hasOwnTimeout = open.settings.has('default.api.timeout.ms');
       return work({ admin, target: open.target, io, options, names, look, hasOwnTimeout });
@@ -44,7 +48,7 @@ export async function withSession<Options extends AdminOptions, T>(
   } catch (thrown) {
     const error = await (await import('../../framework/classify-error.ts')).classifyError(thrown);
     const { outcome = 'refused', hint = '' } = error.details;
-    // An error that names one of several items leaves open what became of the others. These two say it themselves.
+    // An error about one of several items does not say whether the others were changed, except for these two.
     const isExplicit = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
     const hasOthers = names.filter((word) => !word.includes('=')).length > 1;
     const isUnclear = io.writes && outcome === 'refused' && hasOthers && !isExplicit;

@@ -32,7 +32,7 @@ export async function observerFor({ admin, target, io, options }: AdminSession):
 /** The width for a table; a pipe has no limit. */
 export const widthOf = (io: CommandContext): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
-/** A sentence with its line end. At a terminal it is wrapped, because `--watch` cuts long lines. */
+/** Formats a message with a trailing newline. On a terminal it is wrapped, because `--watch` truncates long lines. */
 export function paragraph(sentence: string, io: CommandContext): string {
   const line = safeLine(sentence);
   return `${io.terminal.stdout ? wrappedLines(line, io.columns).join('\n') : line}\n`;
@@ -40,7 +40,7 @@ export function paragraph(sentence: string, io: CommandContext): string {
 
 /** Describes the groups that have a problem, the worst first; empty when there is none. */
 export function statusNotes(statuses: readonly Status[], io: CommandContext): string {
-  // On a terminal, the table says all about a group that is only stopped.
+  // On a terminal, the table already shows that a group is stopped.
   const shown = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
   const problems = ['problem', 'warning'].flatMap((level) => shown.filter(({ severity }) => severity === level));
   const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence, io));
@@ -50,7 +50,10 @@ export function statusNotes(statuses: readonly Status[], io: CommandContext): st
   return lines.join('') + historyNote(io);
 }
 
-/** Says that the last observation lacks a broker's history of its groups, or late responses; empty when it is complete. */
+/**
+ * Warns that the last observation lacks the broker-side group history or responses that timed out; empty when it is
+ * complete.
+ */
 export function historyNote(io: CommandContext): string {
   const { missingHistory, observer } = io.target.observation ?? {};
   const reason = missingHistory?.();
@@ -60,10 +63,7 @@ export function historyNote(io: CommandContext): string {
   return (reason === undefined ? '' : paragraph(history, io)) + (observer?.wasLate ? paragraph(late, io) : '');
 }
 
-/**
- * Says what could not be read of topics or groups, in one line for each reason.
- * @param nouns the words for each part
- */
+/** Reports which fields of topics or groups could not be read, one line per reason. */
 export function unavailableNotes<Part extends string>(
   items: readonly (readonly [name: string, unavailable: Unavailable<Part> | undefined])[],
   nouns: Partial<Record<Part, string>>,

@@ -17,7 +17,7 @@ interface Broker {
   /** The advertised HOST:PORT. Before Kafka 4.0, it is null for an offline broker. */
   readonly address: string | null;
   readonly rack: string | null;
-  /** `unreachable` is a broker that the cluster counts as online, but that has not answered this command. */
+  /** `unreachable`: the cluster considers the broker online, but it did not respond to this command. */
   readonly status: 'online' | 'offline' | 'unreachable';
   /** Null when the active controller is unknown. */
   readonly isController: boolean | null;
@@ -25,15 +25,15 @@ interface Broker {
   readonly controllerId: number | null;
   /** The number of partitions that the broker leads; null when ACLs may hide all topics. */
   readonly leads: number | null;
-  /** The number of its other replicas. */
+  /** The number of its follower replicas. */
   readonly follows: number | null;
   /** True when ACLs may hide topics, whose partitions are then not counted. */
   readonly isPartial: boolean;
 }
 
 /**
- * The id of the active controller, or the reason why it is unknown. In KRaft, Metadata names a random broker as the controller
- * (KIP-590), so only a cluster without DescribeQuorum is believed.
+ * The id of the active controller, or the reason why it is unknown. In KRaft, Metadata returns a random broker as the
+ * controller (KIP-590), so that field is used only if the cluster does not support DescribeQuorum.
  */
 async function activeController({ admin, look }: AdminSession): Promise<number | string> {
   const quorum = await resultOf(describeMetadataQuorum(admin, { timeoutMs: look.timeoutMs }));

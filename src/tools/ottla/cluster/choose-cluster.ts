@@ -1,4 +1,4 @@
-/** Finds the directory of the cluster that a line of `ottla cluster` means. */
+/** Resolves the directory of the cluster that an `ottla cluster` command applies to. */
 import { resolve } from 'node:path';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -15,7 +15,7 @@ import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { execDirectory } from './inside-exec.ts';
 
 export interface ClusterPlace extends ClusterLocation {
-  /** True when the cluster is that of an `ottla exec` around this command. */
+  /** True when the cluster belongs to an enclosing `ottla exec`. */
   readonly isOfExec?: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface ClusterLine {
   readonly words: readonly string[];
   /** `create` starts a whole cluster, which need not exist yet. */
   readonly effect: 'read' | 'change' | 'create' | 'delete';
-  /** True when the line may mean the cluster of `ottla exec`. */
+  /** True when the command may apply to the cluster of an enclosing `ottla exec`. */
   readonly isForNodes: boolean;
 }
 
@@ -48,7 +48,7 @@ function namedDirectory(name: string, { dataDir, effect }: ClusterLine, io: Comm
   return directoryOfCluster(name, dataDir, lifecycleOf(io));
 }
 
-/** The default cluster, unless the user chooses another one at a prompt, or has selected one for a command that reads. */
+/** The default cluster, unless the user picks another at a prompt, or has selected one and the command is read-only. */
 async function unnamedDirectory({ words, effect }: ClusterLine, io: CommandContext): Promise<string> {
   const usual = requireDefaultDirectory('cluster', io.env);
   const all = localInstances(io.env);
@@ -70,7 +70,7 @@ async function unnamedDirectory({ words, effect }: ClusterLine, io: CommandConte
     );
   }
   const isReading = effect === 'read';
-  // A script never gets another cluster than the default one, unless it only reads.
+  // A script always gets the default cluster, unless the command is read-only.
   const candidates = preferred !== undefined || clusters.length > 1 ? clusters : [];
   const choice = {
     names: [],

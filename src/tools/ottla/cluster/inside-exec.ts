@@ -1,4 +1,6 @@
-/** Inside `ottla exec`, a test that breaks a node means the cluster of that command, and not the one that its user keeps. */
+/**
+ * Inside `ottla exec`, node commands such as `kill` apply to its temporary cluster, not to the user's default cluster.
+ */
 import { statSync } from 'node:fs';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { defaultDirectory } from '../../../base/system/files/user-directories.ts';
@@ -6,20 +8,23 @@ import { ClusterLayout } from '../../../cluster/layout.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-/** Every start of a cluster writes its permission. */
+/** Uses the mtime of the test API permission file, which every cluster start rewrites. */
 function startedAtMs(folder: string | undefined): number | undefined {
   if (!folder) return undefined;
   return statSync(new ClusterLayout(folder, nodeFileSystem).permissionPath, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** The directory of that cluster; undefined outside of `ottla exec`, and after the script has started the default cluster itself. */
+/**
+ * The temporary cluster's directory; undefined outside `ottla exec`, or once the script has started the default cluster
+ * itself.
+ */
 export function execDirectory({ env }: CommandContext): string | undefined {
   const execMs = startedAtMs(env[EXEC_DIRECTORY_VARIABLE]);
   if (execMs === undefined || (startedAtMs(defaultDirectory('cluster', env)) ?? 0) > execMs) return undefined;
   return env[EXEC_DIRECTORY_VARIABLE];
 }
 
-/** Lets `ottla exec` start the node, so that the node ends with it. */
+/** Has `ottla exec` start the node, so that the node stops when `ottla exec` exits. */
 export async function restartByExec(io: CommandContext, node: number): Promise<void> {
   const { sendCall } = await import('../control/send-call.ts');
   await sendCall('restart', { node }, io);

@@ -40,7 +40,8 @@ export const list = defineCommand({
     });
     const listed = json.map(({ directory }) => realDirectory(directory));
     const others = all.flatMap(({ directory, name }) => (listed.includes(directory) ? [] : name));
-    // Scripts know the sentence about no cluster. For a person it would be misleading beside the other names.
+    // Scripts depend on the "no cluster" message. On a terminal it would be misleading next to the names of other
+    // instances.
     if (json.length === 0 && (others.length === 0 || !io.terminal.stdout))
       text.push('there is no cluster; start one with: ottla cluster start');
     const hasNote =

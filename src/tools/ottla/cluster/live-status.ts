@@ -10,12 +10,12 @@ import { exitNotice, liveText, printNotes, statusJson, statusTable } from './pri
 import type { ClusterContext } from './subcommand.ts';
 
 const UPDATE_MS = 1000;
-/** A live view asks again soon, so it need not wait for an election. */
+/** Short, because a live view polls again soon and need not wait for an election. */
 const PATIENCE_MS = 2000;
 
 /**
- * The status of a cluster for a live view. Every second it asks the brokers; a process that ended or was paused is shown at once.
- * During an election, the last answer of the brokers stays visible.
+ * Cluster status for a live view. Polls the brokers every second; a process that exits or is paused is shown
+ * immediately. During an election, the last known status stays visible.
  */
 class LiveStatus {
   readonly #clock: Clock;
@@ -52,7 +52,7 @@ class LiveStatus {
   }
 }
 
-/** Prints each new status until Ctrl-C. A terminal gets it in place. */
+/** Prints each new status until Ctrl-C. On a terminal it is redrawn in place. */
 export function watchStatus({ io, open }: Pick<ClusterContext, 'io' | 'open'>): Promise<undefined> {
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);

@@ -17,7 +17,7 @@ import { plainTable, shortenTo, type TableColumn, wrapped } from '../../terminal
 import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';
 
 export interface EventJson {
-  /** A sentence such as `node 2 stopped`. */
+  /** A message such as `node 2 stopped`. */
   readonly event: string;
 }
 
@@ -25,7 +25,7 @@ export function eventResult(event: string): Result<EventJson> {
   return { text: event, json: { event } };
 }
 
-/** Prints lines on stderr. They may have names from a compose file, so each stays one line. */
+/** Prints notes on stderr, each escaped to one line because it may contain names from a compose file. */
 export function printNotes(io: CommandContext, ...notes: readonly (string | undefined)[]): void {
   for (const note of notes) if (note !== undefined) io.stderr.write(`${io.name}: ${safeLine(note)}\n`);
 }
@@ -42,7 +42,7 @@ export async function tableText(
   return plainTable([titles, ...texts]);
 }
 
-/** Undefined unless `--user` or `--tls` protects the cluster. */
+/** Undefined unless the cluster is secured with `--user` or `--tls`. */
 function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
   const access = userAccess(cluster);
   if (access.users.length === 0 && !access.tls) return undefined;
@@ -50,7 +50,7 @@ function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
   return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };
 }
 
-/** Lines to paste for the clients of a protected cluster. */
+/** Client configuration snippets for a secured cluster. */
 export function clientsText(cluster: Cluster): string {
   const clientAccess = clientAccessOf(cluster);
   return clientAccess === undefined
@@ -60,7 +60,7 @@ export function clientsText(cluster: Cluster): string {
 
 export type ReadyJson = ReturnType<typeof readyJson>;
 
-/** Everything that a program needs to use the cluster. */
+/** Everything that an application needs to connect to the cluster. */
 export function readyJson(cluster: Cluster, containers = containerAddressesOf(cluster.spec)) {
   const { spec, bootstrapServers, controllerBootstrapServers } = cluster;
   const nodes = cluster.nodes.map(({ id, roles, host, port = null, controllerPort = null, rack = null }) => {
@@ -99,7 +99,7 @@ export function webUiText({ nodes, spec }: Cluster, among = nodes): string {
 function problemOf({ nodes, problem }: ClusterStatus): string | undefined {
   const { all, present } = countControllers(nodes.map(({ node: { roles }, state }) => ({ roles, state })));
   const hasBroker = nodes.some(({ node, state }) => isBroker(node) && state === 'running');
-  // A controller that has just lost the others still believes for some seconds that it leads.
+  // A controller that has just lost its quorum still considers itself the leader for a few seconds.
   return hasBroker && (present < majorityOf(all) || problem === NO_ANSWER) ? quorumText(all, present) : problem;
 }
 

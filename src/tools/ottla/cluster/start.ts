@@ -27,7 +27,7 @@ import { type ClusterContext, defineSubcommand, nodeId } from './subcommand.ts';
 type Flags = StartFlags & { readonly detach?: true };
 
 async function printReady(cluster: Cluster, wasRunning: boolean, io: CommandContext): Promise<undefined> {
-  // Earlier notices go out first. Otherwise they would take later lines of stderr along, before the ready line.
+  // Flush earlier notices first. Otherwise later stderr lines would be batched with them and precede the ready line.
   await sleep(io.clock, 0);
   await printResult(io, { json: readyJson(cluster), view: () => readyText(cluster, wasRunning) });
   if (io.output === 'text') io.stderr.write(clientsText(cluster));
@@ -37,7 +37,7 @@ async function startAll(context: ClusterContext, flags: Flags): Promise<undefine
   const { io, directory, lifecycle } = context;
   const options = await lifecycle.readValues(flags, () => directory);
   checkBrokerCount(directory, flags.brokers, io.env);
-  // Ctrl-C stays handled between the ready line and the foreground. Otherwise it would leave the nodes running.
+  // Keep Ctrl-C handled between the ready line and foreground supervision. Otherwise it would leave the nodes running.
   await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
     const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
     await printReady(cluster, runningBefore === cluster.nodes.length, io);
@@ -80,7 +80,7 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
   effect: ([node]) => (node === undefined ? 'create' : 'change'),
   async run(context, [node], flags) {
     if (node === undefined) return startAll(context, flags);
-    // This comes before the node is read, because that word may be the password in `--user alice secret`.
+    // Check before parsing the node ID, because that argument may be the password in `--user alice secret`.
     checkOptionsOfOneNode(flags, context.io);
     const id = nodeId(node);
     await killLostNodes(instanceIn(context.directory, context.io.env), context.lifecycle);
@@ -116,7 +116,10 @@ const REJECTED_FOR_ONE_NODE: readonly OptionName[] = [
   'containers',
 ];
 
-/** A node starts with the settings of its cluster. Options that releases have accepted for it get only a warning. */
+/**
+ * A node starts with the settings of its cluster. Options that earlier releases accepted for a single node only cause a
+ * warning.
+ */
 function checkOptionsOfOneNode(flags: StartFlags, io: CommandContext): void {
   for (const [name, row] of optionsTakenBy('cluster')) {
     if (flags[name] === undefined) continue;
@@ -128,7 +131,7 @@ function checkOptionsOfOneNode(flags: StartFlags, io: CommandContext): void {
   }
 }
 
-/** Without a majority of the controllers a node cannot become ready, so the user learns what it waits for. */
+/** A node cannot become ready without a controller quorum, so this reports what it is waiting for. */
 async function restartNode({ io, isOfExec, directory, lifecycle, open }: ClusterContext, id: number): Promise<void> {
   const cluster = open();
   const running = [cluster.node(id).id, ...cluster.runningIds()];
@@ -140,7 +143,7 @@ async function restartNode({ io, isOfExec, directory, lifecycle, open }: Cluster
     printNotes(io, `node ${id} waits for a quorum, because ${why}.`);
     io.stderr.write(`In another terminal, run: ${clusterCommand(directory, ['start', String(next.id)], io.env)}\n`);
   }
-  // The tests of `ottla exec` have seen a failed seed themselves, so it is not continued.
+  // Under `ottla exec` a failed seed is not resumed, because the tests have already seen the failure.
   if (isOfExec) return restartByExec(io, id);
   await restartInstance(instanceIn(directory, io.env), lifecycle, [id]);
 }

@@ -21,7 +21,10 @@ export interface ClusterContext extends ClusterPlace {
 }
 
 interface Subcommand<Options, Json> extends Omit<CommandDeclaration, 'run'> {
-  /** True when a test may use the subcommand on the cluster of `ottla exec`. By default it may when it names a node. */
+  /**
+   * True when the subcommand may apply to the cluster of an enclosing `ottla exec`. Defaults to true when a node is
+   * given.
+   */
   readonly isForNodes?: boolean;
   /** The effect of the subcommand on its cluster; by default `change`. */
   readonly effect?: (args: readonly string[], options: Options) => ClusterLine['effect'];
@@ -50,11 +53,12 @@ export function defineSubcommand<Options = object, Json = never>(
       const { isForNodes = args.length > 0 } = own;
       const { name, dataDir } = options;
       const effect = own.effect?.(args, options) ?? 'change';
-      // A stray word may be a password, so hints repeat only node IDs.
+      // A stray argument may be a password, so hints repeat only node IDs.
       const words = [own.name, ...args.filter((word) => /^[\d,/]+$/.test(word))];
       const place = await chooseCluster({ name, dataDir, effect, isForNodes, words }, io);
       const environment = clusterEnvironment(io);
-      // This restores a lost cluster.json before, and records a changed one afterwards. A start does both itself.
+      // Syncing before the command restores a lost cluster.json; syncing afterwards records changes. A start does both
+      // itself.
       if (effect !== 'create') syncInstances(io.env);
       const open = (): Cluster => Cluster.open(place.directory, environment);
       return own

@@ -14,7 +14,7 @@ export interface Candidate {
   readonly help?: string;
 }
 
-/** The place that the words before the cursor have reached. */
+/** The parser state after the words before the cursor. */
 interface Position {
   /** The name of the top-level command; undefined before it. */
   readonly tool: string | undefined;
@@ -33,7 +33,7 @@ function inShort(text: string): string {
   return sentence.length <= HELP_LENGTH ? sentence : `${sentence.slice(0, HELP_LENGTH - 3)}...`;
 }
 
-/** Lets commander read an unfinished line, whose last option may lack its value. */
+/** Parses an incomplete command line with commander. Its last option may lack a value. */
 function read(command: Command, words: readonly string[]): { operands: string[]; unknown: string[] } {
   const parse = (line: readonly string[]) => attempt(() => command.parseOptions([...line]));
   return parse(words) ?? parse(words.slice(0, -1)) ?? { operands: [], unknown: [] };
@@ -46,7 +46,7 @@ function descend(command: Command, words: readonly string[]): Pick<Position, 'co
   return inner === undefined ? { command, operands } : descend(inner, [...rest, ...unknown]);
 }
 
-/** Reading the words also fills `io.target`. Returns undefined for an unknown command. */
+/** Parsing also fills `io.target`. Returns undefined for an unknown command. */
 async function positionIn(word: string, words: readonly string[], io: CommandContext): Promise<Position | undefined> {
   const tool = await resolveName(word);
   const module = await COMMANDS.get(tool ?? '')?.();
@@ -63,7 +63,7 @@ async function positionIn(word: string, words: readonly string[], io: CommandCon
   const top = await root.addDeclared(module.command, io);
   const { command, operands } = descend(top, words);
   const options = [...command.options];
-  // Without a subcommand, the line may become that of a Kafka tool.
+  // Without a subcommand, the options of the Kafka tool with the same name are valid too.
   for (const name of command === top ? Object.keys(module.command.kafkaTools ?? {}) : [])
     options.push(...((await positionIn(name, [], io))?.options ?? []));
   return { tool, command, operands, options };

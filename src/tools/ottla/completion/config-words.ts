@@ -16,7 +16,7 @@ const VALUES_OF: Readonly<Record<string, readonly string[]>> = {
   'message.timestamp.type': ['CreateTime', 'LogAppendTime'],
 };
 
-/** The configs of each type of entity of kafka-configs, and those of a node's start. */
+/** The configs for each kafka-configs entity type. `node` stands for the static broker configs. */
 const CONFIGS_OF: Readonly<Record<string, readonly ConfigDefinition[]>> = {
   topic: TOPIC_CONFIGS,
   node: [...BROKER_TABLE.values()],
@@ -39,7 +39,7 @@ function entityOf({ tool, before }: ValuePlace): string {
   return tool === 'kafka-configs' ? (ENTITY.exec(` ${before.join(' ')} `)?.[1] ?? '') : '';
 }
 
-/** @param entity undefined when the line of a Kafka tool says it */
+/** @param entity undefined to infer the entity type from the command line */
 export function configWords(place: ValuePlace, entity: string | undefined, form: 'name' | 'name=value'): string[] {
   const { tool, before, begun } = place;
   // These options take several configs, with commas between them.

@@ -62,7 +62,7 @@ for name in ${names}
 end
 `;
 
-/** The script that adds completion to a shell. It calls this installation of ottla, so that no other version answers. */
+/** The completion script for a shell. It calls this installation of ottla, so that completions match its version. */
 export function shellScript(shell: Shell): string {
   const { program, args } = ottlaCommand();
   const command = [program, ...args].map(quoted).join(' ');

@@ -23,19 +23,19 @@ import { addressesOf, localClusters } from '../../targeting/local-default.ts';
 import { clusterNamesOf } from '../../targeting/named-cluster.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 
-/** The place of a value on a command line. */
+/** The command-line context of the value being completed. */
 export interface ValuePlace {
   readonly tool: string;
   /** The words before the value. */
   readonly before: readonly string[];
-  /** The part of the value that is typed. */
+  /** The part of the value typed so far. */
   readonly begun: string;
   readonly io: CommandContext;
 }
 
 /** A short timeout, because the user waits for the result of the Tab key. */
 const PATIENCE_MS = 500;
-/** Clients choose the names of groups. A shell would put any other name into the command line without quotes. */
+/** Only shell-safe names are suggested: clients choose group IDs, and the shell inserts a completion unquoted. */
 const PLAIN_NAME = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/@+,-]*$/u;
 
 type Names = (admin: KafkaClient) => Promise<string[]>;
@@ -63,7 +63,7 @@ function groupKindOf(tool: string): GroupKind | undefined {
   return tool.includes('consume') ? 'consumer' : undefined;
 }
 
-/** Reads names from the cluster that the command line refers to. Returns none when the cluster does not answer at once. */
+/** Reads names from the target cluster. Returns none unless the cluster responds quickly. */
 async function lookUp(names: Names, { io }: ValuePlace): Promise<string[]> {
   let admin: KafkaClient | undefined;
   try {
@@ -83,7 +83,7 @@ async function lookUp(names: Names, { io }: ValuePlace): Promise<string[]> {
     return [];
   } finally {
     admin?.close();
-    // The target gets no final check, whose warning would disturb the command line too.
+    // Skip the final check of the target, whose warning would also garble the command line.
     delete io.target.resolved;
   }
 }

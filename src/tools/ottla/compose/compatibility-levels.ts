@@ -9,8 +9,8 @@ import { registryUrl, type ServedRegistry } from './context.ts';
 const TIMEOUT_MS = 60_000;
 
 /**
- * Sets the level of compatibility that the variables of each registry ask for. A registry keeps a level that somebody has set
- * before, as a registry in a container does. Returns a text for each level that is not the one of the file.
+ * Sets the compatibility level configured by each schema registry's environment variables. As in a container, a level
+ * that was set explicitly before is kept. Returns a message for each level that differs from the compose file.
  */
 export async function setCompatibilityLevels(
   registries: readonly ServedRegistry[],
@@ -28,14 +28,14 @@ export async function setCompatibilityLevels(
   return problems;
 }
 
-/** Returns the reason why the registry has another level afterwards. */
+/** Returns the reason if the level was not set. */
 async function setLevel(registry: ServedRegistry, wanted: string): Promise<string | undefined> {
   const target = await httpTargetOf(registry);
   if ((await ask(target)).compatibilityLevel === wanted) return undefined;
-  // GET shows the default level, too. The answer to an empty change has only a level that was set.
+  // GET falls back to the default level. The response to an empty PUT contains only an explicitly set level.
   const { compatibility: own } = await ask(target, {});
   if (own === undefined) {
-    // The level of a container is the default of its other contexts, too.
+    // In a container, the configured level is also the default for other schema contexts.
     await ask(target, { compatibility: wanted }, '/config/:.__GLOBAL:');
     return (await ask(target, { compatibility: wanted })).message;
   }
@@ -49,7 +49,7 @@ interface RegistryAnswer {
   readonly message?: string;
 }
 
-/** Reads the settings of a registry, or makes a change. */
+/** GETs the registry's config, or PUTs `change`. */
 async function ask(target: HttpTarget, change?: object, path = '/config'): Promise<RegistryAnswer> {
   const put = change === undefined ? {} : { method: 'PUT', body: Buffer.from(JSON.stringify(change)) };
   return JSON.parse((await sendRequest(target, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;

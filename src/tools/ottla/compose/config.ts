@@ -40,14 +40,14 @@ export const config = defineSubcommand<ConfigOptions, ConfigJson>({
     const { name: _, ...sections } = file.document;
     // Each `$` is doubled, so that the output means the same when it is read as a compose file.
     const json: ConfigJson = JSON.parse(JSON.stringify({ name: file.project, ...sections }).replaceAll('$', '$$$$'));
-    // Docker prints the values of variables as texts.
+    // Docker prints environment values as strings.
     for (const service of format === 'json' ? Object.values(mapOf(mapOf(json)['services'])) : []) {
       const variables = mapOf(mapOf(service)['environment']);
       for (const [name, value] of Object.entries(variables)) if (value !== null) variables[name] = String(value);
     }
     if ((format ?? io.output) === 'json') return { json, text: JSON.stringify(json) };
     const { documentText } = await import('../../../cluster/compose/document/document.ts');
-    // YAML has the other control characters in escapes already, and these only within double quotes.
+    // The YAML writer escapes the other control characters, and emits these only inside double quotes.
     io.stdout.write(documentText(mapOf(json)).replaceAll(/[\x7f-\x9f]/g, unicodeEscape));
     return {};
   },

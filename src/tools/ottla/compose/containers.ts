@@ -1,4 +1,4 @@
-/** The advice of `up --containers`: how the other services of the file, in Docker, reach the brokers. */
+/** The hints of `up --containers`: how the compose file's other services, running in Docker, reach the brokers. */
 import { shellWord } from '../../../base/system/shell-word.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { registryPort } from '../../../cluster/compose/planning/schema-registry.ts';
@@ -9,7 +9,7 @@ import { containersText } from '../../instances/container-access.ts';
 import { allNodes, registriesOf, registryUrl } from './context.ts';
 import type { ProjectCluster } from './project.ts';
 
-/** The addresses inside the file's network, such as `kafka:29092`, whose port has the same meaning on this machine. */
+/** The addresses on the compose network, such as `kafka:29092`, whose port reaches the same service on this machine. */
 function keptAddresses(found: ProjectCluster, file: ComposeFile): string[] {
   const nodes = allNodes([found]);
   const ports = nodes.map(({ id }) => found.cluster.node(id).containerPort);
@@ -23,7 +23,7 @@ function keptAddresses(found: ProjectCluster, file: ComposeFile): string[] {
   return [...ofBrokers, ...ofRegistries];
 }
 
-/** Undefined for a cluster without `--containers`. `notRun` names the services that are left to Docker. */
+/** Undefined for a cluster without `--containers`. `dockerServices` are the services that ottla does not run. */
 export function composeContainers(
   found: ProjectCluster,
   file: ComposeFile,

@@ -26,7 +26,10 @@ export interface ComposeOptions {
 
 export interface ComposeContext {
   readonly io: CommandContext;
-  /** True when -f, --data-dir or --output follows the subcommand. `ps` and `down` then print the JSON of the release 0.1.0. */
+  /**
+   * True when -f, --data-dir or --output follows the subcommand. `ps` and `down` then print the JSON format of version
+   * 0.1.0.
+   */
   readonly hasLateOptions: boolean;
   readonly environment: ClusterEnvironment;
   readonly lifecycle: LifecycleContext;
@@ -42,14 +45,16 @@ export interface ServiceNode {
   readonly of: ProjectCluster;
 }
 
-/** A schema registry of the file, and the broker that serves it. */
+/** A schema registry service of the compose file, and the broker that hosts it. */
 export interface ServedRegistry {
   readonly service: string;
   readonly port: number;
   readonly broker: ServiceNode;
 }
 
-/** The protocol of the listener that protects the port of a registry: the first one with SASL, else the first one with TLS. */
+/**
+ * The security protocol of a registry's port: that of the broker's first SASL listener, else of its first TLS listener.
+ */
 export function registryProtocol({ service, broker }: ServedRegistry): string {
   const { listeners = [], openRegistries = [] } = broker.of.cluster.node(broker.id);
   const protocols = openRegistries.includes(service) ? [] : listeners.map(({ securityProtocol }) => securityProtocol);
@@ -69,7 +74,6 @@ export function registriesOf(nodes: readonly ServiceNode[], names: readonly stri
   );
 }
 
-/** All nodes of some clusters. */
 export function allNodes(clusters: readonly ProjectCluster[]): ServiceNode[] {
   return clusters.flatMap((of) => [...of.serviceNames].map(([id, service]): ServiceNode => ({ service, id, of })));
 }
@@ -87,7 +91,10 @@ export function nodesOf({ project, file }: ComposeContext, names: readonly strin
   return file === undefined ? all : all.filter(({ service }) => file.services.some(({ name }) => name === service));
 }
 
-/** The same for subcommands that act on processes. A schema registry has none of its own, so it needs its broker. */
+/**
+ * Like `nodesOf`, for subcommands that act on processes. A schema registry runs inside its broker, so the broker must
+ * be named too.
+ */
 export function processesOf(context: ComposeContext, names: readonly string[]): ServiceNode[] {
   const nodes = nodesOf(context, names);
   const served = registriesOf(allNodes(context.project.clusters()));
@@ -98,7 +105,7 @@ export function processesOf(context: ComposeContext, names: readonly string[]): 
   throw new CommandError('INSTANCE_ERROR', `${service} runs inside the broker ${broker.service}`, { hint });
 }
 
-/** The same, but there must be at least one. */
+/** Like `processesOf`, but throws if there is no node. */
 export function startedNodes(context: ComposeContext, names: readonly string[]): ServiceNode[] {
   const nodes = processesOf(context, names);
   if (nodes.length > 0) return nodes;
@@ -126,7 +133,9 @@ export function instanceOfProject({ project, io }: ComposeContext): LocalInstanc
   );
 }
 
-/** Calls a function of the lifecycle for each cluster of some nodes. It gets no ids for a whole cluster. */
+/**
+ * Runs a lifecycle action once per cluster of `nodes`. `ids` is undefined when all of a cluster's nodes are included.
+ */
 export async function forEachCluster(
   nodes: readonly ServiceNode[],
   { lifecycle }: ComposeContext,
@@ -151,7 +160,7 @@ export function portsInUse(node: ServiceNode): number[] {
   return isRunning(node) ? portsOf(node.of.cluster.node(node.id)) : [];
 }
 
-/** The warnings may have names from the file, so each stays one line. */
+/** Each warning is escaped to one line, because it may contain names from the compose file. */
 export function warnAll(io: CommandContext, warnings: readonly string[]): void {
   for (const warning of warnings) warn(io, safeLine(warning));
 }

@@ -54,7 +54,8 @@ async function takeDown(
   const all = project.clusters();
   const named = processesOf(context, services);
   const nodesIn = ({ directory }: ProjectCluster) => named.filter(({ of }) => of.directory === directory);
-  // Without names, --remove-orphans takes everything. With names, it adds only the clusters that the file does not have.
+  // Without service names, --remove-orphans removes every cluster. With names, it adds only the clusters that are no
+  // longer in the file.
   const orphans = !removeOrphans ? [] : services.length === 0 ? all : orphansOf(context);
   const isWhole = (cluster: ProjectCluster): boolean =>
     nodesIn(cluster).length === cluster.spec.nodes.length ||

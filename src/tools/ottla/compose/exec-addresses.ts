@@ -1,4 +1,4 @@
-/** Translates the addresses in the arguments of `ottla compose exec`, which are written for the network of the containers. */
+/** Translates container-network addresses in the arguments of `ottla compose exec` to host addresses. */
 import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
 import { pathHere } from '../../../cluster/compose/document/mounts.ts';
 import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
@@ -11,7 +11,7 @@ const ADDRESS_PROPERTY = /(?<=^(?:--[\w.-]+=)?bootstrap\.servers=).*/;
 const REGISTRY_PROPERTY = /(?<=^(?:--[\w.-]+=)?schema\.registry\.url=).*/;
 const SCHEMA_FILE_PROPERTY = /(?<=^(?:--[\w.-]+=)?(?:key|value)\.schema\.file=).*/;
 
-/** Makes two words of `--option=value`, for the options that are changed. */
+/** Splits `--option=value` into two arguments, for the options that get rewritten. */
 export function splitOptions(args: readonly string[]): string[] {
   return args.flatMap((arg) => {
     const [, option = '', value = ''] = /^(--?[\w.-]+)=(.*)$/s.exec(arg) ?? [];

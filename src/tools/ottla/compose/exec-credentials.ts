@@ -1,4 +1,4 @@
-/** The user of a tool that `ottla compose exec` runs. */
+/** Chooses the credentials of a tool that `ottla compose exec` runs. */
 
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,9 +16,12 @@ import type { ComposeContext } from './context.ts';
 export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
 
 export interface Credentials {
-  /** The arguments of the tool, with a file of client settings that exists here, or without one. */
+  /** The tool's arguments, with the client config option pointing to a file on the host, or removed. */
   readonly words: readonly string[];
-  /** True when the tool uses a listener of the file with its own settings; false when it is the launcher, a super user. */
+  /**
+   * True when the tool connects to a listener of the compose file with its own config; false when it authenticates as
+   * the launcher's super user.
+   */
   readonly isOwn: boolean;
   /** The value of OTTLA_COMMAND_CONFIG. */
   readonly commandConfig: string;
@@ -30,11 +33,14 @@ interface ExecTarget {
   readonly context: ComposeContext;
   readonly service: string;
   readonly cluster: Cluster;
-  /** False when the tool names a listener that is not open here. */
+  /** False when the tool targets a listener that is not exposed on the host. */
   readonly isServed: boolean;
 }
 
-/** A tool keeps the credentials that its arguments have, if its listener is open here. Otherwise it is a super user. */
+/**
+ * A tool keeps the credentials in its arguments if its listener is exposed on the host. Otherwise it runs as a super
+ * user.
+ */
 export function credentialsOf(
   words: readonly string[],
   { context, service, cluster, isServed }: ExecTarget,
@@ -62,7 +68,7 @@ export function credentialsOf(
   const settings = readSettingsFile(path, io);
   for (const [name, value] of settings) {
     if (name.endsWith('.location')) settings.set(name, here(value) ?? value);
-    // The listener of an open cluster has no authentication, even when the listener that the tool names has it.
+    // An unsecured cluster has no authentication, even if the compose file configures it for the tool's listener.
     if (!isSecured && name === 'security.protocol') settings.delete(name);
   }
   // The certificate names a container, and the tool connects to localhost. Its signature is still checked.

@@ -60,7 +60,7 @@ function toolScript(name: string, { service, options }: Shell, cwd: string): str
   return `#!/bin/sh\ncd ${quoted(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${quoted(service)} ${name} "$@"\n`;
 }
 
-/** Only `cd` and the tools' own names can have the absolute paths of a container. */
+/** Absolute container paths are emulated only for `cd` and for the tools themselves. */
 function startupScript(tools: readonly string[], { service, options }: Shell): string {
   const paths = [...KAFKA_HOMES.map((home) => `/${home}/bin`), '/usr/bin', '/bin'].flatMap((bin) =>
     tools.map((name) => `${bin}/${name}`),
@@ -96,7 +96,7 @@ function filesOf(shell: Shell, cwd: string): Map<string, string> {
   return files;
 }
 
-/** Files that the user has made or changed stay. */
+/** Keeps files that the user has created or modified. */
 function removeUnchanged(root: string, files: ReadonlyMap<string, string>): void {
   for (const [name, text] of files) {
     const path = join(root, name);

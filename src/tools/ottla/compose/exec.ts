@@ -18,7 +18,10 @@ import { defineSubcommand } from './subcommand.ts';
 const IGNORED = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user> | -e, --env <env>';
 
 interface ExecOptions extends ShellOptions {
-  /** The tools of a shell find the project where the shell was opened, and then run here. */
+  /**
+   * The tool's working directory. A shell's tool wrappers resolve the project in the directory where the shell was
+   * opened, then run in this one.
+   */
   readonly toolDirectory?: string;
 }
 
@@ -62,8 +65,8 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
 });
 
 /**
- * Runs a Kafka tool, or a shell with the tools, as if in the container of a service. The tools are ottla's own, and get the addresses on
- * this machine in place of those of the compose file. Resolves to the exit code.
+ * Runs a Kafka tool, or a shell with the tools, as if in the container of a service. The tools are ottla's
+ * implementations, and addresses from the compose file are translated to host addresses. Resolves to the exit code.
  */
 async function runCommand(
   context: ComposeContext,
@@ -108,7 +111,7 @@ async function runCommand(
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
   if (tool === undefined) return (await import('./exec-shell.ts')).openShell({ service, options, example, env }, io);
   const { program, args: first } = ottlaCommand();
-  // ZooKeeper is no service here, so a line that names only that gets the brokers too.
+  // ottla runs no ZooKeeper, so a command that only has a ZooKeeper address also gets --bootstrap-server.
   const leading = address === undefined && namesZooKeeper(tool.name, words) ? ['--bootstrap-server', brokers] : [];
   const args = [...first, ...leading, tool.name, ...addressesHere(credentials, context, service)];
   const child = startCommand(program, args, { cwd: io.cwd, env });
@@ -120,7 +123,7 @@ function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {
   return /^(?:ba|a|da|z)?sh$/.test(basename(name)) && flags.every((flag) => /^(?:-[il]+|--login)$/.test(flag));
 }
 
-/** Of the script in `sh -c`, only the tool runs. */
+/** True if an `sh -c` script redirects the tool's input. That cannot work, because only the tool itself is run. */
 function redirectsInput([name = '', ...args]: readonly string[]): boolean {
   const unquoted = args.join(' ').replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\|\|/gs, '');
   return isInteractiveShell([name]) && /<|\|.*console-producer/s.test(unquoted);

@@ -1,6 +1,6 @@
 /**
- * Recognizes the compose projects of the release 0.1.0. It stored a project under its name alone, with the services of its file
- * but without its directory. So only the services show whether such data belongs to a file.
+ * Recognizes compose projects created by version 0.1.0, which stored a project under its name alone, with its services
+ * but without its directory. Only the services can therefore match such data to a compose file.
  */
 import { basename } from 'node:path';
 import { imageName } from '../../../cluster/compose/container/images.ts';
@@ -13,7 +13,7 @@ function notedServices(noted: unknown): readonly NotedService[] {
   return Array.isArray(noted) ? noted : [];
 }
 
-/** The name that the release gave a project. It did not read COMPOSE_PROJECT_NAME, and it kept a leading `_` or `-`. */
+/** The project name as version 0.1.0 derived it: ignoring COMPOSE_PROJECT_NAME, and keeping a leading `_` or `-`. */
 export function plainProjectName({ document: { name }, folder }: ComposeFile): string {
   return (typeof name === 'string' ? name : basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'compose';
 }
@@ -26,8 +26,8 @@ export function areSameServices(noted: unknown, services: readonly ComposeServic
 }
 
 /**
- * True when the file still has one of the noted brokers. Many projects call their broker `kafka`, so the name is not enough: the
- * service must also publish one of the same ports, or have the same image and settings.
+ * True when the file still has one of the stored brokers. Many projects call their broker `kafka`, so the name is not
+ * enough: the service must also publish one of the same ports, or have the same image and settings.
  */
 export function hasSameBroker(
   noted: unknown,

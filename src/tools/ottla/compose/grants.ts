@@ -1,4 +1,4 @@
-/** The users, ACLs and quotas that a compose file creates. */
+/** Applies the grants of a compose file: the SCRAM users, ACLs and quotas that its services create. */
 import { execFile } from 'node:child_process';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import type { ComposePlan } from '../../../cluster/compose/planning/plan.ts';
@@ -12,7 +12,7 @@ import type { ScramUser } from '../../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
 import { addressHere, type ProjectCluster, writeNotes } from './project.ts';
 
-/** Stores the users, then the ACLs and quotas. Returns a text about removed users, and one for each command that failed. */
+/** Stores the users, then the ACLs and quotas. Returns messages about removed users and failed commands. */
 export async function createGrants(
   { grants, grantors }: ComposePlan,
   file: ComposeFile,
@@ -47,7 +47,10 @@ function grantsOf(
   );
 }
 
-/** The removed users and the passwords of those who stay. They must count before a restarted broker serves its first client. */
+/**
+ * The removed users, and the passwords of the remaining ones. These must take effect before a restarted broker serves
+ * its first client.
+ */
 export function formerUserChanges(
   found: ProjectCluster,
   { grants, grantors }: ComposePlan,
@@ -91,7 +94,7 @@ function usersOfFile(
   return { users: grants.flatMap((grant) => grant.users), removed, now };
 }
 
-/** Runs a tool as the launcher. Resolves to the reason of a failure. */
+/** Runs a tool with the launcher's credentials. Resolves to the error message if it fails. */
 function runTool({ spec, layout }: Cluster, command: readonly string[]): Promise<string | undefined> {
   const { program, args } = ottlaCommand();
   const commandConfig = spec.security === undefined ? '' : clientFilesIn(layout.directory).commandConfig;

@@ -15,23 +15,23 @@ import { instanceIn } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
 
-/** Notes about a cluster, stored beside it in compose.json. */
+/** Compose metadata of a cluster, stored in compose.json in its directory. */
 export interface ClusterNotes {
   /** This field must come first: the start of the file identifies it as ottla's. */
   readonly keepsData: boolean | 'always';
   /** The name of each service, by node ID. */
   readonly serviceNames: Readonly<Record<string, string>>;
-  /** The name and the directory of the project. The release 0.1.0 stored the services instead. */
+  /** The project's name and directory (`folder`). Version 0.1.0 stored `services` instead. */
   readonly project?: string;
   readonly folder?: string;
   readonly services?: unknown;
   readonly quorum?: readonly string[];
-  /** The `--zookeeper` addresses that mean this cluster. The releases up to 0.6.0 did not write this. */
+  /** The `--zookeeper` addresses that refer to this cluster. Not written up to version 0.6.0. */
   readonly zooKeeper?: readonly string[];
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
   /** The SCRAM users that `up` has stored. */
   readonly users?: readonly UserOfFile[];
-  /** True when the ids and roles in a mounted server.properties count. The releases up to 0.2.0 did not write this. */
+  /** True when the node IDs and roles in a mounted server.properties apply. Not written up to version 0.2.0. */
   readonly hasMountedQuorum?: boolean;
 }
 
@@ -46,7 +46,6 @@ export function writeNotes({ layout }: Cluster, notes: ClusterNotes): void {
   nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(notes));
 }
 
-/** A cluster of a project. */
 export interface ProjectCluster extends FormerCluster {
   readonly directory: string;
   readonly cluster: Cluster;
@@ -58,7 +57,7 @@ export function projectsDirectory(dataDir: string | undefined, io: CommandContex
   return dataDir === undefined ? requireDefaultDirectory('compose', io.env) : resolve(io.cwd, dataDir);
 }
 
-/** Finds the clusters in a directory. `isWanted` filters by the name of the cluster's directory. */
+/** Finds the clusters in a directory. `matches` filters by the name of the cluster's directory. */
 export function findClusters(
   folder: string,
   environment: ClusterEnvironment,
@@ -120,11 +119,13 @@ export class ComposeProject {
     return [...this.#withPlainName().filter((found) => this.#owns(found, own)), ...own];
   }
 
-  /** The clusters that may be this project's but are not used, because they have another name or no directory. */
+  /**
+   * Unused clusters that may belong to this project: stored under another project name, or without a project directory.
+   */
   unclaimed(): ProjectCluster[] {
     const used = this.clusters().map(({ directory }) => directory);
     const key = basename(this.#base).slice(-9);
-    // The project's name has changed, or it is read differently than before.
+    // The project was renamed, or its name is now derived differently.
     const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(key);
     return [
       ...this.#withPlainName().filter(({ notes }) => !notes.project),
@@ -132,7 +133,7 @@ export class ComposeProject {
     ].filter(({ directory }) => !used.includes(directory));
   }
 
-  /** The clusters whose directory has a name without a key. The release 0.1.0 stored every project in that way. */
+  /** The clusters whose directory name has no hash suffix, which is how version 0.1.0 stored every project. */
   #withPlainName(): ProjectCluster[] {
     const names = [this.name, this.#file && plainProjectName(this.#file)];
     const isWanted = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
@@ -180,7 +181,7 @@ export class ComposeProject {
   }
 }
 
-/** Stops clusters and removes the data that is not kept in a volume. Returns a sentence about the result. */
+/** Stops clusters and removes the data that is not in a volume. Returns a summary message. */
 export async function removeClusters(
   clusters: readonly ProjectCluster[],
   removesVolumes: boolean,
@@ -209,9 +210,9 @@ export async function removeClusters(
 /** The address of a broker on this machine. */
 export interface FoundAddress {
   readonly address: string;
-  /** False when the file's listener is not open here; `address` is then that of another one. */
+  /** False when the compose file's listener is not exposed on the host; `address` is then that of another listener. */
   readonly isServed: boolean;
-  /** The listener of the same broker for the launcher. */
+  /** The same broker's internal listener, used by the launcher. */
   readonly internal: string;
   readonly cluster: Cluster;
 }

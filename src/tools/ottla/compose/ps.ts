@@ -68,13 +68,13 @@ export const ls = defineSubcommand({
     const rows = json.map(({ name, running, nodes, bootstrapServers, folder }) => {
       return [name, running === 0 ? 'stopped' : `running(${running}/${nodes})`, bootstrapServers, folder ?? '-'];
     });
-    // A pipe keeps the released title.
+    // Piped output keeps the old column title for compatibility.
     const titles = ['Name', 'Status', 'Brokers', io.terminal.stdout ? 'Directory' : 'Folder'];
     return { json, view: () => tableText(titles, rows, io) };
   },
 });
 
-/** The ports on this machine, by the ports of the container. */
+/** Maps container ports to host ports. */
 function portsOf(context: ComposeContext, service: string): Readonly<Record<string, number>> {
   const [served] = registriesOf(nodesOf(context, []), [service]);
   if (served === undefined) return startedNodes(context, [service])[0]?.of.notes.addresses?.[service]?.ports ?? {};

@@ -55,7 +55,7 @@ export interface UpOptions extends StartFlags {
   readonly start?: boolean;
   readonly forceRecreate?: boolean;
   readonly removeOrphans?: boolean;
-  /** True when it is an error that a named service is not run. */
+  /** Fail if ottla cannot run one of the named services. */
   readonly mustRun?: boolean;
 }
 
@@ -72,7 +72,8 @@ interface Started {
  */
 export async function up(context: ComposeContext, services: readonly string[], options: UpOptions): Promise<undefined> {
   const { io, project } = context;
-  // Ctrl-C stays handled between the ready lines and the foreground. Otherwise it would leave the brokers running.
+  // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
+  // running.
   await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
     const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isRequested);
     const clusters = await withLauncherLock(project.directory, io.clock, isRequested, start);
@@ -133,7 +134,9 @@ async function planFor(
   return { file, plan };
 }
 
-/** A restarted container would read its mounted files again, and a broker here does not. */
+/**
+ * Warns about unapplied changes: a restarted container would reread its mounted files, but an ottla broker does not.
+ */
 export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
   const { io } = context;
   if (context.file === undefined) return;
@@ -216,7 +219,7 @@ async function startAll(
   return clusters;
 }
 
-/** Tells about data that is stored without the directory of its project: `up` takes it now, or starts without it. */
+/** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */
 function notesOnOldData({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
   const taken = planned.flatMap(({ former }) => (former && former.notes.project === undefined ? [former] : []));
   const left = planned.some(({ former }) => former === undefined) ? project.unclaimed() : [];
@@ -286,7 +289,7 @@ async function startOne(
     if (restarting.length === former.spec.nodes.length) await former.cluster.stop();
     else await Promise.all(restarting.map((id) => former.cluster.stopNode(id)));
   }
-  // Like the file, the variables are read anew when all nodes start.
+  // Like the compose file, the environment variables are reread when all nodes start.
   const variables = running.length > restarting.length ? former?.spec.variables : undefined;
   const found = context.project.write({ ...planned, spec: { ...spec, variables } });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
@@ -299,7 +302,10 @@ async function startOne(
 
 const warningsOfNode = ({ id, of }: ServiceNode) => of.cluster.launches.get(id)?.eventsOf('message') ?? [];
 
-/** Warnings about unknown properties, because nobody reads the brokers' logs. Equal warnings share a line. */
+/**
+ * Surfaces the brokers' warnings about unknown properties, which would go unnoticed in their logs. Identical warnings
+ * share a line.
+ */
 function warningsOf(clusters: readonly ProjectCluster[]): string[] {
   const unknownIn = (node: ServiceNode): string =>
     warningsOfNode(node)

@@ -43,7 +43,7 @@ const restartNodes: Change = async (nodes, context, names) => {
   await forEachCluster(nodes, context, restartInstance);
   await (await import('./start-project.ts')).warnOfChanges(context, names);
   const { spreadLeaders } = await import('../../../cluster/leaders.ts');
-  // The start of a whole cluster has done this.
+  // Starting a whole cluster already rebalances the leaders.
   for (const [{ cluster }, own] of groupBy(nodes, ({ of }) => of))
     if (own.length < cluster.nodes.length) await spreadLeaders(cluster);
 };

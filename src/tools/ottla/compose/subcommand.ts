@@ -22,7 +22,10 @@ interface Subcommand<Options, Json> extends Omit<CommandDeclaration, 'run'> {
 
 export const SERVICES = { '[services...]': 'Service names (default: all)' };
 
-/** The working directory names the project, as with Docker. A user who has selected another instance is told so. */
+/**
+ * As with Docker, the working directory determines the project. Prints a notice if the user has selected another
+ * instance.
+ */
 async function announceProject({ io, project }: ComposeContext): Promise<void> {
   const { localInstances } = await import('../../../instances/instances.ts');
   const { announceInstance, otherSelected } = await import('../../instances/choose-instance.ts');

@@ -41,7 +41,7 @@ interface Change {
   readonly resourceType: Resource['kind'];
   /** `default` for the cluster-wide default of the brokers. */
   readonly resourceName: string;
-  /** The changes that are done. A config that was unset is null, and a sensitive value is `(hidden)`. */
+  /** The applied changes. A config that was unset is null, and a sensitive value is `(hidden)`. */
   readonly configs: Record<string, string | null>;
 }
 
@@ -50,7 +50,7 @@ function isSecret(name: string, entries: readonly ConfigEntry[] = []): boolean {
   return isPassword || isSecretProperty(name) || entries.some((entry) => entry.name === name && entry.isSensitive);
 }
 
-/** A change never guesses its resource. A first word that is a topic gets the right line as a hint. */
+/** A change never infers its resource. If the first argument is a topic, the hint shows the corrected command. */
 function resourceToChange(session: Session, subcommand: string): Resource {
   const {
     io,
@@ -72,7 +72,7 @@ function resourceToChange(session: Session, subcommand: string): Resource {
   );
 }
 
-/** @param described the line for a change that is done, the values that JSON may show, and the hint for a rejected config */
+/** @param summary the success message, the values that JSON may show, and the hint for a rejected config */
 async function apply(
   session: Session,
   resource: Resource,
@@ -117,7 +117,7 @@ async function setConfigs(session: Session) {
   const { io } = session;
   const resource = resourceToChange(session, 'set');
   const { names: others, typed } = splitConfigs(session.names);
-  // The word may be the value of a secret, so it is not shown.
+  // The argument may be a secret value, so it is not echoed.
   if (others.length > 0) throw usageError('each config must be NAME=VALUE, without blanks around the =');
   const entries = await existingConfigs(session, resource);
   const unknown = [...typed.keys()].filter((name) => !isKnownConfig(name, resource, entries));

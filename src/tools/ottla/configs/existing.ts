@@ -1,4 +1,4 @@
-/** Reads the configs of a resource, and knows the names that it can have. */
+/** Describes the configs of a resource, and validates config names. */
 import { closest } from '../../../base/text/closest.ts';
 import {
   type ConfigEntry,
@@ -17,14 +17,14 @@ import { isClusterDefault, type Resource, resourceText } from './resource.ts';
 
 const TYPES = { topic: ConfigResourceType.TOPIC, broker: ConfigResourceType.BROKER, group: ConfigResourceType.GROUP };
 const TABLES = { topic: TOPIC_TABLE, broker: BROKER_TABLE, group: GROUP_TABLE };
-/** The errors with which older brokers answer for a type of resource that they do not know. */
+/** The errors that older brokers return for an unknown resource type. */
 const UNKNOWN_TYPE: readonly string[] = ['INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'UNKNOWN_SERVER_ERROR'];
 
 export function configResourceOf(resource: Resource): ConfigResource {
   return { type: TYPES[resource.kind], name: isClusterDefault(resource) ? '' : resource.name };
 }
 
-/** AlterConfigs includes DescribeConfigs, so a change names only that permission. */
+/** AlterConfigs implies DescribeConfigs, so a change requires only that permission. */
 export function permissionFor(resource: Resource, writes: boolean): string {
   return `${writes ? 'Alter' : 'Describe'}Configs on ${resource.kind === 'broker' ? 'the cluster' : resourceText(resource)}`;
 }

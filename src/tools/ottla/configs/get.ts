@@ -19,7 +19,7 @@ import {
   resourceText,
 } from './resource.ts';
 
-/** The sources, from the one that wins to the one that loses. */
+/** Config sources, in order of precedence. */
 const SOURCES = [
   [ConfigSource.DYNAMIC_TOPIC_CONFIG, 'topic'],
   [ConfigSource.DYNAMIC_GROUP_CONFIG, 'group'],
@@ -56,7 +56,7 @@ function configOf(entry: ConfigEntry): Config {
   };
 }
 
-/** On a terminal, a number of ms or bytes also gets its usual unit. */
+/** On a terminal, durations and sizes are also shown in human-readable units. */
 function rowOf({ name, value, source, isSensitive }: Config, isTerminal: boolean): string[] {
   const { understood } = isTerminal && Number(value) >= 1000 ? configRemarks(name, value ?? '') : {};
   const text = isSensitive ? '(hidden)' : value === null ? '-' : value || '""';
@@ -64,7 +64,7 @@ function rowOf({ name, value, source, isSensitive }: Config, isTerminal: boolean
   return [name, understood === undefined ? text : `${text} (${understood})`, from];
 }
 
-/** Without an option, a first word that is a topic names it, as in `ottla config get orders retention.ms`. */
+/** Without a resource option, the first argument may name a topic, as in `ottla config get orders retention.ms`. */
 function selection(session: AdminSession<ConfigOptions>): { resource: Resource; names: readonly string[] } {
   const { look, names, options } = session;
   const resource = namedResource(options);
@@ -106,7 +106,7 @@ async function getConfigs(session: AdminSession<ConfigOptions>) {
     ...(rows.length === 0 ? [empty] : []),
     ...(isClusterDefault(resource) && io.terminal.stdout ? ['--broker ID shows all values that a broker uses.'] : []),
   ];
-  // A value that was asked for by name is not cut.
+  // A value requested by name is not truncated.
   const width = names.length > 0 && !names.some(isPattern) ? undefined : widthOf(io);
   return {
     json,

@@ -34,7 +34,7 @@ import type { ConsumeSession, Run } from './session.ts';
 import { planOf, withGroupOfSetting } from './settings.ts';
 import { type Source, withinBounds } from './sources.ts';
 
-/** Limits the memory that a slow reader of many partitions takes. */
+/** Bounds the fetch buffer when many partitions are consumed and the output is slow. */
 const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
 /** `--tail` merges all partitions, so it waits longer for a missing one. */
 const TAIL_GRACE_MS = 5000;
@@ -179,7 +179,7 @@ async function watchTopics({ options, choice, reading, warn }: Run, client: Kafk
     if (missing !== undefined && (choice.names.includes(topic) || count === most))
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', missingPartitionText(topic, missing, count));
   }
-  // A reassignment may take the replica away later.
+  // A reassignment may remove the replica later.
   const checkReplica = (): void => {
     const text = replica === undefined ? undefined : missingReplicaText(client, watch.partitions, replica);
     if (text !== undefined) reading.failAfterFetched(new CommandError('REPLICA_NOT_AVAILABLE', text));

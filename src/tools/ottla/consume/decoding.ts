@@ -15,21 +15,21 @@ import {
   type VisitReadRecord,
 } from './sources.ts';
 
-/** Binary data can look as if each record had another schema. */
+/** Arbitrary binary data can look like a different schema ID in every record. */
 const MAX_WARNINGS = 20;
 const PARTS = ['key', 'value'] as const;
 
 export interface DecodingOptions {
   readonly files: SchemaFiles;
-  /** Opens the registry. It is called with the first record that may name a schema. */
+  /** Connects to the schema registry. Called for the first record that may have a schema ID. */
   readonly openDecoder: () => Promise<RecordDecoder>;
   /** Receives the reason why records are shown as bytes, once for each schema. */
   readonly warn: (text: string) => void;
 }
 
-/** Shows keys and values as JSON when they have a schema: that of a file, or the one that they name. All others stay as they are. */
+/** Decodes keys and values to JSON, using a schema file or the record's schema ID. Others pass through unchanged. */
 export class SchemaDecoding {
-  /** The record that was read and not passed on yet, because its schema is being looked up. A group must not commit it. */
+  /** A fetched record that is held back while its schema is looked up. A consumer group must not commit its offset. */
   waiting: ShownRecord | undefined;
   readonly #options: DecodingOptions;
   readonly #hasFiles: boolean;
@@ -46,7 +46,10 @@ export class SchemaDecoding {
     this.#hasFiles = (options.files.key ?? options.files.value) !== undefined;
   }
 
-  /** A source with the decoded records of another one. Its poll rejects when a registry over HTTP fails. */
+  /**
+   * Wraps a source so that it yields decoded records. Its poll rejects when a request to a remote schema registry
+   * fails.
+   */
   of(source: Source): Source {
     return {
       isAtEnd: () => this.waiting === undefined && source.isAtEnd(),
@@ -122,7 +125,7 @@ export class SchemaDecoding {
     };
   }
 
-  /** Undefined when a key or value has no schema, or does not fit it. */
+  /** Undefined when a key or value has no schema, or does not match it. */
   #partOf(
     record: ReadRecord,
     part: Part,
@@ -204,7 +207,7 @@ export class SchemaDecoding {
     const subject = `${record.topic}-${part}`;
     const name = schemaHeaderIn(record.headers, part) ?? record[part];
     const kind = `${subject} ${id}`;
-    // A GUID, which begins with a one, means the same in all contexts.
+    // A GUID (magic byte 1) is unique across all schema contexts.
     if (name?.[0] !== 0 || this.#compared.has(kind)) return;
     this.#compared.add(kind);
     const rival = decoder.source.rivalOf?.({ id, guid }, subject);

@@ -6,7 +6,7 @@ export type Filter = (record: ShownRecord) => boolean;
 
 function keyFilter(key: string): Filter {
   const plain = Buffer.from(key);
-  // A text that was written with a schema is JSON here.
+  // A string key that was serialized with a schema has been decoded to JSON by now.
   const decoded = Buffer.from(JSON.stringify(key));
   const search = new ByteSearch(plain);
   return (record) => {

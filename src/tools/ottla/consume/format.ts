@@ -10,7 +10,7 @@ import type { ShownRecord } from './sources.ts';
 const TOKENS = ['t', 'p', 'o', 'T', 'k', 's', 'v', 'h', 'K', 'S', 'V', 'R'] as const;
 type Token = (typeof TOKENS)[number];
 
-/** A token, and the text that stands before it. The last piece has only text. */
+/** A token and the literal text before it. The last segment has only text. */
 interface Piece {
   readonly text: Buffer;
   readonly token: Token | undefined;
@@ -19,7 +19,7 @@ interface Piece {
 /** A parsed `--format`. */
 export interface Format {
   readonly pieces: readonly Piece[];
-  /** Warnings about parts that are printed as kcat prints them, but were probably meant otherwise. */
+  /** Warnings about parts that are printed as in kcat, but probably not as the user intended. */
   readonly warnings: readonly string[];
 }
 
@@ -28,13 +28,13 @@ export const TOKENS_TEXT =
 
 const NAMED_ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 /**
- * A number in hex, octal or decimal, another escape, or plain text. kcat passes the digits to C's `strtoul`, but only if the first one
- * is 0 to 9. So a number takes all digits that follow, and `\xff` is none.
+ * A numeric escape in hex, octal or decimal, another escape, or plain text. kcat passes the digits to C's `strtoul`,
+ * but only if the first one is 0 to 9. So a numeric escape consumes all following digits, and `\xff` is not one.
  */
 const TEXT_PART =
   /\\(?:x?0[xX]([\da-fA-F]+)|x(\d[\da-fA-F]*)|(0[0-7]*)|(\d+)|x([a-fA-F][\da-fA-F])|x(.?)|(.))|([^\\]+|\\)/gsu;
 const LARGEST_IN_C = 2n ** 64n - 1n;
-/** Braces behind a token. In rpk they change how the token is printed; kcat prints them as text. */
+/** Braces after a token. In rpk they change how the token is printed; kcat prints them as text. */
 const BRACES = /^\{(?:(\w+)\}|(unpack|go|strftime)\W|%[kvKV])/;
 const MODIFIER_OF_RPK = /^(?:hex\d*|base64(?:raw)?|(?:big|little)\d+|ascii|number|byte|bool|json)$/i;
 
@@ -60,7 +60,7 @@ function checkBraces(token: Token, following: string, warnings: Set<string>): vo
   const [found, word, layout] = BRACES.exec(following) ?? [];
   if (found === undefined || (word === undefined && layout === undefined && token !== 'h')) return;
   const named = safeLine(`%${token}${word === undefined ? '{…}' : found}`);
-  // kcat has no %v and %V, so no pattern of kcat has braces behind them.
+  // kcat has no %v or %V, so braces after them cannot come from a kcat pattern.
   if (word !== undefined && !MODIFIER_OF_RPK.test(word) && token !== 'v' && token !== 'V') {
     warnings.add(`the braces of ${named} are printed as text; write \\{ to confirm that`);
     return;
@@ -70,7 +70,7 @@ function checkBraces(token: Token, following: string, warnings: Set<string>): vo
   );
 }
 
-/** Parses `--format`. The word `json` is rpk's way to say `--output json`. */
+/** Parses `--format`. As in rpk, `json` is equivalent to `--output json`. */
 export function parseFormat(pattern: string): Format | 'json' {
   if (pattern === 'json') return pattern;
   const warnings = new Set<string>();

@@ -8,11 +8,11 @@ import { type ConsumeOptions, isEnding } from './options.ts';
 import { outsideTexts } from './partitions/messages.ts';
 import type { ConsumeSession } from './session.ts';
 
-/** Above this number of records, the introduction suggests a way to see fewer. */
+/** Above this number of records, the banner suggests `--tail`. */
 const MANY_RECORDS = 50;
 const MAX_NAMED_TOPICS = 8;
 
-/** Repeats `--since` and `--until` as they were understood; empty without them. */
+/** Echoes `--since` and `--until` as parsed; empty without them. */
 function timesText({ since, until }: ConsumeOptions): string {
   return [since && `since ${since.understood}`, until && `before ${until.understood}`].filter(Boolean).join(' and ');
 }
@@ -27,7 +27,7 @@ function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: 
   return recordCount > MANY_RECORDS ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
 }
 
-/** Tells a person which records will be shown and how the command ends. */
+/** Describes which records will be shown and how the command ends. */
 function introduction(
   whole: readonly OffsetRange[],
   unavailableCount: number,
@@ -62,7 +62,10 @@ export async function introduce(session: ConsumeSession, whole: readonly OffsetR
     void watchOpenTransactions(client.apart, () => [...lookup.ranges.values()], io);
 }
 
-/** Warns of an offset outside the logs, and of open transactions, before which a backup ends. */
+/**
+ * Warns about an out-of-range `--offset`, and about open transactions, which make `--exit` stop at the last stable
+ * offset.
+ */
 export async function warnOfRanges(
   { options, fetcher, io, warn }: ConsumeSession,
   whole: readonly OffsetRange[],

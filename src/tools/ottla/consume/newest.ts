@@ -12,7 +12,10 @@ export type ReadToEnd = (source: Source, visit: VisitReadRecord) => Promise<void
 
 interface Candidate {
   readonly record: ShownRecord;
-  /** The earliest time among this record and the later ones of its partition. So the order of times keeps the order of offsets. */
+  /**
+   * The minimum timestamp of this record and the later ones of its partition, so that sorting by it preserves offset
+   * order.
+   */
   readonly timeMs: number;
   /** The number of matching records after it in its partition. */
   readonly laterCount: number;
@@ -32,9 +35,9 @@ interface Tail {
 const timeOf = ({ timestampMs }: ShownRecord): number => timestampMs ?? 0;
 
 /**
- * Finds the last `count` matching records of the ranges, which are merged by time. Partitions are read backwards in steps, because
- * offsets do not tell how many records lie between them and a filter skips some. A partition is left as soon as its records are too old,
- * so the memory depends on `count` and not on the number of partitions.
+ * Finds the last `count` matching records of the ranges, merged by timestamp. Partitions are read backwards in steps,
+ * because offsets may have gaps and a filter skips records. A partition is dropped as soon as its records are too old,
+ * so memory use depends on `count` and not on the number of partitions.
  */
 export async function newestRecords(
   fetcher: Fetcher,
@@ -74,7 +77,7 @@ export async function newestRecords(
   return newest.map(({ record }) => record);
 }
 
-/** Takes the records of a step from a partition. */
+/** Drains the records that the last step found in a partition. */
 function candidatesOf(tail: Tail): Candidate[] {
   return tail.found
     .splice(0)

@@ -18,7 +18,7 @@ export interface ConsumeOptions extends SchemaOptions {
   readonly grep?: string;
   /** Searches in the language of the web UI; a record must match all of them. */
   readonly where?: readonly string[];
-  /** True to show large records whole at a terminal. */
+  /** True to not truncate large records on a terminal. */
   readonly full?: boolean;
   readonly exit?: boolean;
   readonly max?: number;
@@ -33,7 +33,7 @@ export interface ConsumeOptions extends SchemaOptions {
   readonly format?: Format | 'json';
 }
 
-/** The way to say what other programs put behind `-o`. */
+/** The hint for an `-o` value that other tools accept. */
 function offsetHint(text: string): string {
   if (text === 'json') return ' For JSON, use --output json.';
   if (text === 'stored') return ' A --group continues at its stored offsets.';
@@ -77,7 +77,7 @@ export function checkOptions(options: ConsumeOptions, output: OutputFormat): voi
   if (conflicts !== '') throw usageError(`${conflicts} cannot be used with --group`, hint);
 }
 
-/** The place to start from; the beginning by default. */
+/** The start position; the beginning by default. */
 export function startOf(options: ConsumeOptions): Start {
   if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since.timeMs) };
   return options.offset ?? { kind: 'beginning' };

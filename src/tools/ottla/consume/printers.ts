@@ -29,9 +29,10 @@ const DECODED_FIELDS = [
 const LINE_ENDS = /[\r\n]+/g;
 
 /**
- * Prints each record as a line of JSON, which `ottla produce --input json` can read. It has the bytes of all keys and values. The
- * content of those with a schema follows in fields of its own, because encoding it again may give other bytes. The bytes are there once more beside the
- * schema, where they outlast an edit: they tell all that JSON does not.
+ * Prints each record as a line of JSON, which `ottla produce --input json` can read. Keys and values are always
+ * included as raw bytes. Decoded content goes into separate fields, because re-encoding it may give different bytes.
+ * The original bytes are repeated next to the schema, so that they survive an edit of the record and preserve what JSON
+ * cannot represent.
  */
 export class JsonPrinter implements RecordPrinter {
   readonly #writer = new JsonLineWriter();
@@ -57,7 +58,8 @@ function decodedMembers({ encoded, headers }: ShownRecord): string {
     const header = headers.findLast(({ key }) => key === schemaHeader(part))?.value;
     const original = (header ? Buffer.concat([header, found.bytes]) : found.bytes).toString('base64');
     const schema = JSON.stringify({ id, guid, type, message, original });
-    // The JSON stays a text, because JavaScript would round large numbers. Line ends in it are only space between values.
+    // The JSON is not parsed, because JavaScript would round large numbers. Its newlines are only whitespace between
+    // values.
     members += `,"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}`;
   }
   return members;

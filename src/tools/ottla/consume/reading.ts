@@ -16,7 +16,7 @@ export interface ReadingOptions {
   readonly commits: boolean;
 }
 
-/** Prints records until the limit, the end of a source, a closed output or {@link Reading.stop}. */
+/** Prints records until the record limit, the end of a source, a closed output or {@link ConsumeLoop.stop}. */
 export class Reading {
   readonly #io: CommandContext;
   readonly #printer: RecordPrinter;
@@ -24,14 +24,14 @@ export class Reading {
   readonly matches: Filter | undefined;
   readonly output: RecordOutput;
   #unread: () => readonly string[] = () => [];
-  /** The partitions that were unread when stdout had last taken everything. */
+  /** The partitions that were unfinished when stdout was last drained. */
   #unwritten: readonly string[] = [];
-  /** Gives up the last commit, when the time after a signal is over. */
+  /** Aborts the final offset commit when the grace period after a signal expires. */
   abandon: () => void = () => {};
   /** The consumer whose records are printed. */
   consumer: Pick<Fetcher, 'hasUnread' | 'fail'> | undefined;
   failure: Error | undefined;
-  /** True while the command reads without a group and without an end. */
+  /** True while the command follows partitions indefinitely, without a group. */
   isFollowing = false;
 
   constructor(io: CommandContext, printer: RecordPrinter, { matches, maxRecords, commits }: ReadingOptions) {
@@ -53,7 +53,7 @@ export class Reading {
     this.stop();
   }
 
-  /** Ends reading because of an error, when the fetched records are printed. */
+  /** Fails once the already fetched records have been printed. */
   failAfterFetched(error: Error): void {
     (this.consumer?.hasUnread() ? this.consumer : this).fail(error);
   }
@@ -62,7 +62,7 @@ export class Reading {
     return this.output.stop.isStopped || this.#io.stdout.closed;
   }
 
-  /** @param unread names the partitions that a read with an end has not finished */
+  /** @param unread returns the partitions that a bounded read has not finished */
   track(unread: () => readonly string[]): void {
     this.#unread = unread;
     this.#unwritten = unread();
@@ -101,7 +101,10 @@ export class Reading {
     }
   }
 
-  /** Prints the matching records of a source until its end. `onTaken` is called whenever the output has taken all of them. */
+  /**
+   * Prints the matching records of a source until its end. `onFlushed` is called whenever all records so far have been
+   * written.
+   */
   async printAll(source: Source, onTaken: () => void = () => {}): Promise<void> {
     const visit = (record: ShownRecord): boolean => {
       if (this.output.stop.isStopped) return false;

@@ -12,7 +12,7 @@ import type { Plan } from './settings.ts';
 import type { Source } from './sources.ts';
 import type { Where } from './where.ts';
 
-/** A run of `ottla consume` before it connects. */
+/** The state of `ottla consume` before it connects. */
 export interface Run extends Plan {
   readonly io: CommandContext;
   readonly reading: Reading;
@@ -22,7 +22,7 @@ export interface Run extends Plan {
   readonly warn: (text: string) => void;
 }
 
-/** A run whose partitions are known. */
+/** The state of `ottla consume` once its partitions are known. */
 export interface ConsumeSession extends Run {
   readonly fetcher: Fetcher;
   /** The options for further fetchers. */

@@ -1,4 +1,4 @@
-/** The client settings that say the same as an option of `ottla consume`. */
+/** Reconciles the options of `ottla consume` with the equivalent consumer configs. */
 import { momentFromNow } from '../../../base/text/moments.ts';
 import { parseOffsetReset } from '../../../client/consumer/fetcher-config.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
@@ -17,7 +17,7 @@ const DEFAULTS = [
   ['fetch.max.bytes', `${4 * 1024 * 1024}`],
 ] as const;
 
-/** The options and the client's settings, after each has had its effect on the other. */
+/** The options and the consumer config after they have been reconciled. */
 export interface Plan {
   readonly options: ConsumeOptions;
   readonly properties: Properties;
@@ -31,7 +31,7 @@ export interface Plan {
  */
 export function withGroupOfSetting(options: ConsumeOptions, io: CommandContext): ConsumeOptions {
   const group = options.group ?? io.target.options?.commandProperty?.['group.id']?.trim();
-  // Beside --offset, only --group joins: scripts rely on this line leaving the group's offsets alone.
+  // With --offset, only an explicit --group joins: scripts rely on such a command not changing the group's offsets.
   return group && options.offset === undefined && groupConflicts(options).length === 0
     ? { ...options, group }
     : options;
@@ -43,11 +43,14 @@ function startOption({ fromBeginning, since, offset, tail }: ConsumeOptions): st
   return Object.entries(given).find(([, value]) => value !== undefined)?.[0];
 }
 
-/** Prints a warning for each setting that loses. Throws ClientError for a malformed `auto.offset.reset` that would count. */
+/**
+ * Warns about each setting that is overridden. Throws ClientError for a malformed `auto.offset.reset` that would take
+ * effect.
+ */
 export function planOf(options: ConsumeOptions, { target, settings }: OpenTarget, io: CommandContext): Plan {
   const properties = withOwnDefaults(DEFAULTS, settings);
   const given = mergeLayers(target.layers).settings;
-  // An option is expected to beat a file, so only `-X` gets a warning.
+  // An option is expected to override a config file, so only `-X` gets a warning.
   const overrule = (name: string, value: string, why: string): void => {
     const setting = given.get(name);
     if (setting?.layer.isShared === false && setting.value.trim() !== value)

@@ -33,7 +33,7 @@ export interface Source {
   isAtEnd(): boolean;
 }
 
-/** The same as `mayHaveSchema`, without making the key, the value and the headers of a plain record. */
+/** Like `mayHaveSchema`, but without allocating the key, value and headers of a plain record. */
 export function mayBeEncoded(record: ShownRecord): boolean {
   if (!(record instanceof FetchedRecord)) return mayHaveSchema(record);
   const { buffer, keyStart, keyLength, valueStart, valueLength, headerCount, headersStart, end } = record.cursor;
@@ -65,7 +65,10 @@ export function copyOf(record: ShownRecord): ShownRecord {
   };
 }
 
-/** The records of a source that `--offset`, `--since` and `--until` select. A record without a time is within no time limit. */
+/**
+ * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
+ * range.
+ */
 export function withinBounds(source: Source, { offset, since, until }: ConsumeOptions): Source {
   const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
   const hasTimes = sinceMs !== undefined || untilMs !== undefined;

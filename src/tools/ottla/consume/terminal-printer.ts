@@ -15,19 +15,18 @@ import type { RecordPrinter } from './printers.ts';
 import { binaryText } from './safe-text.ts';
 import type { ShownRecord } from './sources.ts';
 
-/** A value is cut after so many lines of the window. */
+/** A value is truncated after this many terminal lines. */
 const MAX_VALUE_LINES = 100;
-/** A wider window does not get more of a value. */
+/** Caps the terminal width used for truncation. */
 const MAX_COLUMNS = 200;
-/** The characters of a key, and of the name or the value of a header. */
+/** The maximum characters of a key, a header name or a header value. */
 const MAX_FIELD_LENGTH = 1000;
-/** Further headers are left out after so many characters. */
+/** Further headers are omitted after this many characters. */
 const MAX_HEADERS_LENGTH = 4000;
 const MAX_BINARY_BYTES = 512;
-/** A character has at most so many bytes in UTF-8. */
+/** The maximum size of a UTF-8 character. */
 const CHARACTER_BYTES = 4;
 
-/** The printer for a person at a terminal. */
 export async function terminalPrinter(
   options: ConsumeOptions,
   hasManyTopics: boolean,
@@ -43,7 +42,7 @@ export async function terminalPrinter(
   });
 }
 
-/** The end of the note on a cut record, with the command that shows it whole. */
+/** The hint for a truncated record, with the command that prints it in full. */
 function fullRecordCommand(
   { topic, partition, offset }: ShownRecord,
   options: ConsumeOptions,
@@ -80,7 +79,7 @@ interface TerminalSettings {
   readonly nowMs: number;
   /** True when records come from several topics; each record is then printed with its topic. */
   readonly hasManyTopics: boolean;
-  /** Tells how to see all of a record that was cut. Without it, nothing is cut. */
+  /** Returns the hint for a truncated record. When undefined, nothing is truncated. */
   readonly suggest: ((record: ShownRecord) => string) | undefined;
 }
 

@@ -11,13 +11,13 @@ import type { ShownRecord } from './sources.ts';
 
 export interface Where {
   readonly matches: (record: ShownRecord) => boolean;
-  /** Tells the user when the search can match nothing in the partitions that are read. */
+  /** Warns when the query excludes all consumed partitions. */
   warnIfExcluded(partitions: readonly Place[]): void;
-  /** Tells the user about fields that no record had. */
+  /** Warns about queried fields that no record had. */
   warnAtEnd(): void;
 }
 
-/** A record as a search sees it, during one call of `matches`. It touches only the fields that the search asks for. */
+/** Adapts a record for one call of `matches`. Fields are read lazily, as the query accesses them. */
 class Searched implements QueriedRecord {
   readonly #record: ShownRecord;
   #valueText: string | null | undefined;
@@ -84,7 +84,7 @@ async function queryOf(search: string, io: CommandContext): Promise<Query> {
   }
 }
 
-/** Reads the searches, and prints their warnings. A record must match all of them. */
+/** Parses the queries and prints their warnings. A record must match all of them. */
 export async function whereOf(searches: readonly string[], io: CommandContext): Promise<Where> {
   const queries: Query[] = [];
   for (const search of searches) queries.push(await queryOf(search, io));

@@ -1,4 +1,4 @@
-/** The parts that the commands for tests share: `wait`, `clear`, `seed`, `fault`, `requests` and `force`. */
+/** Declarations shared by the test API commands: `wait`, `clear`, `seed`, `fault`, `requests` and `force`. */
 import type { Option } from 'commander';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty, wholeNumber } from '../../framework/options/values.ts';

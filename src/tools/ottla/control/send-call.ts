@@ -1,4 +1,4 @@
-/** Sends a call to `/ottla/v1`. The broker runs it, and so decides whether it allows the call. */
+/** The HTTP client for the test API at `/ottla/v1`. The broker authorizes and executes each call. */
 
 import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
@@ -28,7 +28,7 @@ import { classified } from '../../records/messages.ts';
 import { isAmong } from '../../targeting/local-default.ts';
 import { TargetError } from '../../targeting/words.ts';
 
-/** The time for a call, beside the time that it waits on purpose. */
+/** The timeout of a call, in addition to its own `timeoutMs`. */
 const TIMEOUT_MS = 120_000;
 /** A reseed checks and writes up to a gigabyte of records for each seed. */
 const RESEED_TIMEOUT_MS = 3_600_000;
@@ -41,7 +41,7 @@ interface Receiver {
   readonly client: KafkaClient | undefined;
 }
 
-/** The first broker that answers. A frozen one accepts connections, too. */
+/** Picks the first broker that responds. Connecting is not enough, because a frozen broker also accepts connections. */
 async function receiverOf(changesData: boolean, io: CommandContext): Promise<Receiver> {
   const { target, settings } = await openTarget(io, { takesUrl: true, changesData });
   const { url, bootstrapServers: addresses } = target;
@@ -53,7 +53,8 @@ async function receiverOf(changesData: boolean, io: CommandContext): Promise<Rec
   }
   await checkReachable(addresses, io);
   const properties = new Map([['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'], ...settings]);
-  // The settings are those of the real Kafka, and `ottla exec` serves OTTLA_URL with its authentication but without its TLS.
+  // The settings are for the external cluster. `ottla exec` serves OTTLA_URL with the same authentication, but without
+  // TLS.
   if (used && url !== undefined && !isHttps)
     properties.set('security.protocol', properties.get('security.protocol')?.replace(/SSL$/i, 'PLAINTEXT') ?? '');
   const client = await KafkaClient.create('admin', properties, { guard: target.guard });
@@ -102,7 +103,7 @@ export function sendCall<Name extends CallName>(
   return resultOf(name, io, (target) => sendRequest(target, requestOf(CALLS[name], input)));
 }
 
-/** Explains why a call got no response. Without a receiver, it was never sent. */
+/** Explains why a call got no response. Without an endpoint, it was never sent. */
 async function noResponseError(error: unknown, receiver: Receiver | undefined): Promise<CommandError> {
   if (error instanceof CommandError) return error;
   if (hasReason(error, 'read-only', 'other-cluster')) return (await classified(error)).with({ outcome: 'refused' });

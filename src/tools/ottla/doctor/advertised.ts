@@ -1,4 +1,7 @@
-/** A broker that answers at the given address, but not at the one that it advertises, is not down: its configuration is wrong. */
+/**
+ * Detects wrong advertised listeners. A broker that responds at the bootstrap address but not at its advertised one is
+ * misconfigured, not down.
+ */
 
 import { UNKNOWN_HOST } from '../../../client/connections/address-watch.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from '../../../client/connections/broker-identity.ts';
@@ -40,7 +43,7 @@ export class AdvertisedAddresses {
     if (!event.isBootstrap && event.state !== 'connecting' && !wasReached) this.#events.set(address, event);
   }
 
-  /** Replaces the finding about a silent broker when its address is the reason. */
+  /** Replaces the finding about an unresponsive broker when its advertised address is the cause. */
   explain(finding: Finding, { nodes }: ClusterFacts): Finding {
     const node = finding.rule === 'broker-silent' ? nodes.get(finding.about.node ?? -1) : undefined;
     const event = node && this.#events.get(node.address);
@@ -83,7 +86,7 @@ export function cutOffFindings(client: KafkaClient | undefined): Finding[] {
   });
 }
 
-/** Puts {@link cutOffFindings} in the place of the findings that call these brokers silent. */
+/** Replaces the findings that report these brokers as unresponsive with {@link unreachableAddressFindings}. */
 export function withCutOff(findings: readonly Finding[], client: KafkaClient): Finding[] {
   const cutOff = cutOffFindings(client);
   const isExplained = ({ rule, about }: Finding): boolean =>

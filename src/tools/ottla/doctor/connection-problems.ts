@@ -6,7 +6,7 @@ import { TlsError } from '../../../network/errors.ts';
 
 const SETTINGS_FILE = 'into a file and name it with --command-config';
 
-/** The rule names for the reasons why no broker answers at an address. */
+/** The rule names for the reasons why no broker responds at an address. */
 export type ConnectionRule =
   | keyof ReturnType<typeof sentencesFor>
   | 'wrong-address'
@@ -16,7 +16,7 @@ export type ConnectionRule =
   | 'silent-port'
   | 'no-answer';
 
-/** The doctor's findings about a port. */
+/** The result of probing a port. */
 interface Port {
   readonly isTls: boolean;
   readonly isPlain: boolean;
@@ -41,7 +41,7 @@ function sentencesFor(address: string, protocol: string, codes: string) {
   };
 }
 
-/** The rule and the sentence for a failed TLS handshake or authentication, or for a port with another security protocol. */
+/** The rule and message for a failed TLS handshake or authentication, or for a security protocol mismatch. */
 export function connectionProblemOf(address: string, error: unknown, protocol: string, port: Port) {
   const causes = causesOf(error);
   const codes = causes.map((cause) => (cause as NodeJS.ErrnoException).code ?? '').join(' ');

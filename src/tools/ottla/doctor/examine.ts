@@ -32,7 +32,7 @@ import { AdvertisedAddresses, cutOffFindings, misroutedFindings, withCutOff } fr
 import { type InsideAnswers, insideFindings } from './inside.ts';
 import { diagnosisText } from './print.ts';
 
-/** A broker on this machine answers within milliseconds. Another one gets the time that Kafka allows for a connection. */
+/** A local broker responds within milliseconds. A remote one gets Kafka's default connection setup timeout. */
 const LOCAL_TIMEOUT_MS = 5000;
 const TIMEOUT_MS = 10_000;
 const PROBLEMS = 1;
@@ -46,7 +46,7 @@ export interface DoctorOptions {
 }
 
 interface DoctorReport extends Required<Diagnosis> {
-  /** With exit code 2: why no broker answers. */
+  /** With exit code 2: why no broker responds. */
   readonly error?: string;
   /** The code of that error. */
   readonly code?: ErrorCode;
@@ -73,13 +73,13 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
   const hungUp = new Set<string>();
   const advertised = new AdvertisedAddresses();
   try {
-    // A client would go on trying for a while.
+    // Fail fast: a client would keep retrying.
     if (!(await mayBeListening(addresses, io))) throw new KafkaError('NETWORK_EXCEPTION');
     const { clock, random } = io;
     const nodeNews = (event: NodeNews): void => {
       advertised.onConnectionEvent(event);
       if (event.isBroker !== true) return;
-      // The doctor itself gives up a connection whose answer is late.
+      // On a timeout it is the doctor that closes the connection.
       const isClosedByBroker = causesOf(event.error).some(
         (cause) => cause instanceof PeerError && cause.kind !== 'silent',
       );
@@ -105,7 +105,7 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
       prefix,
       observer: new GroupObserver(accounts, prefix, { counter }),
       missingHistory: accounts.missing,
-      // Both wait a while when a broker does not answer. A failure is thrown below.
+      // Start both early, because they block on an unresponsive broker. A failure is thrown below.
       onConnected() {
         misrouted ??= misroutedFindings(admin);
         askBrokers().catch(() => {});
@@ -175,7 +175,10 @@ function withInside(
   return warning === undefined ? all : { ...all, findings: [...withoutGap(all.findings), warning] };
 }
 
-/** Other brokers keep no history, and one sample cannot show whether a group advances. So the doctor takes a second one. */
+/**
+ * Without broker-side history, as on an external cluster, one sample cannot show whether a group advances. So the
+ * doctor takes a second one.
+ */
 async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string | undefined, io: CommandContext) {
   const first = await doctor.examine(groupId);
   const busy = first.facts.evidence.filter(needsSecondLook);

@@ -10,20 +10,20 @@ import type { CommandContext } from '../../framework/context.ts';
 import { localBrokers } from '../../instances/local-pages.ts';
 
 const TIMEOUT_MS = 10_000;
-/** A broker knows its own groups at once. A frozen one must not hold up the tool that only adds a sentence to its table. */
+/** Short, so that a frozen broker does not block a tool that only adds a note to its table. */
 const GROUP_TIMEOUT_MS = 1000;
 
 export interface InsideAnswers {
-  /** The diagnosis of each broker that was asked; undefined for one that has not answered. */
+  /** The diagnosis of each queried broker; undefined for one that did not respond. */
   readonly diagnoses: readonly (Diagnosis | undefined)[];
-  /** The warning when brokers reject the request, and are not only late. */
+  /** Set when brokers reject the request, as opposed to timing out. */
   readonly skipped?: Finding;
 }
 
 /**
- * The diagnoses of ottla's brokers themselves, which know their clients. Only nodes that run on this machine are asked, because
- * another Kafka would log an error about the HTTP request.
- * @param groupId a group, when only the findings about it are needed
+ * Fetches the diagnoses of ottla's brokers over HTTP; only they know their clients' problems. Only local nodes are
+ * queried, because Apache Kafka would log an error for the HTTP request.
+ * @param groupId limits the findings to this group
  */
 export async function insideFindings(
   client: KafkaClient,
@@ -40,7 +40,7 @@ export async function insideFindings(
   const answers = await Promise.all(brokers.map((broker) => getJson(broker, path, timeoutMs)));
   const diagnoses = answers.map(({ json }) => (isDiagnosis(json) ? json : undefined));
   const refused = answers.find(({ status, refusal }) => [401, 403, 429].includes(status) && refusal !== 'restricted');
-  // The broker's own text for a user who is no super user is for a person in a browser.
+  // The broker's own message for a non-super-user is worded for the web UI.
   const reason = refused?.refusal === 'not-super-user' ? 'only the users in super.users may see them' : refused?.error;
   if (refused !== undefined) return { diagnoses, skipped: notExamined(reason ?? '') };
   const hasNoHttp = answers.length > 0 && answers.every(({ status, isLate }) => status === 0 && !isLate);

@@ -13,7 +13,7 @@ const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Proble
 const MAX_WIDTH = 100;
 const INDENT = '  ';
 
-/** The sentence of a finding, its evidence and its command, indented and as wide as the window. */
+/** A finding's message, evidence and suggested command, indented and wrapped to the terminal width. */
 export async function findingText(finding: Finding, io: CommandContext): Promise<string> {
   const { sentence, evidence } = finding;
   const chalk = await loadChalk();
@@ -32,8 +32,8 @@ export async function findingText(finding: Finding, io: CommandContext): Promise
 const isSkippedCheck = ({ rule, severity }: Finding): boolean => severity === 'note' && rule.endsWith('not-examined');
 
 /**
- * The findings for people: problems first, each with its evidence and its command. A healthy cluster gets one line.
- * @param group the group that the user has asked about
+ * Formats the findings: problems first, each with its evidence and suggested command. A healthy cluster gets one line.
+ * @param group the value of `--group`
  */
 export async function diagnosisText(diagnosis: Required<Diagnosis>, group: string | undefined, io: CommandContext) {
   const { findings, checked, unchecked, headline, leftOutCount } = diagnosis;

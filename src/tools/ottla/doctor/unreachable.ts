@@ -20,13 +20,13 @@ import { type ConnectionRule, connectionProblemOf } from './connection-problems.
 export interface FailedAttempt {
   readonly error: unknown;
   readonly securityProtocol: string;
-  /** The addresses that answered like a broker and then hung up, as `host:port`. */
+  /** The addresses, as `host:port`, that responded like a broker and then closed the connection. */
   readonly hungUp: ReadonlySet<string>;
-  /** True when a broker has answered a request, and has not hung up for lack of authentication. */
+  /** True when a broker has responded to a request, and has not closed the connection for lack of authentication. */
   readonly hasAnswered: boolean;
 }
 
-/** Explains why no broker answers at these addresses: one finding for each address. */
+/** Explains why no broker responds at these addresses: one finding per address. */
 export async function unreachable(addresses: string, attempt: FailedAttempt, io: CommandContext): Promise<Finding[]> {
   const texts = addresses.split(',').map((address) => address.trim());
   return Promise.all(texts.map((address) => examineAddress(address, attempt, io)));
@@ -73,7 +73,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: Comma
   // A broker would report a needless probe as a client with wrong settings.
   const isKnownPlain = requiresSasl && !attempt.securityProtocol.endsWith('SSL');
   const protocol = isTold ? 'TLS' : isKnownPlain ? undefined : await protocolAt(host, port, io);
-  // A broker that requires authentication answers or hangs up.
+  // A broker that requires authentication either responds or closes the connection.
   const isPlain = protocol !== 'TLS' && !requiresSasl && !isSilent;
   const found = { isTls: protocol === 'TLS', isPlain, requiresSasl };
   const problem = connectionProblemOf(address, error, attempt.securityProtocol, found);

@@ -9,7 +9,10 @@ export function report(io: CommandContext, message: string): void {
   io.stderr.write(`${io.name}: ${safeLine(message)}\n`);
 }
 
-/** Opens the port of OTTLA_URL on this machine. The server is loaded with its first client, because many commands never ask. */
+/**
+ * Listens on the local port of OTTLA_URL. The server is loaded on the first connection, because many commands never use
+ * it.
+ */
 export async function openControlPort(given: Omit<LauncherServerOptions, 'clock' | 'logger'>, io: CommandContext) {
   const logger = { ...silentLogger, error: (message: string, cause: unknown) => report(io, `${message}: ${cause}`) };
   const options = { ...given, clock: io.clock, logger };

@@ -31,7 +31,7 @@ async function runCommand(
   }
 }
 
-/** Tells the program that started this process the variables, and waits until that program closes stdin or ends. */
+/** Prints the variables as JSON for the parent process, and waits until it closes stdin or exits. */
 async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io: CommandContext): Promise<number> {
   const { OTTLA_BOOTSTRAP_SERVERS: bootstrapServers, OTTLA_URL: url } = variables;
   io.stdout.write(
@@ -51,7 +51,8 @@ async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io
 /** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
 export async function execute(command: readonly string[], options: StartFlags, io: CommandContext): Promise<number> {
   let interrupted: Interrupt | undefined;
-  // From the first broker to the last: a signal without a hook would end this process and leave the command alone.
+  // Handle signals for the whole lifetime of the brokers: an unhandled one would kill this process and orphan the
+  // command.
   const unhook = io.onInterrupt((signal) => {
     interrupted = signal;
   }, 'the brokers to stop cleanly');

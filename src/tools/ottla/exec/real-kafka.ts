@@ -1,4 +1,4 @@
-/** `ottla exec` with OTTLA_USE: the command and the calls at OTTLA_URL go to a real Kafka. */
+/** `ottla exec` with OTTLA_USE: the command and the test API at OTTLA_URL use an external Kafka cluster. */
 import { resolve } from 'node:path';
 import { runCall } from '../../../control/calls.ts';
 import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
@@ -20,7 +20,7 @@ export async function useRealKafka(options: StartOptions, io: CommandContext): P
   const [refused] = unfitForRealKafka(options, 'refused');
   if (refused !== undefined) throw notWithRealKafka(settings, flagOf(refused[1]));
   const warn = (text: string): void => report(io, text);
-  // One broker is the default, and the Java package names it.
+  // No warning for `--brokers 1`: it is the default, and the Java package passes it explicitly.
   const { brokers, ...withoutBrokers } = options;
   for (const [, option] of unfitForRealKafka(brokers === 1 ? withoutBrokers : options, 'ignored'))
     warn(`${flagOf(option)} is ignored, because OTTLA_USE names a running Kafka`);
@@ -38,7 +38,7 @@ export async function useRealKafka(options: StartOptions, io: CommandContext): P
   try {
     for (const topic of topics) await runCall(run.session, 'createTopic', topic);
     if (seed !== undefined) await writeStartSeed(target, { seed, startedMs: 0 }, lifecycleOf(io, io.name));
-    // The calls work with the credentials of OTTLA_COMMAND_CONFIG, so a caller must know them.
+    // The test API acts with the credentials of OTTLA_COMMAND_CONFIG, so it requires them from its callers.
     const security = { users: target.forClients().access.users, tls: false, acls: false };
     const control = await openControlPort({ target, security, keyStore: undefined, brokerUrl: () => '' }, io);
     // The variables of a registry stay as the user has set them.

@@ -1,7 +1,7 @@
 /**
- * Environment variables in which programs look for their brokers. Quarkus and Micronaut read KAFKA_BOOTSTRAP_SERVERS, rpk reads
- * RPK_BROKERS. Spring Boot and Spring Cloud Stream have their own variables. The others are used in the examples of many
- * clients.
+ * Environment variables from which applications read their bootstrap servers. Quarkus and Micronaut read
+ * KAFKA_BOOTSTRAP_SERVERS, rpk reads RPK_BROKERS. Spring Boot and Spring Cloud Stream have their own. The others appear
+ * in the examples of many clients.
  */
 export const ADDRESS_VARIABLES = [
   'BOOTSTRAP_SERVERS',
@@ -26,7 +26,6 @@ export const REGISTRY_VARIABLES = [
   'RPK_REGISTRY_HOSTS',
 ] as const;
 
-/** Variables that hold a single broker. */
 const OF_ONE: ReadonlySet<string> = new Set(['KAFKA_BROKER', 'KAFKA_URL']);
 
 /**

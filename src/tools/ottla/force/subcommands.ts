@@ -9,7 +9,7 @@ import { option, storedAs } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { CONTROL_WRITE, callBroker, NEEDS_CONTROL, nonNegative } from '../control/options.ts';
 
-/** Declares a subcommand whose arguments and options are the fields of a call. */
+/** Declares a subcommand whose arguments and options map to the fields of a test API call. */
 function subcommandFor<Name extends CallName>(
   call: Name,
   textOf: (result: ResultOf<Name>) => string,

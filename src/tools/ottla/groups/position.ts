@@ -1,4 +1,4 @@
-/** Reads the position to which `ottla groups reset` moves a group. */
+/** Parses the target position of `ottla groups reset`. */
 import { type DefaultZone, type Moment, momentHint, readMoment } from '../../../base/text/moments.ts';
 
 export type Position =
@@ -6,13 +6,13 @@ export type Position =
   | { readonly kind: 'to-offset'; readonly offset: number }
   | ({ readonly kind: 'to-time' } & Moment);
 
-/** The words of rpk, kcat, kaf and Kafka. */
+/** The keywords of rpk, kcat, kaf and Kafka. */
 const START = /^(?:start|beginning|oldest|earliest)$/i;
 const END = /^(?:end|newest|latest)$/i;
-/** The number of digits of a time in ms. No partition has so many records. */
+/** A number with this many digits is a timestamp in ms, not an offset. */
 const DIGITS_OF_MS = 13;
 
-/** Returns the position, or a sentence that says what is wrong with the text. */
+/** Returns the position, or an error message. */
 export function parsePosition(text: string, nowMs: number, zone: DefaultZone = 'local'): Position | string {
   if (START.test(text)) return { kind: 'to-earliest' };
   if (END.test(text)) return { kind: 'to-latest' };

@@ -88,7 +88,7 @@ function resetOptions({ clock }: CommandContext): (Option | Option[])[] {
     unsupportedOption('--to-file', 'For a CSV file, use: ottla groups --reset-offsets --group GROUP --from-file FILE'),
     [option('--to-earliest'), option('--to-latest'), ...groupOptions()],
     ['--execute', '--noconfirm'].map((flag) => option(flag).implies({ yes: true })),
-    // Other tools need these to do what this one does anyway.
+    // Accepted for compatibility with other tools; they describe the default behaviour.
     [option('--all-topics').conflicts('topic'), option('--all-partitions').conflicts('partition')],
     option('--allow-new-topics'),
   ];
@@ -175,7 +175,7 @@ async function resetGroup(session: Session): Promise<Result<Reset>> {
     throw usageError('more than one position is given', 'Use only one of --to, --shift-by and --to-group.');
   const [name = ''] = await selectGroups(session, 'reset');
   const group = await namedGroup(session, name, options.create === true && name !== '', 'Add --create to create it.');
-  // The user is not asked for a position in vain. A preview does no harm while the group is active.
+  // Fail before prompting for a position. A dry run is allowed while the group is active.
   const active = options.dryRun ? undefined : activeGroupError(group);
   if (active !== undefined) throw active;
   const position = await positionOf(session);

@@ -44,7 +44,7 @@ async function unlistedGroups(
 ): Promise<GroupListing[]> {
   const listed = new Set(listings.map(({ groupId }) => groupId));
   const ids = names.filter((name) => !listed.has(name) && !isPattern(name));
-  // Without the offsets topic there is no group, and the search for a coordinator would create that topic.
+  // Without __consumer_offsets there is no group, and FindCoordinator would create that topic.
   if (ids.length === 0 || (listed.size === 0 && !look.topics.has(OFFSETS_TOPIC))) return [];
   const described = succeeded(await ifAnswered(describeGroups(admin, ids, { timeoutMs: look.timeoutMs })));
   return [...described.values()]
@@ -95,7 +95,7 @@ export async function selectGroups(
   return [await askName(`Group to ${subcommand}:`, existing)];
 }
 
-/** Says what could not be read of groups. */
+/** Reports which fields of the groups could not be read. */
 export function unavailableOfGroups(groups: readonly GroupOverview[], io: CommandContext): string {
   const reasons = groups.map(({ group, unavailable }) => [group, unavailable] as const);
   return unavailableNotes(reasons, { members: 'the members', offsets: 'the offsets', lag: 'the whole lag' }, io);

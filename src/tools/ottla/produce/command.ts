@@ -25,7 +25,7 @@ function separator(text: string): Buffer {
   return bytes;
 }
 
-/** The error for a word behind the topic. kcat takes files there, and people also try the text of a record. */
+/** The error for an extra argument after the topic. kcat takes files there, and users also try a record value. */
 function surplusError(word: string, io: CommandContext): CommandError {
   const isFile = word === '-' || attempt(() => statSync(resolve(io.cwd, word)).isFile());
   const hint = isFile
@@ -52,7 +52,7 @@ function header(given: string, previous: readonly string[] = []): string[] {
   return [...previous, text];
 }
 
-/** A file or the URL of a registry says that the lines are to be encoded. */
+/** A schema file or a registry URL implies `--schema`. */
 function withImpliedSchema(options: ProduceOptions): ProduceOptions {
   const { schema, schemaRegistry, schemaFile, keySchemaFile } = options;
   if (schema !== undefined || (schemaRegistry ?? schemaFile ?? keySchemaFile) === undefined) return options;

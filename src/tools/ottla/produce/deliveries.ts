@@ -29,14 +29,14 @@ export interface ProduceJson {
 /** The highest number of partitions that are listed; more are only counted. */
 const MAX_LISTED = 5;
 
-/** Counts delivered and lost records and describes them in text. */
+/** Counts delivered and failed records, and summarizes them. */
 export class Deliveries {
   #places = new Map<string, Place>();
   delivered = 0;
   lost = 0;
-  /** The lost records that were sent without an answer, and so may have arrived. */
+  /** The failed records that were sent but not acknowledged, and so may have been written. */
   inDoubt = 0;
-  /** The error of the first lost record. */
+  /** The error of the first failed record. */
   #error: Error | undefined;
   #reason: Promise<CommandError> | undefined;
 
@@ -67,7 +67,7 @@ export class Deliveries {
     this.#error ??= new KafkaError(error.errorName, `${place}: ${error.message}`);
   }
 
-  /** The cause of the first loss. */
+  /** The cause of the first failure. */
   reason(): Promise<CommandError> {
     this.#reason ??= classified(this.#error ?? '');
     return this.#reason;

@@ -132,7 +132,7 @@ function recordOf(sending: Sending, bytes: Buffer): RecordFromJson {
   return { topic: undefined, partition: undefined, timestampMs: undefined, ...commonParts(options), value };
 }
 
-/** The text of a file in UTF-8, without marks and without the last line end. */
+/** The text of a file in UTF-8, without byte order marks or the trailing newline. */
 function textOf({ options: { encoding }, place, maxEntryBytes }: Sending, bytes: Buffer): Buffer {
   const lines: Buffer[] = [];
   const settings = { name: place, encoding, entries: 'lines', maxBytes: maxEntryBytes, onNotUtf8: undefined } as const;

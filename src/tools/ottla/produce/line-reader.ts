@@ -36,12 +36,12 @@ export function commonParts(options: LineOptions): Pick<RecordFromJson, 'key' | 
 
 /** Finds the key and the value in the lines of plain text. */
 export function lineCutter({ keySeparator, encoding, tombstone }: LineOptions): LineCutter {
-  // The lines are converted before they are cut.
+  // Lines are converted to UTF-8 before they are split, so the separator must be too.
   const isLatin1 = encoding === 'latin1' && keySeparator !== undefined && !isUtf8(keySeparator);
   return new LineCutter(isLatin1 ? fromLatin1(keySeparator) : keySeparator, tombstone ? EMPTY_BUFFER : undefined);
 }
 
-/** @param onUnknownField is called with each field of a JSON line that is passed over */
+/** @param onUnknownField called for each ignored field of a JSON line */
 export function lineReader(options: LineOptions, onUnknownField: (name: string) => void): LineReader {
   const { key, headers } = commonParts(options);
   const { keySeparator, schema, tombstone } = options;
@@ -97,7 +97,7 @@ function recordOfLine(text: string, onUnknownField: (name: string) => void): Rec
   }
 }
 
-/** Removes the layout of JSON that has several lines. Other text stays, for the error that it will get. */
+/** Minifies multi-line JSON. Other text is returned unchanged, and fails later. */
 function onOneLine(bytes: Buffer): Buffer {
   const text = bytes.toString();
   return isJson(text) && isUtf8(bytes) ? Buffer.from(compactJson(text)) : bytes;

@@ -22,7 +22,7 @@ export async function sendLines(sending: Sending, stream: AsyncIterable<unknown>
   }
 }
 
-/** Gives a mistake in the input its place and its remedy. Other errors stay as they are. */
+/** Adds the input location and a hint to an input error. Other errors are returned unchanged. */
 export function inputError({ place, fileName }: Sending, error: unknown): unknown {
   if (error instanceof RecordFormatError)
     return new CommandError('INVALID_INPUT', safeLine(`${place}: ${error.message}`));
@@ -36,8 +36,8 @@ export function inputError({ place, fileName }: Sending, error: unknown): unknow
 }
 
 /**
- * Most lines are copied from the input directly into the producer's batch. A line that may need a warning, an error, a schema or a
- * new topic becomes a record, which goes through {@link Sending.send}.
+ * On the fast path, a line is copied from the input directly into the producer's batch. A line that may need a warning,
+ * an error, a schema or a new topic is parsed into a record and goes through {@link RecordSender.send}.
  */
 class PipedLines {
   readonly #sending: Sending;
@@ -48,7 +48,7 @@ class PipedLines {
   readonly #partition: number | undefined;
   /** Resolves when the next line may be sent; undefined when it may be sent at once. */
   #wait: Promise<void> | undefined;
-  /** The entries that have come during that wait. */
+  /** The entries that arrived during backpressure. */
   #held: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
   /** The timestamp for copied lines. The clock is read once for each chunk, because that takes as long as copying a line. */
   #nowMs = 0;
@@ -131,12 +131,12 @@ class PipedLines {
     if (record === undefined) return undefined;
     if (entry.length === 0 && record.value !== null) this.#emptyCount++;
     const wait = sending.send(record);
-    // The lines behind it must not get an earlier timestamp.
+    // Later lines must not get an earlier timestamp.
     this.#nowMs = sending.io.clock.nowMs();
     return wait;
   }
 
-  /** False while lines wait, and until a record has had the checks that are only made once. */
+  /** False during backpressure, and until the one-time checks have run on the first record. */
   get #mayCopy(): boolean {
     return this.#wait === undefined && this.#hasText && this.#sending.hint !== undefined;
   }
@@ -164,7 +164,7 @@ class PipedLines {
     };
   }
 
-  /** The splitter of JSON values passes over empty lines. With `--tombstone`, each of them is an entry. */
+  /** The JSON value splitter skips empty lines. With `--tombstone`, each of them is an entry. */
   #tombstoneTaker(): InputSettings['takesLine'] {
     const { input, tombstone } = this.#sending.options;
     if (input === 'json' || !tombstone) return undefined;

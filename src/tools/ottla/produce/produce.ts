@@ -164,7 +164,7 @@ function interruptError({ delivered }: Deliveries, { output }: CommandContext): 
   return new CommandError('CANCELLED', output === 'json' ? `interrupted after ${counted(delivered, 'record')}` : '');
 }
 
-/** @param waited after a signal, the end of the reason for the lost records */
+/** @param waitReason set after a signal: a message suffix that says what the producer was waiting for */
 async function lossError(deliveries: Deliveries, waited: string | undefined): Promise<CommandError | undefined> {
   const { lost, inDoubt, delivered } = deliveries;
   if (lost === 0) return undefined;

@@ -44,7 +44,7 @@ export class Schemas {
   /** Finds the schemas of a topic, before its records are encoded. Throws Error when there are none. */
   async prepare(topic: string): Promise<void> {
     const { TopicEncoder: Encoder } = await import('../../../registry/index.ts');
-    // The answer names the leader of `_schemas`. Without it, the decoder finds the leader or the error itself.
+    // The access check also finds the leader of `_schemas`. If it fails, the decoder looks up the leader itself.
     await this.#access?.catch(() => {});
     const decoder = await this.#open();
     this.#encoders.set(topic, await Encoder.create(decoder, topic, this.#options));
@@ -55,14 +55,17 @@ export class Schemas {
     }
   }
 
-  /** The way to cut the input into values of a prepared topic. An array is a list of values, unless the schema speaks of arrays. */
+  /**
+   * How to split the input into values for a prepared topic. A JSON array is a list of values, unless the schema
+   * accepts arrays.
+   */
   async entriesOf(topic: string): Promise<InputSettings['entries']> {
     const shapes = (await this.#encoders.get(topic)?.valueShapes()) ?? new Set();
     if (shapes.has('array')) return 'value';
     return shapes.has('object') || !(shapes.has('string') || shapes.has('bytes')) ? 'items' : 'lines';
   }
 
-  /** Encodes the key and value of a record. Throws RecordFormatError when they do not fit. */
+  /** Encodes the key and value of a record. Throws RecordFormatError when they do not match the schema. */
   async encode(topic: string, record: RecordFromJson): Promise<RecordFromJson> {
     const encoder = this.#encoders.get(topic);
     if (encoder === undefined) return record;
@@ -73,18 +76,23 @@ export class Schemas {
     }
   }
 
-  /** Begins to find out whether the cluster has schemas, for {@link prepare}, {@link hasSubject} and {@link checkCopy}. */
+  /**
+   * Starts checking whether the cluster has schemas, for {@link prepare}, {@link hasSubject} and
+   * {@link checkCopiedRecord}.
+   */
   prefetchAccess(cluster: ClusterAccess): void {
     this.#accessOf(cluster).catch(() => {});
   }
 
-  /** Most clusters have no schemas, and the answer then takes two requests. */
+  /** Takes only two requests on a cluster without schemas, which is the common case. */
   async hasSubject(subject: string, cluster: ClusterAccess): Promise<boolean> {
     if ((await this.#accessOf(cluster)) !== 'readable') return false;
     return (await (await this.#open(false)).idsOf(subject)).length > 0;
   }
 
-  /** Tells when the readers of a record that is sent as it is would not see what its line shows. */
+  /**
+   * Warns when consumers would decode a record that is copied byte for byte differently from what its input line shows.
+   */
   async checkCopy(topic: string, record: RecordFromJson, cluster: ClusterAccess, warn: OnRemark): Promise<void> {
     const access = await this.#accessOf(cluster);
     this.#registry ??= import('../../../registry/index.ts');
@@ -93,7 +101,7 @@ export class Schemas {
       await (await this.#registry).remarkOnCopy(decoder, topic, record, warn);
     } catch (error) {
       if (!(error instanceof SourceFailure)) throw error;
-      // A copy must not wait for the registry again and again.
+      // Do not wait for the failing registry again for every record.
       this.#access = Promise.resolve('hidden');
       warn('registry', `${error.message}; the records are sent as they are, without a check of their schemas`);
     }
@@ -103,7 +111,8 @@ export class Schemas {
     this.#access ??= (async () => {
       if (this.#target.schemas.registry !== undefined) return 'readable';
       if (!(await allowed()).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
-      // A broker counts Metadata for a missing topic as a client's problem, and DescribeTopicPartitions not.
+      // Use DescribeTopicPartitions: ottla's broker diagnostics count a Metadata request for a missing topic as a
+      // client problem.
       const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
       if (found === undefined || found instanceof Error) return 'none';
       this.#topicMetadata = asMetadataResponse(client, found);

@@ -34,15 +34,15 @@ export interface ProduceOptions extends LineOptions, SchemaOptions {
   readonly file: readonly string[];
   /** True when only schema files were named. A key or value without one is then sent as it is. */
   readonly hasOnlyFiles?: boolean;
-  /** It wins over `compression.type` in the settings. */
+  /** Overrides `compression.type`. */
   readonly compression?: string;
   readonly avroJson?: boolean;
   readonly restoreNumbers?: boolean;
 }
 
-/** After a signal, the time limit for sending the records that were already read. */
+/** After a signal, the timeout for sending the records that were already read. */
 export const CLOSE_MS = 1500;
-/** The time limit for finding out that a topic has a schema. */
+/** The timeout for checking whether a topic has a schema. */
 const HINT_MS = 1000;
 /** A line of `ottla consume` has a record twice in base64, and once decoded. */
 const JSON_BYTES_A_BYTE = 16;
@@ -80,7 +80,7 @@ export class Sending {
   hasCreatedTopic = false;
   #count = 0;
   #isUncommitted = false;
-  /** Set while lines are typed. */
+  /** Set in interactive mode. */
   typed: TypedLines | undefined;
   /** The search for a schema of the topic, to suggest `--schema`; undefined until a record has needed it. */
   hint: Promise<void> | undefined;
@@ -116,7 +116,7 @@ export class Sending {
     });
   }
 
-  /** Names the part of the input that is being sent. */
+  /** The current location in the input, for messages. */
   get place(): string {
     if (this.fileName === undefined) return `line ${this.lineNumber}`;
     return this.lineNumber === 0 ? this.fileName : `${this.fileName}, line ${this.lineNumber}`;
@@ -151,13 +151,16 @@ export class Sending {
     return this.#stop.signal;
   }
 
-  /** Ends the reading of files, and gives up the typed lines that still wait for the line before them. */
+  /** Stops reading files, and drops the interactive lines that are still queued. */
   stop(): void {
     this.#stop.abort();
     this.deliveries.dropped(this.typed?.drop() ?? 0);
   }
 
-  /** Sends the whole input. With `-X transactional.id` it is one transaction, as in kcat, which commits unless a record is lost or it was stopped. */
+  /**
+   * Sends the whole input. With `-X transactional.id` it is one transaction, as in kcat, which commits unless a record
+   * fails or sending is stopped.
+   */
   async all(send: (to: Sending) => Promise<void>): Promise<void> {
     const { transactions } = this.producer;
     await transactions?.init().catch((error: unknown) => {
@@ -197,7 +200,7 @@ export class Sending {
       if (!isCreated && io.terminal.stderr)
         addAdvice(io, `To create it, add --create, or run: ${topicCommand('ottla topics create', topic, io)}`);
     });
-    // These requests follow Metadata on its connection, and take no round trip of their own.
+    // These requests are pipelined behind Metadata, so they add no round trip.
     this.producer.prefetchProducerId();
     this.schemas.prefetchAccess(this.#cluster);
     const counts = await counting;
@@ -234,19 +237,19 @@ export class Sending {
   async #sendLater(topic: string, record: RecordFromJson): Promise<void> {
     const count = this.partitionCounts.get(topic) ?? (await this.connect(topic));
     const isCopy = this.options.schema === undefined;
-    // The check is only advice: the record is sent also when it fails.
+    // The check is advisory: the record is sent even if it fails.
     if (isCopy && hadSchema(record))
       await this.schemas.checkCopy(topic, record, this.#cluster, this.warnOnce).catch(() => {});
     await this.#sendTo(topic, count, isCopy ? record : await this.schemas.encode(topic, record));
   }
 
-  /** Tells once that a topic has a schema, because readers would fail on records without it. */
+  /** Warns once that a topic has a schema, because consumers would fail to deserialize plain records. */
   suggestSchema(topic: string): Promise<void> {
     this.hint ??= this.#warnIfSubject(`${topic}-value`, `${topic} has a schema; --schema encodes the lines with it`);
     return this.hint;
   }
 
-  /** Tells once that a schema file bypasses the topic's subject. A copied record keeps its schema id. */
+  /** Warns once that a schema file bypasses the topic's subject. A copied record keeps its schema id. */
   #checkSchemaFile(topic: string, part: Part, record: RecordFromJson): void {
     if (this.#subjectLookups.has(part) || record[part] === null) return;
     if (record[`${part}Notes`]?.original !== undefined && hasSchema(record[part])) return;
@@ -257,7 +260,7 @@ export class Sending {
 
   async #warnIfSubject(subject: string, text: string): Promise<void> {
     const answer = this.schemas.hasSubject(subject, this.#cluster);
-    // Without an answer there is no hint. The records are sent all the same.
+    // On a timeout or error the hint is skipped. The records are still sent.
     const isThere = await within(this.io.clock, HINT_MS, answer, true).catch(() => false);
     if (isThere !== true) return;
     if (this.typed === undefined) printNote(this.io, text);
@@ -269,7 +272,7 @@ export class Sending {
     const partition = this.#partitionOf(record.partition, topic, partitionCount);
     if (this.hint === undefined && value !== null && !this.#hasSchema(record)) void this.suggestSchema(topic);
     const { schemaFile, keySchemaFile, schemaRegistry } = this.options;
-    // Beside --schema-registry, the option has had its warning.
+    // With --schema-registry, a warning about --schema-file has already been printed.
     if (schemaFile !== undefined && schemaRegistry === undefined) this.#checkSchemaFile(topic, 'value', record);
     if (keySchemaFile !== undefined) this.#checkSchemaFile(topic, 'key', record);
     try {

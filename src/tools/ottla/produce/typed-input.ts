@@ -5,14 +5,17 @@ import { TypedLines } from '../../records/typed-lines.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 import type { Sending } from './sending.ts';
 
-/** Sends typed lines. A wrong line is reported, and the next line can be typed. The result of each line is printed below it. */
+/**
+ * Sends lines typed at a prompt, and prints the result below each. An invalid line is reported without ending the
+ * session.
+ */
 export async function sendTypedLines(sending: Sending): Promise<void> {
   const { topic, options, deliveries, io } = sending;
   const chalk = await loadChalk();
   if (topic !== undefined) {
     const size = counted(await sending.connect(topic), 'partition', String);
     const form = options.schema === undefined ? '' : ' is JSON and';
-    // Before the first line is typed: one plain line is enough to stop readers that expect the schema.
+    // Warn before the first line is typed: one plain record is enough to break consumers that expect the schema.
     if (options.schema === undefined) await sending.suggestSchema(topic);
     io.stdout.write(`Each line${form} becomes a record of ${topic} (${size}). Ctrl-D ends.\n`);
   }

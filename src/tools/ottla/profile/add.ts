@@ -39,9 +39,9 @@ interface AddOptions extends TargetOptions {
   readonly replace?: true;
 }
 
-/** The settings that name a file, in the words of Java, librdkafka and rpk. */
+/** The settings whose value is a file path, in Java, librdkafka and rpk. */
 const NAMES_A_FILE = /(?:\.location|_file|tls\.(?:ca|cert|key))$/;
-/** The form of a variable in a shell. A profile would keep it as text. */
+/** A shell variable reference, which a profile would store literally. */
 const SHELL_VARIABLE = /\$\{\w+\}|^\$[A-Z_][A-Z\d_]*$/;
 
 export const add = defineCommand({
@@ -88,7 +88,10 @@ function withAbsolutePaths(layer: SettingsLayer, cwd: string): SettingsLayer {
   return { ...layer, properties: new Map([...layer.properties].map(([name, value]) => [name, absolute(name, value)])) };
 }
 
-/** The layers as one. The user's own names stay, unless two spellings of a setting would then lose their order. */
+/**
+ * Merges the layers. The user's property names are kept, unless that would change the precedence between two aliases of
+ * a setting.
+ */
 function flattened(layers: readonly SettingsLayer[], cwd: string): Properties {
   let translated: Properties;
   const properties = new Map(layers.flatMap((layer) => [...layer.properties]));
@@ -101,7 +104,7 @@ function flattened(layers: readonly SettingsLayer[], cwd: string): Properties {
     if (isDeepStrictEqual(kafkaSettings([{ origin: '', properties, isShared: true }], cwd), translated))
       return properties;
   } catch {
-    // Two spellings contradict each other within one layer.
+    // Two aliases conflict within the merged layer.
   }
   return translated;
 }
@@ -119,7 +122,10 @@ function addressOf({ bootstrapServer }: AddOptions, layers: readonly SettingsLay
   return address;
 }
 
-/** A line without an address is meant to amend an existing profile. Its own file as `--command-config` keeps its settings. */
+/**
+ * A command without an address probably means to amend an existing profile. Suggests passing the profile's file as
+ * `--command-config`, which keeps its settings.
+ */
 function checkNotAmended(
   name: string,
   options: AddOptions,

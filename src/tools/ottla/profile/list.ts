@@ -9,7 +9,7 @@ import { profileSummary, warnOfVariable } from './profiles.ts';
 const COLUMNS = ['Name', 'Brokers', 'Security', 'Access', 'Schema registry'];
 const NO_PROFILES = 'There are no profiles. To create one: ottla profile add NAME -b HOST:PORT\n';
 
-/** A profile with one line for each value, for a window in which the table would cut addresses. */
+/** Formats a profile with one line per value, for a terminal too narrow for the table. */
 function sectionOf([, ...titles]: readonly string[], [name = '', ...values]: readonly string[]): string {
   const width = Math.max(...titles.map(({ length }) => length));
   const lines = titles.flatMap((title, at) => (values[at] === '-' ? [] : `  ${title.padEnd(width)}  ${values[at]}`));

@@ -10,7 +10,7 @@ import { warn } from '../../framework/warnings.ts';
 import { problemText, readProfileFile } from '../../targeting/profile-file.ts';
 import { findTarget } from '../../targeting/target.ts';
 
-/** The parts of a profile that are no secret. The fields of a file that cannot be read are null. */
+/** The non-secret fields of a profile. They are null if its file cannot be read. */
 export interface ProfileSummary {
   readonly name: string;
   /** True when `ottla profile use` has chosen it. */
@@ -61,14 +61,14 @@ export function profileSummary(name: string, { env, cwd }: CommandContext): Prof
   }
 }
 
-/** Warns when a variable of this shell comes before the choice. */
+/** Warns when an environment variable overrides the selected profile. */
 export async function warnOfVariable(io: CommandContext): Promise<void> {
   const target = await findTarget({}, io).catch(() => undefined);
   if (target?.origin.startsWith('OTTLA_') === true)
     warn(io, safeLine(`commands use ${target.bootstrapServers} until you unset ${target.origin}`));
 }
 
-/** Creates the directory of the profiles, for the user alone. */
+/** Creates the profile directory, accessible only to its owner. */
 export function makeProfileDirectory({ env }: CommandContext): string {
   const directory = profileDirectory(env);
   if (directory === undefined)

@@ -17,7 +17,7 @@ import { warn } from '../../framework/warnings.ts';
 import { plainTable, type TableColumn } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 
-/** Addresses are there to be pasted, so a narrow window leaves columns out instead of cutting them. */
+/** Addresses must stay copyable, so a narrow terminal drops columns instead of truncating them. */
 const COLUMNS: readonly TableColumn[] = [
   { title: 'NAME' },
   { title: 'KIND', leaveOut: 3 },

@@ -59,7 +59,7 @@ export async function purge(names: readonly string[], yes: boolean, io: CommandC
   const what = safeLine(texts.join(', and '));
   if (!canAsk(io)) throw usageError(`this removes ${what}`, 'Confirm with --yes.');
   await askBeforeDeletion(io, `${chosen.some(({ isRunning }) => isRunning) ? 'Stop and remove' : 'Remove'} ${what}?`);
-  // A broker may have been started or stopped while the question was open.
+  // A broker may have been started or stopped during the prompt.
   const now = syncInstances(io.env).filter(({ name, directory }) =>
     chosen.some((one) => one.name === name && one.directory === directory),
   );

@@ -25,7 +25,7 @@ import { findTarget } from '../../targeting/target.ts';
 import { AbsentCluster } from '../../targeting/words.ts';
 
 export interface ReadyOptions {
-  /** The time limit in ms. */
+  /** The timeout in ms. */
   readonly wait?: number;
   readonly topic?: readonly string[];
 }
@@ -35,9 +35,12 @@ type Problem = readonly [code: ErrorCode, reason: string];
 
 const NO_BROKER: Problem = ['BROKER_UNREACHABLE', 'no broker is running'];
 const POLL_MS = 100;
-/** The time for the answer of a node that runs here. A broker that accepts connections but does not answer is not ready. */
+/** The response timeout for a local node. A broker that accepts connections but does not respond is not ready. */
 const LOCAL_ANSWER_MS = 2000;
-/** The same for any other broker, with the TLS handshake and authentication. A local port may be a tunnel to a distant one. */
+/**
+ * The response timeout for any other broker, including TLS and authentication. A local port may be a tunnel to a remote
+ * broker.
+ */
 const ANSWER_MS = 10_000;
 /** The time that a terminal waits without `--wait` for a local broker that may be starting. */
 const START_MS = 10_000;
@@ -119,7 +122,7 @@ async function problemOf(
   }
 }
 
-/** True when the name of the target is not that of a running broker, or not yet. */
+/** True when the target names a local instance that is not running, or not yet. */
 function namesAbsentBroker(io: CommandContext): Promise<boolean> {
   return findTarget({}, io).then(
     () => false,
@@ -134,7 +137,7 @@ function mayBeStarting(addresses: string, problem: Problem | undefined, io: Comm
   return (absentNodeAt(first, io.env)?.state ?? 'starting') === 'starting';
 }
 
-/** Retries until the brokers are ready. Throws CommandError when the time is over. */
+/** Retries until the brokers are ready. Throws CommandError on timeout. */
 export async function waitUntilReady(
   options: ReadyOptions,
   io: CommandContext,
@@ -154,7 +157,7 @@ export async function waitUntilReady(
     last = leftMs > 0 && (await namesAbsentBroker(io)) ? undefined : await check(leftMs);
     return last !== undefined && last.problem === undefined;
   });
-  // The time may have ended while no broker had that name.
+  // The timeout may have expired before the named instance was running.
   const { bootstrapServers, problem } = last ?? (await check());
   if (problem === undefined)
     return { json: { ready: true, bootstrapServers }, text: `ottla: ${bootstrapServers} is ready` };

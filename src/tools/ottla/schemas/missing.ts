@@ -4,7 +4,7 @@ import { listed } from '../../../inspect/words.ts';
 import { type SubjectsClient, unlessMissing } from '../../../registry/subjects/subjects-client.ts';
 import { CommandError } from '../../framework/error.ts';
 
-/** The existing subject that a missing one may be meant as. */
+/** The existing subject that the user probably meant. */
 export async function similarSubject(client: SubjectsClient, subject: string): Promise<string | undefined> {
   const all = await client.firstSubjects().catch((): string[] => []);
   if (all.includes(client.fullName(`${subject}-value`))) return `${subject}-value`;

@@ -44,7 +44,7 @@ interface Check {
   readonly subject: string;
   readonly file: string;
   readonly compatible: boolean;
-  /** The reasons why it is incompatible, in the registry's words. */
+  /** The incompatibilities that the registry reports. */
   readonly reasons: readonly string[];
   /** The version that has this schema already, or null. */
   readonly version: number | null;
@@ -87,7 +87,10 @@ async function readOrdered([given, named]: readonly string[], options: FileOptio
   }
 }
 
-/** Turns `{errorType:'TYPE', description:'...'}` into a sentence. It is no JSON: its quotes are mixed, and not escaped. */
+/**
+ * Formats `{errorType:'TYPE', description:'...'}` as a message. The input is not JSON: its quotes are mixed and
+ * unescaped.
+ */
 function reasonText(text: string): string {
   const [, type, description, detail] =
     /^\{errorType:["'](\w+)["'], description:["'](.*?)(?:', additionalInfo:'(.*))?["']\}$/s.exec(text) ?? [];

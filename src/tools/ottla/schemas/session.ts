@@ -1,4 +1,4 @@
-/** Chooses the schema registry of a command, and gives its failures their codes. */
+/** Chooses the schema registry of a command, and maps its failures to error codes. */
 import { safeLine } from '../../../base/text/escape.ts';
 import { within } from '../../../base/waiting/deadline.ts';
 import { RegistryError } from '../../../registry/errors.ts';
@@ -87,7 +87,7 @@ export async function withRegistry<T>(
   }
 }
 
-/** Prints nothing, and gives no subjects when the time is over. */
+/** Prints nothing, and returns no subjects on timeout. */
 export async function subjectsForCompletion(
   url: string | undefined,
   io: CommandContext,

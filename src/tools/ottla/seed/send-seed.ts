@@ -21,13 +21,15 @@ const MAX_BYTES = 16 * 1024 * 1024;
 const PIECE_BYTES = 1024 * 1024;
 const MEASURED_CHARACTERS = 65_536;
 const PIECE_REQUEST = { method: 'PUT', timeoutMs: 60_000 };
-/** The broker gets this much more time for each piece. Records with a schema are the slowest. */
+/** Added to the call's timeout for each chunk. Sized for records with a schema, which are the slowest. */
 const WORK_MS_A_PIECE = 10_000;
 
 const fileError = (code: ErrorCode, message: string, hint?: string): CommandError =>
   new CommandError(code, message, { hint, outcome: 'refused' });
 
-/** The bytes that a text takes in JSON, without its quotes. It is measured in pieces, because a copy may not fit into the heap. */
+/**
+ * The size of a string in JSON, without its quotes. Measured in chunks, because a full copy may not fit into the heap.
+ */
 function jsonBytesOf(text: string): number {
   let bytes = 0;
   for (let at = 0; at < text.length; at += MEASURED_CHARACTERS)
@@ -41,7 +43,7 @@ function checkSize({ recordFiles: _, text, ...source }: SeedSource): void {
   throw fileError('INVALID_INPUT', `${problem}; ${TO_A_FILE}`);
 }
 
-/** Returns the number of pieces, or the response that has rejected one. */
+/** Returns the number of chunks, or the error response for a rejected one. */
 async function upload(target: HttpTarget, id: string, name: string, path: string): Promise<number | HttpResponse> {
   const stamp = (): string => {
     const stats = statSync(path, { throwIfNoEntry: false });
@@ -67,7 +69,7 @@ async function upload(target: HttpTarget, id: string, name: string, path: string
   }
 }
 
-/** Reads a seed with its files, and sends all of it. The broker reads no file for a caller. */
+/** Reads a seed with its files and uploads everything, because the broker never reads files on behalf of a caller. */
 export async function sendSeed(file: string, io: CommandContext): Promise<Result<ResultOf<'seed'>>> {
   const rejectFile = async (error: unknown) => Promise.reject((await classified(error)).with({ outcome: 'refused' }));
   const loaded = await loadSeed(file, io.cwd, checkSize).catch(rejectFile);

@@ -37,7 +37,7 @@ export async function overTopic({ target, settings }: OpenTarget, io: CommandCon
   });
 }
 
-/** The error for a user who may not use `_schemas`. Its one grant is enough for the command. */
+/** The error for a user without access to `_schemas`. Its hint has a single command that grants all the needed ACLs. */
 function topicDenial(
   admin: KafkaClient,
   operations: readonly string[],
@@ -56,7 +56,7 @@ async function checkTopic(admin: KafkaClient, use: Use, io: CommandContext, urlH
   const isHidden = topic instanceof Error && topic.errorName === 'TOPIC_AUTHORIZATION_FAILED';
   const isMissing = topic instanceof Error && topic.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
   if (topic instanceof Error && !isHidden && !isMissing) throw topic;
-  // The advice for the denied request names Describe, which is not enough.
+  // Drop the generic hint for the denied request: it suggests Describe, which is not enough.
   if (isHidden) io.warnings.advice.clear();
   if ((use !== 'read' || isMissing) && !(await areOttlaBrokers(admin, io)))
     throw new CommandError('INVALID_TARGET', 'the schema registry of this cluster is not known', { hint: urlHint });
@@ -84,7 +84,7 @@ export async function openBrokerRegistry(
   return overTopic({ ...open, settings: withOwnDefaults(timeoutsOf(10_000), settings) }, io);
 }
 
-/** The registry of the selected read-only profile stays read-only beside another broker address. */
+/** The registry of the selected read-only profile stays read-only, even when another broker address is given. */
 export function checkWritable({ target, settings }: OpenTarget, url: string | undefined, io: CommandContext): void {
   refuseIfReadOnly(settings, 'change schemas');
   const name = target.selectedReadOnly?.name;

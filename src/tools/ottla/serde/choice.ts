@@ -71,7 +71,10 @@ export async function reachWithSchemas(
   return { ...opened, schemas: { files, registry } };
 }
 
-/** Gives up the registry of a file when it does not work, so that `_schemas` serves. Any other registry stays, and fails when it is needed. */
+/**
+ * Falls back to `_schemas` when a registry from a config file does not work. Any other registry is kept, and fails on
+ * first use.
+ */
 export async function usableRegistry(
   registry: RegistryAccess | undefined,
   { clock }: Pick<CommandContext, 'clock'>,

@@ -1,4 +1,7 @@
-/** Finds the URLs of a schema registry, and the credentials and certificates that belong to each. No error has a password. */
+/**
+ * Resolves the URLs of a schema registry, with the credentials and certificates for each. Errors never contain a
+ * password.
+ */
 import { unescape as percentDecoded } from 'node:querystring';
 import { attempt, messageOf } from '../../../base/errors.ts';
 import { commonDefinitions } from '../../../client/client-config.ts';
@@ -23,10 +26,10 @@ interface RegistryUrl {
   readonly login: Credentials | undefined;
 }
 
-/** The settings from one place, with the registry that they are for. */
+/** The settings from one source, with the registry that they are for. */
 interface Layer extends SettingsLayer {
   readonly isProfile: boolean;
-  /** True for an exported file that names other brokers than those of the command. */
+  /** True for an OTTLA_COMMAND_CONFIG file whose brokers differ from the command's. */
   readonly isForeign: boolean;
   /** Returns the value of `schema.registry.url`. Throws TargetError for a variable without a value. */
   readonly urlText: (() => string) | undefined;
@@ -72,7 +75,7 @@ function layersOf(option: string | undefined, target: Target, { env }: Place): L
   const given = layers.map((layer): Layer => {
     const text = layer.properties.get(REGISTRY_SETTING);
     const isProfile = layer === profile?.layer;
-    // An export is easily forgotten, and the ids of another cluster's registry mean other schemas.
+    // The variable may be stale, and the same schema IDs mean different schemas in another cluster's registry.
     const address = layer.origin === env['OTTLA_COMMAND_CONFIG'] ? addressIn(layer.properties) : undefined;
     const isForeign = Boolean(address) && !isAmong(bootstrapServers, address ?? '');
     const urlText = text === undefined ? undefined : () => text;
@@ -110,7 +113,9 @@ export function registryOf(option: string | undefined, target: Target, io: Place
   };
 }
 
-/** A layer with a URL serves only that server. A profile without one serves none; a file or `-X` without one serves any. */
+/**
+ * A layer with a URL applies only to that server. Without a URL, a profile applies to none, and a file or `-X` to any.
+ */
 async function endpointOf(address: RegistryUrl, layers: readonly Layer[], io: Place): Promise<RegistryEndpoint> {
   const sameIn = (layer: Layer) => attempt(() => urlsIn(layer))?.find(({ origin }) => origin === address.origin);
   const own = layers.filter((layer) => (layer.urlText === undefined ? !layer.isProfile : sameIn(layer) !== undefined));
@@ -158,7 +163,7 @@ async function saslCredentials(layers: readonly Layer[], { cwd, env }: Place): P
   );
 }
 
-/** The settings `schema.registry.ssl.*` have the names of Java or librdkafka. Without any, Node's own authorities are trusted. */
+/** `schema.registry.ssl.*` accepts the Java and librdkafka names. Without any, Node's default CAs are trusted. */
 async function tlsOf(layers: readonly Layer[], { cwd }: Place): Promise<RegistryEndpoint['tls']> {
   const { tlsOptions } = await import('../../../network/tls/handshake.ts');
   const stripped = layers.map((layer) => {

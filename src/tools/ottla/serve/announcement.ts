@@ -19,11 +19,12 @@ async function firstCommands(
   io: CommandContext,
 ): Promise<string> {
   const ottla = commandName(io.env, io.cwd);
-  // The tools find this broker without an address, unless a variable, a profile or another running broker comes first.
+  // The tools find this broker without an address, unless a variable, a profile or another running broker takes
+  // precedence.
   const found = await findTarget({}, { env: io.env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
   const isFound = settings === 'written' || isAmong(bootstrapServers, found?.bootstrapServers ?? '');
   const file = settings === 'missing' ? ' --command-config client.properties' : '';
-  // The broker of another project may come first tomorrow.
+  // Always name a named broker, because another one may become the default later.
   const isOfProject =
     name !== undefined &&
     settings !== 'written' &&
@@ -51,7 +52,10 @@ async function containersOf(started: StartedNode) {
   return { addresses, text: containersText(addresses, 'ottla: ') };
 }
 
-/** The doctor's sentence about an advertised address that does not lead to this broker. A start connects to no other machine. */
+/**
+ * The doctor's message about an advertised address that does not lead to this broker. Startup probes only local
+ * addresses.
+ */
 async function wrongAddressText({ broker }: StartedNode, io: CommandContext): Promise<string | undefined> {
   if (broker.firstListener.advertised === undefined) return undefined;
   const { AddressCheck } = await import('../../../doctor/addresses.ts');
@@ -78,7 +82,8 @@ export async function announcementOf(
   const users = access?.users.map(({ name }) => ({ name, password: '' })) ?? [];
   const clientAccess = access && { ...access, users, directory: logDirs[0] ?? '', bootstrapServers, acls };
   const containers = options.containers === true ? await containersOf(started) : undefined;
-  // A person reads JSON at a terminal, or in the log of a launched broker. A cluster chooses its addresses itself.
+  // Check the address only if a user will see the warning: on a terminal, or in a detached broker's log. A cluster
+  // chooses its addresses itself.
   const isRead =
     io.output === 'text' || io.terminal.stderr || (options.logTimes === true && options.clusterDir === undefined);
   const { url, registryUrls: [registryUrl] = [] } = http ?? {};

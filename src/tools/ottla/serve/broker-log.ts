@@ -11,7 +11,7 @@ import type { ServeOptions } from '../../../instances/options/broker-options.ts'
 import { type CommandContext, ioWith, type ToolOutput } from '../../framework/context.ts';
 import { messageLine } from '../../instances/lifecycle-context.ts';
 
-/** The size of a log is checked after so much output, and at the first output after so much time. */
+/** The log's size is checked after this many bytes, and on the first write after this interval. */
 const CHECK_BYTES = 64 * 1024;
 const CHECK_MS = 1000;
 
@@ -33,13 +33,13 @@ export class BrokerLog {
   /** `$LOG_DIR/server.log` of `kafka-server-start`. It may hold Apache Kafka's own lines, so it is never truncated. */
   readonly #serverLog: string | undefined;
   #hasServerLogFailed = false;
-  /** The output before it is known whether it gets a copy. */
+  /** Output buffered until it is known whether there is a log file. */
   #early: (string | Uint8Array)[] | undefined = [];
   #uncheckedBytes = 0;
   #checkedAtMs = 0;
   /** Prints a message on stderr. */
   readonly report: (message: string, subject?: WarningSubject) => void;
-  /** True when the output goes to a log that a user reads later. Such a log also tells of topics and groups. */
+  /** True when the output goes only to a log file. Such a log also records topic and group changes. */
   readonly isOnlyFile: boolean;
 
   constructor(options: ServeOptions, io: CommandContext, onMessage: BrokerLog['report']) {
@@ -78,7 +78,10 @@ export class BrokerLog {
     };
   }
 
-  /** Ends the start: from now on the output is copied to `path`, if there is one. A broker also runs without a log. */
+  /**
+   * Ends the startup buffering. From now on the output is also written to `path`, if given. Failing to open it is not
+   * fatal.
+   */
   copyTo(path: string | undefined): void {
     const early = this.#early ?? [];
     this.#early = undefined;

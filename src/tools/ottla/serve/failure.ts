@@ -23,10 +23,10 @@ function temporaryDirectoryError(cause: unknown): CommandError {
   return new CommandError('FILE_ERROR', `cannot write to the temporary directory: ${why}`, { hint });
 }
 
-/** The error for a port that is taken, of a listener, a schema registry or containers. */
+/** The error for a listener, schema registry or container port that is in use. */
 async function portError(error: unknown, options: ServeOptions, io: CommandContext): Promise<CommandError | undefined> {
   const { message, cause } = Object(error) as Error;
-  // The port for containers has an error of its own between the listener's and the system's.
+  // For the container port, the system error is wrapped one level deeper.
   const inner = (cause as Error | undefined)?.cause;
   const taken = [cause, inner].find(whyPortIsTaken) as { port: number } | undefined;
   if (taken === undefined) return undefined;
@@ -50,7 +50,7 @@ export async function brokerError(error: unknown, options: ServeOptions, io: Com
   const { syscall, path, cause, message } = Object(error) as NodeJS.ErrnoException;
   // Before a temporary directory is created, its parent is searched for abandoned ones.
   if (syscall === 'mkdtemp' || path === tmpdir()) return temporaryDirectoryError(error);
-  // The broker in the way may run in the background, where its user has forgotten it.
+  // The conflicting broker may be running unnoticed in the background.
   const ps = io.terminal.stderr && runningNodes(io.env).length > 0 ? ' ottla ps lists the running brokers.' : '';
   const ofPort = await portError(error, options, io);
   if (ofPort !== undefined) return ofPort;

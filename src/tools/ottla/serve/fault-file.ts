@@ -3,14 +3,15 @@ import { parseObject } from '../../../base/json-object.ts';
 import { nodeFileSystem, watchFile } from '../../../base/system/files/file-system.ts';
 
 const POLL_MS = 100;
-/** Polls of a watched file only find what the watch has missed. Frequent ones would be much of an idle node's work. */
+/** With a file watcher, polling is only a fallback. Frequent polls would dominate an idle node's CPU time. */
 const WATCHED_POLL_MS = 2000;
-/** A process with a watch takes several milliseconds longer to end, so a short run does without it. */
+/** A file watcher delays process exit by several milliseconds, so short runs do without it. */
 const POLLS_BEFORE_WATCH = 30;
 
 /**
- * Follows the file with which `ottla cluster` cuts a node off from others: `{"cutOffFrom":[2,3]}`. After the cut the node copies the
- * file to `<file>.applied` to inform the launcher. It is a file, because signals and sockets do not work on every system.
+ * Watches the file through which `ottla cluster` simulates a network partition: `{"cutOffFrom":[2,3]}` lists the
+ * unreachable nodes. The node acknowledges by copying it to `<file>.applied`. A file is used because signals and
+ * sockets do not work on every system.
  */
 export function watchFaultFile(
   path: string,
@@ -43,7 +44,7 @@ export function watchFaultFile(
   };
 }
 
-// The launcher replaces the file atomically, so it is always complete. Any other content means that there is no cut.
+// The launcher replaces the file atomically, so it is always complete. Any other content means no network partition.
 function cutOffFrom(text: string): number[] {
   const ids = parseObject(text)?.['cutOffFrom'];
   return Array.isArray(ids) ? ids.filter((id) => typeof id === 'number') : [];

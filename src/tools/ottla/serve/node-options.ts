@@ -20,7 +20,7 @@ import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-/** A logger that also tells the launcher of a cluster what it must pass on. */
+/** A logger that also forwards warnings and password resets to the cluster launcher. */
 export interface StartLogger extends Logger {
   warn(message: string, subject?: WarningSubject): void;
   onPasswordReset(user: string): void;
@@ -53,7 +53,7 @@ export function nodeOptions(
   if (options.page === false && options.registryPorts !== undefined)
     logger.warn('--schema-registry has no effect, because --no-page turns the registry off');
   warnOfMissingNatives({ warn: (message) => logger.warn(message, { kind: 'missing-native' }) });
-  // The file of a cluster's node is the launcher's, so its listeners are not the user's choice.
+  // The launcher writes a cluster node's properties file, so its listeners were not chosen by the user.
   const namesListeners = options.controllersAt === undefined && hasListeners;
   const userChanges = userChangesIn(io.env);
   return nodeOptionsOf(options, {

@@ -35,8 +35,9 @@ const RENEWAL_MS = 60 * 60 * 1000;
 type Broker = StartedNode['broker'];
 
 /**
- * Makes a node known on this machine. Its entry lets tools find it without an address, and kafka-server-stop without a process id.
- * Its record keeps it in `ottla ps` when it is stopped. A node that belongs to the program that started it has neither.
+ * Registers a node on this machine. Its running-node entry lets tools find it without an address, and kafka-server-stop
+ * without a process id. Its instance record keeps it in `ottla ps` after it stops. A node owned by its parent process
+ * has neither.
  */
 export class Registration {
   readonly #options: ServeOptions;
@@ -142,7 +143,7 @@ export class Registration {
     const record = this.#isRecorded ? this.#record : undefined;
     this.#log.copyTo(record && logOf(record.name, former?.node?.logPath, env));
     if (!this.#isKnown) return;
-    // With a name, the plan of the start has said this.
+    // For a named broker, this notice was already printed when the start was planned.
     const notice =
       !name &&
       former?.start &&
@@ -158,7 +159,7 @@ export class Registration {
       this.#publish(entry);
   }
 
-  /** Lets tools find the ready broker, and then tells the user. */
+  /** Registers the broker as ready, then prints the ready message. */
   async announce(started: StartedNode): Promise<Announcement> {
     const { io } = this.#log;
     const { broker, http, access } = started;

@@ -27,7 +27,7 @@ import { nodeOptions, type StartLogger } from './node-options.ts';
 import { checkInCluster, startInCluster } from './placement/placement.ts';
 import { Registration } from './registration.ts';
 
-/** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
+/** Opening stdin takes 2 ms, so it is deferred until a typical broker is ready. */
 const USUAL_START_MS = 100;
 
 type OnEvent = (event: StartEvent<Announcement, ErrorCode>) => void | Promise<void>;
@@ -39,7 +39,8 @@ export async function serve(
   onEvent: OnEvent = options.clusterDir === undefined ? () => {} : sendToLauncher,
 ): Promise<number> {
   const log = new BrokerLog(options, io, (message, subject) => void onEvent({ type: 'message', message, subject }));
-  // A person reads the cause of a failed start first. So the warnings about the settings wait until the broker is open.
+  // On a terminal, config warnings are deferred until the broker is open, so that the cause of a failed start is
+  // printed first.
   let held: string[] | undefined = io.terminal.stderr ? [] : undefined;
   const onOpen = (): void => {
     for (const message of held ?? []) log.report(message);
@@ -71,7 +72,7 @@ export async function serve(
   }
 }
 
-/** Prepares for a long life, during which the package may be reinstalled and the caller's directory may go away. */
+/** Prepares for a long run, during which the package may be reinstalled and the caller's directory may be deleted. */
 function outliveCaller({ broker: { node } }: StartedNode, { logFile }: ServeOptions): void {
   for (const remember of [locateDependencies, ottlaCommand, packageVersion]) attempt<unknown>(remember);
   const isDaemon = logFile !== undefined;

@@ -1,4 +1,4 @@
-/** Makes the command lines of `serve`, `cluster start`, `exec` and `compose up` from the table of start options. */
+/** Builds the CLI options of `serve`, `cluster start`, `exec` and `compose up` from the table of start options. */
 import { InvalidArgumentError, type Option } from 'commander';
 import { splitList } from '../../../base/text/lists.ts';
 import { isUuid } from '../../../base/uuid.ts';
@@ -73,8 +73,9 @@ function optionsFor(name: OptionName, row: StartOption, starter: StartCommand, o
 }
 
 /**
- * The options of a command, whose action gets them as {@link StartFlags}. Its own common options belong before them.
- * @param ownHelp the texts that only the command knows
+ * The start options of a command, whose action gets them as {@link StartFlags}. List the command's own options before
+ * them.
+ * @param helpOverride command-specific help texts
  */
 export function startOptions(starter: StartCommand, ownHelp: Partial<Record<OptionName, string>> = {}): Option[] {
   const groupOf = (name: OptionName): string =>

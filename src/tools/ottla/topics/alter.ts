@@ -24,7 +24,7 @@ interface Options extends LayoutOptions {
   readonly deleteConfig?: readonly string[];
 }
 
-/** It has the parts of the change that were requested and are done. */
+/** The JSON result. It has only the changes that were requested and applied. */
 interface Alteration {
   readonly topic: string;
   /** Null for a config that has returned to its default. */

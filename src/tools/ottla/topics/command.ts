@@ -4,7 +4,10 @@ import { ADMIN_HINTS, type AdminOptions, exactOption, exposeSubcommands, formatO
 
 const KAFKA_ACTIONS = ['list', 'create', 'delete', 'alter', 'describe', 'version'];
 
-/** kafka-topics needs `--topic` for every change, so a line such as `--create orders` means the subcommand. */
+/**
+ * Rewrites arguments such as `--create orders` to the subcommand. They cannot be meant for kafka-topics, which needs
+ * `--topic` for every change.
+ */
 function ownForm(argv: readonly string[]): readonly string[] | undefined {
   const nameOf = (word: string): string => /^--?([^=]+)/.exec(word)?.[1] ?? '';
   if (argv.some((word) => nameOf(word) === 'topic')) return undefined;

@@ -34,12 +34,12 @@ export function splitConfigs(
   return { names: words.filter((word) => !isConfig(word)), typed };
 }
 
-/** The configs with the values that Kafka takes. */
+/** Converts values with units, such as `1d`, to the numbers that Kafka expects. */
 export function plainConfigs(typed: TypedConfigs): Map<string, string> {
   return new Map(Array.from(typed, ([name, value]) => [name, plainValue(name, value)]));
 }
 
-/** The configs as they are set, and a duration or a size also as it was understood. */
+/** Formats the normalized configs, adding a readable form of durations and sizes. */
 export function configsText(typed: TypedConfigs): string {
   return Array.from(typed, ([name, value]) => {
     const { understood } = configRemarks(name, value);

@@ -43,7 +43,7 @@ export const describe = defineCommand({
   run: (args, options: Options, io) => withTopics(args, options, io, describeTopics),
 });
 
-/** The leader and the offsets are null when no leader answers. */
+/** The leader and the offsets are null when no leader responds. */
 interface PartitionDetail {
   readonly partition: number;
   readonly leader: number | null;
@@ -79,7 +79,7 @@ function partitionRow({ partition, leader, replicas, isr, startOffset, endOffset
   ];
 }
 
-/** A number of ms or bytes also gets its usual unit. The largest number stands for "never". */
+/** Durations and sizes are also shown in readable units, except for Long.MAX_VALUE, which means "never". */
 function valueText({ name, value }: ConfigEntry): string {
   const number = Number(value);
   if (!Number.isSafeInteger(number) || number < 1000) return value ?? '-';

@@ -23,7 +23,7 @@ export async function topicNotes(session: AdminSession, topics: readonly TopicOv
   const gap = silence === undefined ? '' : paragraph(`${silence}, so numbers and groups may be missing.`, io);
   const hasEstimates = topics.some((it) => it.isEstimate || it.readBy.some((group) => group.isLagEstimate));
   const estimates = hasEstimates ? estimatesNote(session) : '';
-  // The sentence about a broker that is down covers the numbers and groups.
+  // The outage note already explains missing numbers and groups.
   const nouns = gap === '' ? { records: 'the offsets', size: 'the size', groups: 'all groups' } : {};
   const reasons = topics.map(({ topic, unavailable }) => [topic, unavailable] as const);
   const unavailable = unavailableNotes(reasons, { configs: 'the configs', ...nouns }, io);

@@ -17,14 +17,14 @@ function meansListing(words: readonly string[], { look, options }: AdminSession)
 }
 
 function rejectPatterns({ names, io }: AdminSession): void {
-  // A word with `=` is a config, and its value may be `*`.
+  // An argument with `=` is a config, and its value may be `*`.
   const pattern = names.find((word) => isPattern(word) && !word.includes('='));
   if (pattern === undefined) return;
   const hint = `Name each topic. To list those that match: ${suggestOnTarget(io, io.name, [pattern])}`;
   throw usageError(`a change takes no pattern, received ${JSON.stringify(pattern)}`, hint);
 }
 
-/** Runs the work of a subcommand, unless the line is a list of topics whose first one is named like the subcommand. */
+/** Runs a subcommand, unless the arguments are a list of topics whose first one is named like the subcommand. */
 export function withTopics<Options extends AdminOptions, T>(
   args: readonly string[],
   options: Options,

@@ -16,7 +16,7 @@ function problemIn(topic: string, status: TopicGroup['verdict']): string[] {
   return [place !== null && kind !== 'held' ? kind : label];
 }
 
-/** @param isTerminal false for a pipe, in which scripts expect only the lag, in the released form `3 behind` */
+/** @param isTerminal false for a pipe, where scripts expect only the lag, in the stable format `3 behind` */
 export function groupText(reader: TopicGroup, topic: string, isTerminal: boolean): string {
   const { group, lag, isLagPartial, verdict } = reader;
   const lagMs = verdict?.lagMs ?? 0;
@@ -33,7 +33,7 @@ function groupsText({ topic, readBy, unavailable }: TopicOverview, isTerminal: b
   return `${shown.join(', ')}${readBy.length > MAX_GROUPS ? ` and ${readBy.length - MAX_GROUPS} more` : ''}`;
 }
 
-/** @param columns the width of the terminal. A pipe has none, and keeps the released columns. */
+/** @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts */
 export function overviewTable(topics: readonly TopicOverview[], columns?: number): Promise<string> {
   const isTerminal = columns !== undefined;
   const head = [

@@ -7,7 +7,7 @@ import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import type { AdminOptions } from '../admin/options.ts';
 import { withTopics } from './session.ts';
 
-/** @param words the arguments of `command`, where TOPIC stands for the given topic */
+/** @param argsTemplate the arguments of `command`, where TOPIC stands for the given topic */
 function unsupported(name: string, purpose: string, command: string, words = 'TOPIC') {
   return defineCommand({
     name,

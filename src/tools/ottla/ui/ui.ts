@@ -28,15 +28,15 @@ export interface UiOptions {
 export type UiJson = { readonly url: string; readonly bootstrapServers: string };
 
 const USUAL_PORT = 8080;
-/** The number of ports to try after the usual one. */
 const MORE_PORTS = 20;
 
-/** Serves the web UI for another Kafka until it is interrupted. */
+/** Serves the web UI for any Kafka cluster until interrupted. */
 export async function serveUi(options: UiOptions, io: CommandContext): Promise<undefined> {
   const open = await reachWithSchemas(options, io, { uses: ['admin', 'producer', 'consumer'], mayChangeData: true });
   const { target, settings: properties } = open;
   const warn = (message: string): void => printNote(io, message);
-  // The web UI shows the cluster that it changes, so it may follow a broker that comes back with new data. An instance's name does not.
+  // The web UI shows which cluster it changes, so it may follow an address whose broker returns with a new cluster ID.
+  // A named instance stays pinned.
   const { guard, selectedReadOnly } = target;
   if (guard.clusterId === undefined && selectedReadOnly === undefined && !target.bootstrapServers.includes(','))
     guard.onReplaced = (cluster) => warn(`${target.bootstrapServers} now belongs to ${cluster}; the web UI shows that`);
@@ -51,7 +51,7 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
     principal: principalOf(admin),
   }));
   const { HttpService } = await import('../../../node/http/service.ts');
-  // The commands on the web UI are pasted in any directory.
+  // Commands suggested by the web UI must work in any directory.
   const commandConfig = target.commandConfig && resolvePath(io.cwd, target.commandConfig);
   const fileOptions = credentialOptionsOf({ ...target, commandConfig });
   const service = new HttpService({
@@ -99,7 +99,7 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
   service.close();
 }
 
-/** The credential with which the settings prove a user to the cluster. */
+/** The kind of secret with which the settings authenticate to the cluster. */
 function proofIn(properties: ReadonlyMap<string, string>): 'credentials' | 'certificate' | undefined {
   if (/^\s*SASL/i.test(properties.get('security.protocol') ?? '')) return 'credentials';
   return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
@@ -110,7 +110,7 @@ async function proofFor(registry: RegistryAccess | undefined): Promise<string | 
   return endpoints.some(({ hasProof }) => hasProof) ? 'credentials for the schema registry' : undefined;
 }
 
-/** The web UI has no authentication, so it must not lend the user's password or certificate to other machines. */
+/** The web UI has no authentication, so it must not let other machines act with the user's password or certificate. */
 function checkHost(host: string, exposed: string | undefined): void {
   if (isLoopback(host) || exposed === undefined) return;
   throw usageError(
@@ -119,7 +119,7 @@ function checkHost(host: string, exposed: string | undefined): void {
   );
 }
 
-/** Takes the port of the command line, or the first free one from the usual port on. */
+/** Listens on `--port`, or on the first free port from the default on. */
 async function listen(server: Server, { host, port }: UiOptions): Promise<number> {
   const last = port ?? USUAL_PORT + MORE_PORTS;
   for (let candidate = port ?? USUAL_PORT; ; candidate++) {

@@ -34,7 +34,7 @@ const SHARED = {
   description: 'The password comes from stdin with --password-stdin, else from OTTLA_PASSWORD, else from a prompt.',
   writes: true,
   json: 'document',
-  // A second word may be a password, which commander's error must not repeat.
+  // A second argument may be a password, which commander's error must not repeat.
   configure: (command: Command) => command.allowExcessArguments(),
 } as const;
 

@@ -33,7 +33,10 @@ export function mechanismOption(help: string): Option {
   });
 }
 
-/** The users that the words may name, or all users without a word. Alter includes Describe, so a change names only that permission. */
+/**
+ * The users named by `args`, or all users if there are none. Alter implies Describe, so a change requires only that
+ * permission.
+ */
 export async function existingUsers(admin: KafkaClient, words: readonly string[], io: CommandContext): Promise<Users> {
   const names = words.flatMap((word) => [word, word.replace(/^User:/, '')]);
   const users = await resultOf(words.length === 0 ? readAllUsers(admin) : readUsers(admin, names));
@@ -47,7 +50,7 @@ export async function existingUsers(admin: KafkaClient, words: readonly string[]
 export const mechanismsOf = (user: string, users: Users): Mechanism[] =>
   (users.get(user) ?? []).map(({ mechanism }) => mechanism);
 
-/** A user's name has no `User:`, which is only a part of its principal. */
+/** Strips the `User:` prefix of a principal, unless a user has that exact name. */
 export const userNamed = (word: string, users: Users): string => (users.has(word) ? word : word.replace(/^User:/, ''));
 
 export async function missingUsers(

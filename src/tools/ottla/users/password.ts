@@ -1,4 +1,4 @@
-/** Gets the password of a user. No message has it. */
+/** Reads a user's password, which never appears in a message. */
 import type { Option } from 'commander';
 import { decodeText } from '../../../base/text/decode.ts';
 import { nameText } from '../../../inspect/words.ts';

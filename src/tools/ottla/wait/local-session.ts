@@ -13,7 +13,10 @@ import { localAccounts } from '../../instances/local-accounts.ts';
 import { localBrokers } from '../../instances/local-pages.ts';
 import { sendCall } from '../control/send-call.ts';
 
-/** ottla's brokers on this machine know their clients. Any other Kafka is examined from outside. */
+/**
+ * Collects the doctor's findings: from local ottla brokers, which know their clients, or else through the Kafka
+ * protocol.
+ */
 async function examine(client: KafkaClient, bootstrapServers: string, io: CommandContext): Promise<readonly Finding[]> {
   const pages = await localBrokers(client, io);
   const answers = await Promise.allSettled(pages.map((page, i) => remoteBroker(i, async () => page).findings()));
@@ -24,7 +27,10 @@ async function examine(client: KafkaClient, bootstrapServers: string, io: Comman
   return [...findings, ...skipped];
 }
 
-/** Runs calls in this process, with Kafka's protocol alone. So they work with any Kafka, and with the user's own permissions. */
+/**
+ * Runs test API calls in this process, using only the Kafka protocol. They therefore work with any cluster, and with
+ * the user's own permissions.
+ */
 export async function withLocalSession<T>(io: CommandContext, work: (session: Session) => Promise<T>): Promise<T> {
   const { target, settings } = await openTarget(io, { takesUrl: true });
   const { url } = target;

@@ -22,7 +22,7 @@ export interface WaitOptions {
   readonly lag?: number;
   readonly fault?: number;
   readonly hits?: number;
-  /** The time limit in ms. */
+  /** The timeout in ms. */
   readonly timeout: number;
 }
 

@@ -1,4 +1,4 @@
-/** Tells the user where the settings come from that have made a tool fail. */
+/** Reports the origins of the settings that made a tool fail. */
 import { originsText } from '../../../base/setting-origins.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { mergeLayers } from '../../../security/client-settings/merging.ts';

@@ -43,7 +43,7 @@ export const OF_RPK = /^(?:admin|registry|cloud|globals)\./;
 export const OF_SERIALIZERS =
   /^(?:schema\.registry\.|basic\.auth\.|bearer\.auth\.|auto\.register\.schemas$|use\.latest\.version$)/;
 
-/** The values with which such a setting only says what ottla does anyway. */
+/** The values of these settings that match ottla's fixed behaviour, and so need no warning. */
 export const USUAL_VALUES: Readonly<Record<string, RegExp>> = {
   'api.version.request': /^true$/,
   'enable.auto.offset.store': /^true$/,

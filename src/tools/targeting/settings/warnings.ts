@@ -1,4 +1,7 @@
-/** Tells the user about each client setting that has no effect. This file loads all tables of the client, so import it lazily. */
+/**
+ * Warns about each client setting that has no effect. This file loads all client config definitions, so import it
+ * lazily.
+ */
 import { closestName, plainName, sameName } from '../../../base/text/closest.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { commonDefinitions } from '../../../client/client-config.ts';
@@ -27,7 +30,7 @@ const DEFINITIONS = new Map(Object.values(TABLES).flatMap((table) => Object.entr
 /** Only Kafka's console consumers read these. */
 const OF_CONSOLE_TOOLS = ['exclude.internal.topics', 'max.poll.records', 'share.acquire.mode'];
 
-/** The names that have an effect in some command, without their other spellings. */
+/** The names that have an effect in some command, without their aliases. */
 export const EFFECTIVE_NAMES: readonly string[] = [
   ...[...DEFINITIONS].filter(([, { isOnlyChecked }]) => !isOnlyChecked).map(([name]) => name),
   ...OF_CONSOLE_TOOLS,
@@ -37,7 +40,7 @@ function isUsedBy(use: ClientUse, name: string): boolean {
   return Object.hasOwn(TABLES[use], name) && !TABLES[use][name]?.isOnlyChecked;
 }
 
-/** Says for whom a setting is, when this command is not among them. */
+/** Explains which kind of client uses a setting that this command ignores. */
 function otherUse(name: string): string {
   if (isUsedBy('producer', name)) return 'it is for writing records';
   if (isUsedBy('consumer', name)) return 'it is for reading records';
@@ -91,13 +94,13 @@ function saysTheUsual({ name, value }: Setting): boolean {
   return name === 'client.dns.lookup' && value.trim() === commonDefinitions[name].default;
 }
 
-/** False for a line that has lost its place, such as a part of a key or a password. It must not be shown. */
+/** False for a stray line, which may be a fragment of a private key or password and must not be printed. */
 function isNameToShow({ givenName, value, layer }: Setting, isNearName: boolean): boolean {
   if (!/^[\p{L}_][\p{L}\w. -]{0,99}$/u.test(givenName)) return !layer.isShared;
   return !layer.isShared || isNearName || !/^=?$/.test(value.trim());
 }
 
-/** The warning about a setting that no command gives an effect. */
+/** The warning for a setting that has no effect in any command. */
 function warningOnUnknown(setting: Setting): string {
   // With a colon for the equals sign, a part of the value is in the name.
   const start = `${placeOf({ ...setting, givenName: setting.givenName.replace(/([:\s]).+/s, '$1…') })} has no effect`;
@@ -134,15 +137,15 @@ function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse
     return `${start} on this command: ${otherUse(name)}`;
   const obstacle = obstacleOf(setting, settings);
   if (obstacle === undefined) return undefined;
-  // A choice on the command line may set a part of a file aside.
+  // No warning when the command line deliberately disables a part of a file.
   const isSetAside = layer.isShared && settings.get(obstacle.name)?.layer.isShared === false;
   return isSetAside ? undefined : start + obstacle.reason;
 }
 
 /**
- * One sentence for each setting without effect; it never has a value. A setting of `-X` must have an effect on this command, and one
- * of a shared layer on any command.
- * @param layers the lowest first
+ * One warning for each setting without effect; values are never included. A `-X` setting must have an effect on this
+ * command, a setting of a shared layer on any command.
+ * @param layers in ascending precedence
  */
 export function settingWarnings(
   layers: readonly SettingsLayer[],

@@ -9,7 +9,7 @@ import { StallLimit } from '../partitions/stall-limit.ts';
 import type { TopicWatch } from '../partitions/topic-watch.ts';
 import type { Source, VisitReadRecord } from '../sources.ts';
 
-/** The partitions that a group assigns to this member, without an end. */
+/** An unbounded source for the partitions that a group assigns to this member. */
 export function followGroup(consumer: GroupConsumer): Source {
   const record = new FetchedRecord();
   return {
@@ -21,8 +21,9 @@ export function followGroup(consumer: GroupConsumer): Source {
 }
 
 /**
- * Reads in a group up to the end offsets of the start. It ends when every partition is finished, or is held by another member of a
- * stable group. This member's own assignment cannot tell that: it is empty during a rebalance, and outdated when a member has just left.
+ * Consumes in a group up to the end offsets at startup. It ends when every partition is finished, or is assigned to
+ * another member of a stable group. This member's assignment alone is not enough: it is empty during a rebalance, and
+ * stale when a member has just left.
  */
 export class GroupRangeSource implements Source {
   readonly #consumer: GroupConsumer;
@@ -30,7 +31,7 @@ export class GroupRangeSource implements Source {
   readonly #watch: TopicWatch;
   readonly #stallLimit: StallLimit;
   readonly #record = new FetchedRecord();
-  /** The partitions that are finished, and those that others held at the last check. */
+  /** The finished partitions, and those assigned to other members at the last check. */
   readonly #finished = new Set<string>();
   #heldByOthers = new Set<string>();
   #isAtEnd = false;
@@ -40,7 +41,7 @@ export class GroupRangeSource implements Source {
     this.#consumer = consumer;
     this.#lookup = lookup;
     this.#watch = watch;
-    // The coordinator limits the time of a rebalance.
+    // The stall timeout does not apply to a rebalance, which the coordinator already bounds.
     this.#stallLimit = new StallLimit(consumer.client, () =>
       consumer.hasCoordinator && this.#isAssignmentFinished()
         ? Number.NaN
@@ -63,7 +64,7 @@ export class GroupRangeSource implements Source {
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
     const consumer = this.#consumer;
     this.#lookup.take();
-    // The check has a turn of its own, so that no record waits for it.
+    // The check runs in a separate poll, so that it delays no record.
     if (this.#needsCheck) await this.#checkOthers();
     else await this.#stallLimit.during(this.#pollRecords(timeoutMs, visit));
     const isIdle = consumer.isAssigned && this.#isAssignmentFinished();

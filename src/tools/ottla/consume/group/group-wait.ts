@@ -19,7 +19,10 @@ const INTERVALS = [
   ['metadata.max.age.ms', '2000'],
 ] as const;
 
-/** Reads as a group member with short times, unless `settings` has others or the brokers reject the session timeout. */
+/**
+ * Runs `read` with short intervals and a short session timeout, unless `settings` overrides them or the brokers reject
+ * the timeout.
+ */
 export async function withGroupDefaults(
   settings: ReadonlyMap<string, string>,
   read: (settings: ReadonlyMap<string, string>) => Promise<void>,
@@ -34,14 +37,14 @@ export async function withGroupDefaults(
 }
 
 /**
- * Tells a terminal why a consumer has no partitions: other members of the group have not answered and may be gone. Returns a function
- * that takes whether the consumer is waiting for an assignment.
+ * Explains on a terminal why a consumer has no partitions: other members have not rejoined and may be dead. Returns a
+ * setter for whether the consumer is waiting for an assignment.
  */
 export function assignmentWatch(group: string, client: KafkaClient, io: CommandContext): (isWaiting: boolean) => void {
   let timer: Timer | undefined;
   const explain = async (): Promise<void> => {
     const fired = timer;
-    // Without an answer there is nothing to explain. A lost broker is reported elsewhere.
+    // Print nothing if the request fails. A lost broker is reported elsewhere.
     const description = (await describeConsumerGroups(client, [group]).catch(() => undefined))?.get(group);
     if (timer !== fired || description === undefined || description instanceof Error || description.members.length < 2)
       return;

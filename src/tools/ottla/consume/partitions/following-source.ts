@@ -6,14 +6,14 @@ import type { Source, VisitReadRecord } from '../sources.ts';
 import type { TopicRange } from './range-source.ts';
 import type { TopicShapes, TopicWatch } from './topic-watch.ts';
 
-/** Reads without a group and without an end. Partitions and topics that appear later are read from their beginning. */
+/** An unbounded source with manual assignment. Partitions and topics that appear later are read from the beginning. */
 export class FollowingSource implements Source {
   readonly #fetcher: Fetcher;
   readonly #watch: TopicWatch;
   readonly #record = new FetchedRecord();
   /** The topics that the assignment was made for. */
   #shapes: TopicShapes;
-  /** The partitions of the start that have not been added yet. */
+  /** The initial partitions that have not been added yet. */
   readonly #waiting: Set<string>;
 
   constructor(fetcher: Fetcher, watch: TopicWatch) {
@@ -27,7 +27,7 @@ export class FollowingSource implements Source {
     );
   }
 
-  /** @param ranges the places to start from, in the topics as they were at the start of the watch */
+  /** @param ranges the start offsets, in the topics as they were when the watcher started */
   add(ranges: readonly TopicRange[]): void {
     const current = ranges.filter(({ topic, topicId }) => this.#shapes.get(topic)?.topicId === topicId);
     for (const { topic, partition } of current) this.#waiting.delete(partitionName(topic, partition));

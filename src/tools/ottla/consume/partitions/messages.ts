@@ -1,4 +1,4 @@
-/** The sentences about a place that a partition does not have, and about topics that change while they are read. */
+/** Messages about out-of-range offsets, and about topics that change while they are consumed. */
 import { counted } from '../../../../base/text/counts.ts';
 import type { Jump } from '../../../../client/consumer/fetcher-config.ts';
 import { type KafkaClient, partitionName } from '../../../../client/index.ts';
@@ -10,7 +10,7 @@ function namesOf({ topic, partition }: OffsetRange, count: number): string {
   return `${partitionName(topic, partition)}${count > 1 ? ` (and of ${counted(count - 1, 'other partition')})` : ''}`;
 }
 
-/** Names the partitions whose logs do not reach an offset. The end itself is no mistake: the next record gets that offset. */
+/** Warns about partitions for which `offset` is out of range. The log end offset itself is valid. */
 export async function outsideTexts(
   client: KafkaClient,
   whole: readonly OffsetRange[],
@@ -23,7 +23,7 @@ export async function outsideTexts(
     const names = namesOf(deleted[0], deleted.length);
     texts.push(`offset ${offset} was deleted from the start of ${names}; reading begins at offset ${deleted[0].from}`);
   }
-  // An open transaction ends a range before the end of its log.
+  // With an open transaction, a range ends at the last stable offset, before the end of the log.
   const short = whole.filter(({ to }) => offset > to);
   const past = short.length === 0 ? [] : (await wholeRanges(client, short, false)).filter(({ to }) => offset > to);
   if (past[0] !== undefined) {

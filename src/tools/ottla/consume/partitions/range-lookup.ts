@@ -8,7 +8,10 @@ import type { TopicRange } from './range-source.ts';
 
 type Partition = Omit<TopicRange, 'from' | 'to'>;
 
-/** Looks up the start and end offsets of partitions. Each arrives when its leader answers, however long the others take. */
+/**
+ * Looks up the start and end offsets of partitions. Each range is available as soon as its leader responds,
+ * independently of the others.
+ */
 export class RangeLookup {
   /** The partitions without a range, by name. */
   readonly pending: Map<string, Partition>;
@@ -87,7 +90,7 @@ export class RangeLookup {
     return this.#untaken.length > 0 || this.#failure !== undefined;
   }
 
-  /** The ranges that have arrived since the last call. Throws an error that a retry cannot fix. */
+  /** The ranges that have arrived since the last call. Throws if the lookup hit a non-retriable error. */
   take(): TopicRange[] {
     if (this.#failure !== undefined) throw this.#failure.error;
     return this.#untaken.splice(0);

@@ -6,7 +6,7 @@ import type { OffsetRange } from '../../../records/offset-ranges.ts';
 import type { Source, VisitReadRecord } from '../sources.ts';
 import { StallLimit } from './stall-limit.ts';
 
-/** A range in one life of a topic. Its offsets mean nothing in a later topic of the same name. */
+/** An offset range tied to a topic ID. It is not valid for a re-created topic of the same name. */
 export interface TopicRange extends OffsetRange {
   readonly topicId: Uuid | undefined;
 }

@@ -49,7 +49,9 @@ async function begin(
   return newer;
 }
 
-/** Prints records without a group. Partitions that are missing from `first` join when their leaders answer. */
+/**
+ * Prints records with manual assignment. Partitions missing from `initialRanges` are added when their leaders respond.
+ */
 export async function readPartitions(session: ConsumeSession, first: readonly TopicRange[]): Promise<void> {
   const { options, fetcher, watch, lookup, reading } = session;
   const ending = isEnding(options) ? new RangeSource(fetcher) : undefined;

@@ -4,7 +4,7 @@ import type { KafkaClient } from '../../../../client/index.ts';
 
 const MAX_POLL_MS = 1000;
 
-/** Gives up a read with an end when no partition has advanced for `default.api.timeout.ms`. Only the time in polls counts. */
+/** Fails a bounded read when no partition has advanced for `default.api.timeout.ms`. Only time spent polling counts. */
 export class StallLimit {
   readonly #client: KafkaClient;
   readonly #progress: () => number;
@@ -23,7 +23,7 @@ export class StallLimit {
     const startMs = environment.clock.monotonicMs();
     // Aborted records and markers advance a partition, although no poll returns them.
     const progress = (await poll) > 0 ? Number.NaN : this.#progress();
-    // A process that was suspended has not waited for a broker.
+    // Capped, so that time during which the process was suspended does not count.
     const pollMs = Math.min(environment.clock.monotonicMs() - startMs, MAX_POLL_MS);
     this.#stalledMs = progress === this.#lastProgress ? this.#stalledMs + pollMs : 0;
     this.#lastProgress = progress;

@@ -5,12 +5,15 @@ import { errorOf } from '../../../../network/errors.ts';
 import type { TopicChoice } from './topic-choice.ts';
 
 const LOOK_INTERVAL_MS = 1500;
-/** A broker may lag. So a topic counts as deleted only when a second look, after this time, misses it too. */
+/** A broker's metadata may be stale, so a topic counts as deleted only if it is still missing after this delay. */
 const SECOND_LOOK_MS = 200;
-/** A broker that lags may still name a deleted topic. If brokers name it for longer, the one that missed it was wrong. */
+/**
+ * How long a deleted topic ID is ignored, since a lagging broker may still list it. If it is listed for longer, it was
+ * not deleted.
+ */
 const GONE_FOR_MS = 10_000;
 
-/** A topic, with the numbers of its partitions that are read. */
+/** A topic's ID and the partitions that are consumed. */
 export interface TopicShape {
   readonly topicId: Uuid;
   readonly partitions: readonly number[];
@@ -23,11 +26,11 @@ export type TopicChange =
 
 export interface WatchListener {
   changed(change: TopicChange): void;
-  /** Called after each look. The consumer has the new metadata. */
+  /** Called after each metadata refresh, once the consumer has the new metadata. */
   looked(): void;
 }
 
-/** Notices when the chosen topics of a consumer appear, grow or go. */
+/** Polls metadata to detect when the selected topics are created, deleted or get more partitions. */
 export class TopicWatch {
   readonly first: TopicShapes;
   /** The present topics. Each change makes a new map. */
@@ -70,12 +73,14 @@ export class TopicWatch {
     );
   }
 
-  /** Ends the wait for the next look. */
   lookNow(): void {
     this.#pause.wake();
   }
 
-  /** Looks again and again, until the consumer is closed and {@link lookNow} is called. */
+  /**
+   * Refreshes periodically until the consumer is closed. After closing it, call {@link refreshNow} to end the loop at
+   * once.
+   */
   async run(listener: WatchListener): Promise<void> {
     while (!this.#consumer.isClosed) {
       await this.#pause.wait(this.#missing.size > 0 ? SECOND_LOOK_MS : LOOK_INTERVAL_MS);
@@ -84,7 +89,7 @@ export class TopicWatch {
         for (const change of await this.#look(this.#consumer.apart)) listener.changed(change);
         listener.looked();
       } catch {
-        // The consumer itself reports a cluster that does not answer.
+        // The consumer itself reports an unresponsive cluster.
       }
     }
   }

@@ -1,4 +1,7 @@
-/** A broker with `zookeeper.connect`. It joins the controller that runs at that address; without one it is standalone. */
+/**
+ * Starts a "classic" broker: one configured with `zookeeper.connect`. It joins the KRaft controller that
+ * `zookeeper-server-start` runs at that address, or runs standalone if there is none.
+ */
 import { basename, dirname, resolve } from 'node:path';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../base/system/processes/recent-processes.ts';
@@ -40,7 +43,7 @@ import {
 
 /** Kafka's default of zookeeper.connection.timeout.ms. */
 const CONNECT_TIMEOUT_MS = 18_000;
-/** The wait for a controller on a system that does not tell whether one is starting. */
+/** The wait for a controller on systems where processes cannot be listed. */
 const BLIND_WAIT_MS = 1000;
 const POLL_MS = 50;
 /** ZooKeeper numbered brokers without an id from reserved.broker.max.id + 1. */
@@ -72,13 +75,16 @@ async function runningController(
   return undefined;
 }
 
-/** The name follows at most an interpreter and `ottla`, or `npm exec`. Later words may be the text of a whole script. */
+/**
+ * The script name follows at most an interpreter and `ottla`, or `npm exec`. Later arguments may be the text of a whole
+ * script.
+ */
 function isStartScript({ words }: RecentProcess): boolean {
   const first = words.length <= 2 || words[1] === '' ? (words[0] ?? '').split(' ') : words;
   return first.slice(0, 4).some((word) => /^zookeeper-server-start(?:\.sh)?$/.test(basename(word)));
 }
 
-/** Waits only while a `zookeeper-server-start` is on its way, as after `&` in a script. A broker without one starts at once. */
+/** Waits only while a `zookeeper-server-start` process is starting, as after `&` in a script. */
 async function awaitController({ connect, io }: ClassicStart): Promise<RunningNode | undefined> {
   const outcome = await pollUntil(
     { clock: io.clock, timeoutMs: CONNECT_TIMEOUT_MS, pauseMs: POLL_MS },
@@ -115,8 +121,9 @@ function warnOfSeparateClusters(start: ClassicStart, clusterId?: string): void {
 }
 
 /**
- * True when a new broker is evidently meant for another one's cluster: it has an id of its own, and its file lies beside the other's
- * or needs several brokers. The same zookeeper.connect proves nothing, because all tutorials name port 2181.
+ * True when a new broker is evidently intended for the other's cluster: it has a different id, and its config file is
+ * in the same directory or requires several replicas. The same zookeeper.connect proves nothing, because all tutorials
+ * use port 2181.
  */
 function isMeantFor({ id, node, options, io }: ClassicStart, { isRunning, node: other }: LocalNode): boolean {
   if (id === String(other.nodeId)) return false;
@@ -126,7 +133,7 @@ function isMeantFor({ id, node, options, io }: ClassicStart, { isRunning, node: 
   return isBeside || REPLICA_COUNTS.some((name) => Number(node.properties.get(name)) > 1);
 }
 
-/** Rejects a new broker that is one of a set. */
+/** Rejects a new broker that would run standalone although it is intended for a multi-broker cluster. */
 function checkIsAlone(start: ClassicStart): void {
   const { connect, connectText, directory, io } = start;
   const others = withSameConnect(start, otherNodes(directory, io.env)).filter((other) => isMeantFor(start, other));
@@ -166,7 +173,10 @@ function standalone(start: ClassicStart, why: string): Placement {
   return { node: { properties }, note: { zooKeeper: connect.keys } };
 }
 
-/** Translates `port`, `host.name` and their advertised forms, which count only where the file has no listeners. */
+/**
+ * Translates the legacy `port`, `host.name` and their advertised forms, which apply only when the file has no
+ * listeners.
+ */
 function oldListeners({ node: { properties }, options, io }: ClassicStart): [string, string][] {
   const get = (name: string): string | undefined => properties.get(name)?.trim() || undefined;
   const isChosen =
@@ -253,7 +263,10 @@ function classicStartOf(given: Start, properties: Properties): ClassicStart {
   };
 }
 
-/** Chooses between the two readings of a file with an optional ZooKeeper: by its data, else by its edits, else by a running controller. */
+/**
+ * Decides between KRaft and ZooKeeper mode for a file that supports both: by the existing data, else by the user's
+ * edits, else by whether a controller is running.
+ */
 async function staysKraft(start: ClassicStart, properties: Properties): Promise<boolean> {
   const { meta, id, directory, connect, connectText, io } = start;
   if (meta?.get('version') === '0' || isClassicClusterId(meta?.get('cluster.id'))) return false;
@@ -270,8 +283,8 @@ async function staysKraft(start: ClassicStart, properties: Properties): Promise<
 }
 
 /**
- * Resolves to undefined for a KRaft node. Throws CommandError, before anything is written, when the broker would end up in another
- * cluster than its file means.
+ * Resolves to undefined for a KRaft node. Throws CommandError, before anything is written, when the broker would end up
+ * in a different cluster than its config intends.
  */
 export async function placeClassicBroker(given: Start): Promise<Placement | undefined> {
   const { properties } = given.node;

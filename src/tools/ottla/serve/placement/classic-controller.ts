@@ -1,4 +1,4 @@
-/** The controller in ZooKeeper's place. */
+/** The KRaft controller that `zookeeper-server-start` runs instead of ZooKeeper. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../base/errors.ts';
@@ -14,7 +14,7 @@ import { dataOf, otherNodes, type Placement, type Properties, type Start } from 
 const CONTROLLER_PROPERTY =
   /^(?:num\.partitions|default\.replication\.factor|delete\.topic\.enable|min\.insync\.replicas|message\.max\.bytes|compression\..*|unclean\.leader\..*|auto\.leader\..*|leader\.imbalance\..*|delegation\.token\..*|log\.(?!dirs?$).*)$/;
 
-/** Hands a broker's cluster-wide properties to the controller. Those of the last broker to start count. */
+/** Passes a broker's cluster-wide properties to the controller. The last broker to start wins. */
 export function shareSettings(properties: Properties, controllerDirectory: string): void {
   const shared = Object.fromEntries([...properties].filter(([name]) => CONTROLLER_PROPERTY.test(name)));
   const path = join(controllerDirectory, BROKER_SETTINGS_FILE_NAME);

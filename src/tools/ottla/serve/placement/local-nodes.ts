@@ -1,4 +1,4 @@
-/** The other nodes on this machine, among which a node that starts looks for its cluster. */
+/** Lists the other nodes on this machine, which a starting node searches for its cluster. */
 import { resolve } from 'node:path';
 import { attempt } from '../../../../base/errors.ts';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
@@ -14,17 +14,18 @@ import type { CommandContext } from '../../../framework/context.ts';
 
 export type Properties = ReadonlyMap<string, string>;
 
-/** A node before its cluster is known. */
+/** The context of a starting node, before its cluster is known. */
 export interface Start {
   readonly node: NodeOptions;
   readonly options: ServeOptions;
   readonly io: CommandContext;
-  /** Logs a warning once the node is open. It would be untrue of a node that fails before. */
+  /** Queues a warning until the node is open, because it would not apply to a node that fails earlier. */
   warn(message: string): void;
-  /** Waits until no other new node decides on its cluster. They wait in turn until this one is open. */
+  /** Takes the lock that serializes cluster selection among new nodes. It is held until this node is open. */
   lock(): Promise<void>;
 }
 
+/** The result of deciding which cluster a node joins. */
 export interface Placement {
   /** The options that put the node into its cluster. `onOpened` is called in addition to the node's own. */
   readonly node?: Partial<NodeOptions>;
@@ -51,7 +52,10 @@ export function otherNodes(directory: string, env: NodeJS.ProcessEnv): LocalNode
     .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || b.node.startedAtMs - a.node.startedAtMs);
 }
 
-/** The properties of a node's last start. The notes of releases before 0.6.0 do not tell its ZooKeeper or its quorum. */
+/**
+ * The properties of a node's last start. Needed because entries written before version 0.6.0 lack the ZooKeeper and
+ * quorum addresses.
+ */
 export function lastPropertiesOf({ nodes }: LocalNode): Properties {
   const { configFile, fileProperties, isFilePiped, config = {} } = nodes[0]?.lastStart?.options ?? {};
   const inFile =

@@ -45,13 +45,13 @@ async function place(start: Start): Promise<Placement> {
   return placement;
 }
 
-/** Throws what {@link startInCluster} is known to throw. */
+/** A dry run of {@link startInCluster}: throws the errors that can be detected in advance. */
 export async function checkInCluster(node: NodeOptions, options: ServeOptions, io: CommandContext): Promise<void> {
   const placement = await place({ node, options, io, lock: async () => {}, warn: () => {} });
   await dryRunNode({ ...node, ...placement.node }, options.dryRun?.ownPorts ?? []);
 }
 
-/** @param describe gets the fields for the node's note, before the node is open */
+/** @param setDiscovery receives the fields by which later nodes find this one, before the node is open */
 export async function startInCluster(
   node: NodeOptions,
   context: Pick<Start, 'options' | 'io'> & { readonly logger: Logger },

@@ -27,7 +27,7 @@ function controllersIn(properties: Properties): Address[] {
   return listOf(list).map((text) => addressOf(text));
 }
 
-/** An id that every node computes alike, in any order of starts and on any machine. */
+/** A deterministic id: the same on every node and machine, in any start order. */
 function derivedId(keys: readonly string[]): string {
   const digest = createHash('sha256')
     .update([...new Set(keys)].sort().join())
@@ -37,7 +37,7 @@ function derivedId(keys: readonly string[]): string {
   return digest.toString('base64url').replace(/^-/, 'A');
 }
 
-/** The cluster id of a controller that already runs, perhaps Apache Kafka's; undefined when it does not tell. */
+/** The cluster id of a running controller, possibly Apache Kafka's; undefined when it returns none. */
 function askController({ host, port }: Address, clock: Clock): Promise<string | undefined> {
   const connection = new PeerConnection({ host, port, clientId: 'ottla', connector: tcpConnector, clock });
   return new Promise((resolve) => {
@@ -56,7 +56,7 @@ function askController({ host, port }: Address, clock: Clock): Promise<string | 
   });
 }
 
-/** The keys of the controllers that a node names, and of its own controller listener. */
+/** The address keys of a node's configured controllers, and of its own controller listeners. */
 function quorumKeys(properties: Properties): { named: string[]; own: string[] } {
   const names = listOf(properties.get('controller.listener.names')?.toUpperCase());
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
