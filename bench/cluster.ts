@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ottla, removeFolder, run, temporaryFolder } from '../test/support/processes.ts';
+import { createTempDir, ottla, removeTempDir, run } from '../test/support/processes.ts';
 import { connectTo } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { cpuSeconds, inTurns, type Row, residentMiB, type System } from './support.ts';
@@ -26,7 +26,7 @@ interface Measured {
  * reassignment is complete.
  */
 async function moveAll(bootstrap: string, topic: string, partitions: number): Promise<number> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const file = join(folder, 'plan.json');
   const plan = Array.from({ length: partitions }, (_, partition) => ({
     topic,
@@ -43,7 +43,7 @@ async function moveAll(bootstrap: string, topic: string, partitions: number): Pr
     async () => !/still in progress/.test((await ottla('kafka-reassign-partitions', [...args, '--verify'])).stdout),
     120_000,
   );
-  removeFolder(folder);
+  removeTempDir(folder);
   return performance.now() - started;
 }
 

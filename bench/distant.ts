@@ -5,12 +5,12 @@ import { alterConsumerGroupOffsets } from '../src/client/admin/groups/group-offs
 import { createTopics } from '../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../src/client/index.ts';
 import { Producer } from '../src/client/producer/producer.ts';
-import { allSucceeded } from '../src/client/results.ts';
+import { unwrapResults } from '../src/client/results.ts';
 import { buildRelease, RELEASES } from '../test/releases/builds.ts';
 import { TestCluster } from '../test/support/clusters.ts';
 import { DelayingProxy } from '../test/support/delaying-proxy.ts';
-import { removeFolder, repository, run, temporaryFolder } from '../test/support/processes.ts';
-import { withOwnInstances } from '../test/support/system.ts';
+import { createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';
+import { isolatedInstancesEnv } from '../test/support/system.ts';
 import { median, type Row } from './support.ts';
 
 const ROUND_TRIP_MS = 80;
@@ -47,7 +47,7 @@ async function addTopics(admin: KafkaClient, properties: Map<string, string>): P
   const indexes = Array.from({ length: TOPIC_COUNT }, (_, index) => index);
   const topics = indexes.map((index) => ({ name: topicName(index), numPartitions: partitionsOf(index).length }));
   const all = [...topics, { name: 'sink', numPartitions: 3 }].map((topic) => ({ ...topic, replicationFactor: 3 }));
-  allSucceeded(await createTopics(admin, all));
+  unwrapResults(await createTopics(admin, all));
   const producer = await Producer.create(properties);
   await Promise.all(topics.map(({ name }) => producer.connectTopic(name)));
   for (const index of indexes)
@@ -62,7 +62,7 @@ async function addGroups(admin: KafkaClient, from: number, to: number): Promise<
   for (let index = from; index < to; index++) {
     const offset = RECORDS_PER_PARTITION / 2;
     const offsets = partitionsOf(index).map((partition) => ({ topic: topicName(index), partition, offset }));
-    allSucceeded(await alterConsumerGroupOffsets(admin, `group-${index}`, offsets));
+    unwrapResults(await alterConsumerGroupOffsets(admin, `group-${index}`, offsets));
   }
 }
 
@@ -74,7 +74,7 @@ async function measure(job: Job, proxy: DelayingProxy, directory: string, runs: 
     ...(job.kcat === undefined ? [] : [['kcat', `kcat ${job.kcat}`] as const]),
   ]);
   // With other directories the commands find no local instance, and treat the cluster as they treat Apache Kafka.
-  const options = { cwd: directory, env: withOwnInstances(directory), timeoutMs: 300_000 };
+  const options = { cwd: directory, env: isolatedInstancesEnv(directory), timeoutMs: 300_000 };
   const samples: { tool: string; roundTrips: number; requests: number; seconds: number }[] = [];
   for (let round = 0; round < runs; round++) {
     for (const [tool, command] of commands) {
@@ -98,7 +98,7 @@ async function measure(job: Job, proxy: DelayingProxy, directory: string, runs: 
 }
 
 export async function distantCluster(runs: number): Promise<Row[]> {
-  const directory = temporaryFolder();
+  const directory = createTempDir();
   writeFileSync(join(directory, 'one'), 'one record\n');
   writeFileSync(join(directory, 'many'), `${'x'.repeat(99)}\n`.repeat(200_000));
   const cluster = await TestCluster.start(['--brokers', '3']);
@@ -118,6 +118,6 @@ export async function distantCluster(runs: number): Promise<Row[]> {
     admin.close();
     await proxy.close();
     await cluster.purge();
-    removeFolder(directory);
+    removeTempDir(directory);
   }
 }

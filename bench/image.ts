@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { buildImage, cannotRunImage, outputOf } from '../test/image/build.ts';
 import { Engine } from '../test/image/engine.ts';
 import { RUNNING } from '../test/image/starts.ts';
-import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
+import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { median, type Row, residentMiB } from './support.ts';
 
 async function archiveMB(folder: string, filter: 'cat' | 'gzip'): Promise<number> {
@@ -18,7 +18,7 @@ function treeMiB(pid: number): number {
 
 export async function imageFigures(runs: number): Promise<Row[]> {
   if (cannotRunImage()) throw new Error('the image needs root, buildah and the other programs of .ci/install');
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   try {
     const image = await buildImage(folder);
     const [times, memory]: [number[], number[]] = [[], []];
@@ -49,6 +49,6 @@ export async function imageFigures(runs: number): Promise<Row[]> {
       { name: 'resident memory of all its processes when ready', unit: 'MiB', ottla: median(memory) },
     ];
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }

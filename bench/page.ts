@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import type { ConnectionInfo } from '../src/broker/listeners/connection-info.ts';
 import type { Partition } from '../src/broker/partitions/partition.ts';
-import { WriterHistory } from '../src/broker/partitions/writer-history.ts';
+import { ProducerHistory } from '../src/broker/partitions/writer-history.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { openPage, startBrowser } from '../test/support/browser.ts';
 import { repository, run } from '../test/support/processes.ts';
@@ -120,11 +120,11 @@ async function firstFlow(browser: Browser, runs: number): Promise<Row> {
 /** The work for the page that a broker does also when nobody watches: it notes the writer of each batch. */
 function noteOfWriter(): Row {
   const batches = 5_000_000;
-  const history = new WriterHistory();
+  const history = new ProducerHistory();
   const partition = { topicId: 'a' } as Partition;
   const write = { clientId: 'a', connection: {} as ConnectionInfo, receivedAtMs: 0.5 };
   const before = process.cpuUsage();
-  for (let offset = 0; offset < batches; offset++) history.note(partition, offset, offset + 1, write);
+  for (let offset = 0; offset < batches; offset++) history.record(partition, offset, offset + 1, write);
   const { user, system } = process.cpuUsage(before);
   return {
     name: 'unwatched broker: noting the writer of a batch',

@@ -45,7 +45,7 @@ function measure<F extends Fields>(
   const encode = (): Buffer => {
     const writer = new Writer();
     schema.encode(writer, version, value);
-    return writer.finishWhole();
+    return writer.toBuffer();
   };
   const bytes = encode();
   const toChunks = (): void => {

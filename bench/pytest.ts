@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installWheel } from '../test/foreign/packages/pytest/environment.ts';
-import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
+import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { median, type Row } from './support.ts';
 
 const TESTS = `
@@ -68,7 +68,7 @@ function rowOf(name: string, runs: readonly Times[], time: keyof Times): Row {
 }
 
 export async function pytestTimes(runs: number): Promise<Row[]> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   try {
     const inEnvironment = await installWheel(folder);
     writeFileSync(join(folder, 'test_times.py'), TESTS);
@@ -107,6 +107,6 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
       rowOf('the same with a seed', seeded, 'returnMs'),
     ];
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }

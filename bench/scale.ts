@@ -1,7 +1,7 @@
 /** Measures many partitions (ottla alone) and many connections. */
 import { apiVersionsRequest, apiVersionsResponse } from '../src/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
-import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
+import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
 import { timed } from './coordinators/harness.ts';
 import { IDLE_MS, idleCost } from './idle/idle-cpu.ts';
@@ -14,7 +14,7 @@ const CONNECTION_COUNTS = [1000, MOST_CONNECTIONS];
 const WAVE = 50;
 
 export async function manyPartitions(): Promise<Row[]> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   let broker = await startBroker('ottla', { folder });
   const before = broker.residentMiB();
   const connection = await connectTo(broker.bootstrap);
@@ -34,7 +34,7 @@ export async function manyPartitions(): Promise<Row[]> {
   broker = await startBroker('ottla', { folder });
   const uncleanMs = broker.startMs;
   await broker.stop();
-  removeFolder(folder);
+  removeTempDir(folder);
   return [
     { name: `create ${PARTITIONS} partitions`, unit: 'ms', ottla: createMs },
     { name: `memory of ${PARTITIONS} partitions`, unit: 'MiB', ottla: grown },

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRelease, RELEASES } from '../test/releases/builds.ts';
-import { apacheKafka, removeFolder, repository, run, temporaryFolder } from '../test/support/processes.ts';
+import { apacheKafka, createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';
 import { compare, hasApacheKafka, median, type Row, type System, startBroker, systems } from './support.ts';
 
 /**
@@ -13,7 +13,7 @@ import { compare, hasApacheKafka, median, type Row, type System, startBroker, sy
 export async function startTime(runs: number): Promise<Row[]> {
   const folders = new Map<System, string>();
   for (const system of systems) {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     folders.set(system, folder);
     await (await startBroker(system, { folder })).stop({ keepFolder: true });
   }
@@ -24,7 +24,7 @@ export async function startTime(runs: number): Promise<Row[]> {
     await broker.stop({ keepFolder: true });
     return broker.startMs;
   });
-  for (const folder of folders.values()) removeFolder(folder);
+  for (const folder of folders.values()) removeTempDir(folder);
   const kcat = { ottla: median(withKcat.ottla), kafka: hasApacheKafka ? median(withKcat.kafka) : undefined };
   return [
     { name: 'spawn to first answered Metadata', unit: 'ms', ...found },
@@ -52,11 +52,11 @@ export async function execTime(runs: number): Promise<Row[]> {
   const [alone, warm, first]: [number[], number[], number[]] = [[], [], []];
   await wallMs(node, exec);
   for (let i = 0; i < Math.max(runs, 7); i++) {
-    const cache = temporaryFolder();
+    const cache = createTempDir();
     alone.push(await wallMs(node, ['-e', '0']));
     warm.push(await wallMs(node, exec));
     first.push(await wallMs(node, exec, { XDG_CACHE_HOME: cache }));
-    removeFolder(cache);
+    removeTempDir(cache);
   }
   return [
     { name: 'ottla exec -- true', unit: 'ms', ottla: median(warm) },
@@ -132,7 +132,7 @@ async function commandStartUps(bootstrap: string, runs: number): Promise<Row[]> 
     execFileSync(process.execPath, args, { input: 'one line\n', stdio: 'pipe' });
     return performance.now() - started;
   };
-  const directory = temporaryFolder();
+  const directory = createTempDir();
   const emptyProgram = join(directory, 'empty.cjs');
   writeFileSync(emptyProgram, '');
   const rows = ['ottla produce lines', 'ottla topics', 'kafka-topics --list'].map((name): Row => {
@@ -145,6 +145,6 @@ async function commandStartUps(bootstrap: string, runs: number): Promise<Row[]> 
     const note = `${ratioTo(1)} of ${release}; ${ratioTo(2)} of an empty Node program`;
     return { name: `${name}, start to exit`, unit: 'ms', ottla: median(rounds.map(([own = 0]) => own)), note };
   });
-  removeFolder(directory);
+  removeTempDir(directory);
   return rows;
 }

@@ -5,11 +5,11 @@ import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-m
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isInstalled,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../test/support/processes.ts';
 import { connectTo } from '../test/support/raw-client.ts';
 
@@ -87,7 +87,7 @@ export async function startBroker(
     clone?: string;
   } = {},
 ): Promise<Broker> {
-  const folder = options.folder ?? temporaryFolder();
+  const folder = options.folder ?? createTempDir();
   const port = await freePort();
   const bootstrap = `localhost:${port}`;
   const { moreListeners } = options;
@@ -131,7 +131,7 @@ export async function startBroker(
     residentMiB: () => residentMiB(pid),
     stop: async ({ signal = 'SIGTERM', keepFolder = false } = {}) => {
       await child.stop(signal, 900_000);
-      if (!keepFolder) removeFolder(folder);
+      if (!keepFolder) removeTempDir(folder);
     },
   };
 }

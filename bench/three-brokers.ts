@@ -11,10 +11,10 @@ import { TestCluster } from '../test/support/clusters.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
-  removeFolder,
+  removeTempDir,
   run,
-  temporaryFolder,
 } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
@@ -62,7 +62,7 @@ async function startOttla(properties: readonly string[]): Promise<ThreeBrokers> 
  * measurement begins.
  */
 async function startApacheKafka(properties: readonly string[]): Promise<ThreeBrokers> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const clusterId = randomUuid(systemRandom);
   const ids = [1, 2, 3];
   const ports = new Map<number, number>();
@@ -117,7 +117,7 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
     nodes,
     stop: async () => {
       await Promise.all(processes.map((process) => process.stop('SIGKILL')));
-      removeFolder(folder);
+      removeTempDir(folder);
     },
   };
 }

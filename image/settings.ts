@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { nodeFileSystem } from '../src/base/system/files/file-system.ts';
 import { Container } from '../src/cluster/compose/container/container.ts';
-import { UNSERVED_PROPERTY } from '../src/cluster/compose/container/image-variables.ts';
+import { UNSUPPORTED_PROPERTY } from '../src/cluster/compose/container/image-variables.ts';
 import { clusterIdVariable } from '../src/cluster/compose/container/images.ts';
 import { passwordOf, secretsOfImage } from '../src/cluster/compose/container/key-stores.ts';
 import { AUTHORIZERS } from '../src/cluster/compose/container/protection.ts';
@@ -38,7 +38,9 @@ export function thisContainer(environment: Readonly<Record<string, string>>): Co
 /** The content of kafka.properties. Throws an Error that names the wrong variable or file. */
 export function brokerProperties(container: Container): Properties {
   const given = new Map([...container.properties, ...secretsOfImage(container)]);
-  const properties = new Map([...given].filter(([name]) => !UNSERVED_PROPERTY.test(name) && !OLD_ADDRESS.test(name)));
+  const properties = new Map(
+    [...given].filter(([name]) => !UNSUPPORTED_PROPERTY.test(name) && !OLD_ADDRESS.test(name)),
+  );
   const byDefault = (name: string, value: string | undefined): void => {
     if (!properties.get(name) && value) properties.set(name, value);
   };

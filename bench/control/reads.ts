@@ -7,12 +7,12 @@ import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { type Filling, fillTopic } from '../../test/support/filled-topic.ts';
+import { type FillOptions, fillTopic } from '../../test/support/filled-topic.ts';
 import { repository } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
 import { type Broker, median, type Row, startBroker } from '../support.ts';
 
-interface Shape extends Pick<Filling, 'partitions' | 'recordsInBatch' | 'codec'> {
+interface Shape extends Pick<FillOptions, 'partitions' | 'recordsInBatch' | 'codec'> {
   readonly name: string;
   readonly valueBytes: number;
 }

@@ -3,13 +3,13 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import {
+  createTempDir,
   type RunOptions,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../test/support/processes.ts';
 import { cpuSeconds, median, type Row } from '../support.ts';
 
@@ -132,12 +132,12 @@ async function lateSeeds(runs: number): Promise<Row[]> {
 }
 
 export async function costOfSeeds(runs: number): Promise<Row[]> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const rows: Row[] = [];
   try {
     for (const count of RECORD_COUNTS) rows.push(...(await largeSeeds(folder, count, runs)));
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
   return [...rows, ...(await lateSeeds(runs))];
 }

@@ -1,4 +1,4 @@
-import { BackgroundProcess, removeFolder, temporaryFolder } from '../../test/support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir } from '../../test/support/processes.ts';
 import type { Broker } from '../support.ts';
 
 /** A process that takes and serves records: a broker, or the floor. */
@@ -6,13 +6,13 @@ export type Server = Pick<Broker, 'bootstrap' | 'pid' | 'folder' | 'stop'>;
 
 /** Starts the program of server.ts. With a key store it speaks TLS. */
 export async function startFloor(keyStoreFile?: string): Promise<Server> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const args = ['scripts/run-ts.mjs', 'bench/floor/server.ts', folder, ...(keyStoreFile ? [keyStoreFile] : [])];
   const floor = new BackgroundProcess(process.execPath, args);
   const [, port] = await floor.untilPrinted(/listening on (\d+)\n/);
   const stop = async (): Promise<void> => {
     await floor.stop();
-    removeFolder(folder);
+    removeTempDir(folder);
   };
   return { bootstrap: `localhost:${port}`, pid: floor.child.pid ?? 0, folder, stop };
 }

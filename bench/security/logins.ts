@@ -2,7 +2,7 @@
 import { SCRAM_MODULE } from '../../src/security/sasl/jaas.ts';
 import { freePort } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
-import { addScramUser, scramLogin } from '../../test/support/raw-login.ts';
+import { addScramUser, scramAuthenticate } from '../../test/support/raw-login.ts';
 import { median, type Row, type System, startBroker, systems } from '../support.ts';
 
 const LOGINS = 1000;
@@ -19,7 +19,7 @@ async function logInMany(address: string): Promise<void> {
   const logInOneByOne = async (): Promise<void> => {
     for (let i = 0; i < LOGINS / AT_ONCE; i++) {
       const connection = await connectTo(address);
-      const { errorCode } = await scramLogin(connection, MECHANISM, 'alice', 'secret');
+      const { errorCode } = await scramAuthenticate(connection, MECHANISM, 'alice', 'secret');
       connection.close();
       if (errorCode !== 0) throw new Error(`a login failed with ${errorCode}`);
     }

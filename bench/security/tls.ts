@@ -5,15 +5,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemRandom } from '../../src/base/random.ts';
-import { makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
-import {
-  apacheKafka,
-  freePort,
-  isInstalled,
-  removeFolder,
-  run,
-  temporaryFolder,
-} from '../../test/support/processes.ts';
+import { createCa, issueCertificate } from '../../src/security/certificates/certificates.ts';
+import { apacheKafka, createTempDir, freePort, isInstalled, removeTempDir, run } from '../../test/support/processes.ts';
 import { type Contestant, exactCpuSeconds, loadRows, warmPageCache } from '../broker-load.ts';
 import { startFloor } from '../floor/start.ts';
 import { hasApacheKafka, median, type Row, type System, startBroker, systems } from '../support.ts';
@@ -23,8 +16,8 @@ const ROUND_BYTES = 300e6;
 
 function writeStores(folder: string) {
   const common = { nowMs: Date.now(), random: systemRandom };
-  const authority = makeAuthority({ ...common, subject: 'CN=Bench CA' });
-  const { key, certificate } = makeCertificate(authority, { ...common, subject: 'CN=broker', hosts: ['localhost'] });
+  const authority = createCa({ ...common, subject: 'CN=Bench CA' });
+  const { key, certificate } = issueCertificate(authority, { ...common, subject: 'CN=broker', hosts: ['localhost'] });
   const files = { caFile: join(folder, 'ca.pem'), keyStoreFile: join(folder, 'broker.pem') };
   writeFileSync(files.caFile, authority.certificate);
   writeFileSync(files.keyStoreFile, key + certificate, { mode: 0o600 });
@@ -97,7 +90,7 @@ async function javaRow(runs: number, brokers: readonly Started[]): Promise<Row> 
 
 export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
   if (!isInstalled('kcat')) throw new Error('kcat is not installed');
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const stores = writeStores(folder);
   const brokers: Started[] = [];
   const server = await startFloor(stores.keyStoreFile);
@@ -112,6 +105,6 @@ export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
     return hasApacheKafka ? [...rows, await javaRow(runs, brokers)] : rows;
   } finally {
     for (const started of [...brokers, floor]) await started.server.stop({ signal: 'SIGKILL' });
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }

@@ -2,7 +2,7 @@
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { QUICK_FAILOVER } from '../../src/cluster/spec/server-properties.ts';
 import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/configs/config-tables.ts';
-import { WITHOUT_EFFECT } from '../../src/configs/documentation/without-effect.ts';
+import { IGNORED_CONFIGS } from '../../src/configs/documentation/without-effect.ts';
 import { LENIENCIES } from '../../src/configs/leniencies.ts';
 import { quickGroupDefaults } from '../../src/configs/quick-groups.ts';
 import { code, table } from './markdown.ts';
@@ -38,6 +38,6 @@ export const BROKER_REGIONS = {
   'configs-without-effect': () =>
     table(
       ['configs', 'reason'],
-      WITHOUT_EFFECT.map(([patterns, reason]) => [patterns.split(' ').map(code).join(', '), reason]),
+      IGNORED_CONFIGS.map(([patterns, reason]) => [patterns.split(' ').map(code).join(', '), reason]),
     ),
 };

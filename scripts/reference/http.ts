@@ -1,8 +1,8 @@
 /** The regions about HTTP routes and error codes. */
 import type { Call } from '../../src/control/call.ts';
 import { CALLS } from '../../src/control/calls.ts';
-import { STATUS_OF } from '../../src/control/http/errors.ts';
-import { CONTROL_PATH } from '../../src/http/answer.ts';
+import { HTTP_STATUS_BY_ERROR } from '../../src/control/http/errors.ts';
+import { TEST_API_PATH } from '../../src/http/answer.ts';
 import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
 import { ERROR_CODES } from '../../src/tools/framework/error.ts';
 import { code, prose, table } from './markdown.ts';
@@ -35,11 +35,11 @@ export const HTTP_REGIONS = {
   'test-calls': () =>
     table(
       ['method', 'path', 'description', 'restricted'],
-      Object.values<Call>(CALLS).map(({ method, path, summary, disturbs }) => [
+      Object.values<Call>(CALLS).map(({ method, path, summary, isDisruptive }) => [
         method,
-        code(CONTROL_PATH + path.replace(/:(\w+)/g, '{$1}')),
+        code(TEST_API_PATH + path.replace(/:(\w+)/g, '{$1}')),
         prose(summary),
-        disturbs ? 'yes' : '',
+        isDisruptive ? 'yes' : '',
       ]),
     ),
   'registry-routes': () =>
@@ -58,6 +58,6 @@ export const HTTP_REGIONS = {
   'test-call-errors': () =>
     table(
       ['`errorName`', 'HTTP status', 'cause'],
-      Object.entries(STATUS_OF).map(([name, status]) => [code(name), String(status), causeOf(name)]),
+      Object.entries(HTTP_STATUS_BY_ERROR).map(([name, status]) => [code(name), String(status), causeOf(name)]),
     ),
 };

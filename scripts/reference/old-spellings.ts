@@ -1,10 +1,10 @@
 /** The lists of docs/reference/old-spellings.md. */
 import {
+  LEGACY_CLASSES,
+  LEGACY_OPTIONS,
+  LEGACY_PACKAGES,
+  LEGACY_SCRIPTS,
   MAIN_CLASSES,
-  OLD_CLASSES,
-  OLD_OPTIONS,
-  OLD_PACKAGES,
-  OLD_SCRIPTS,
   REMOVED_TOOLS,
 } from '../../src/tools/kafka/old-spellings/table.ts';
 import { code, table } from './markdown.ts';
@@ -15,8 +15,8 @@ export const OLD_SPELLING_REGIONS = {
   'old-options': () =>
     table(
       ['option', 'tools', 'today'],
-      OLD_OPTIONS.map(({ name, tools, today, subcommand }) => {
-        const successor = today === undefined ? subcommand : `--${today}`;
+      LEGACY_OPTIONS.map(({ name, tools, replacement, subcommand }) => {
+        const successor = replacement === undefined ? subcommand : `--${replacement}`;
         return [
           code(`--${name}`),
           tools.includes('*') ? 'all that had it' : list(tools.map((tool) => `kafka-${tool}`)),
@@ -27,29 +27,29 @@ export const OLD_SPELLING_REGIONS = {
   'old-classes': () =>
     table(
       ['option', 'class', 'today'],
-      OLD_CLASSES.map(({ options, names, today }) => [
+      LEGACY_CLASSES.map(({ options, names, replacement }) => [
         list(options.map((name) => `--${name}`)),
         list(names),
-        code(today),
+        code(replacement),
       ]),
     ),
   'old-scripts': () =>
     table(
       ['script', 'today'],
-      Object.entries(OLD_SCRIPTS).map((row) => row.map(code)),
+      Object.entries(LEGACY_SCRIPTS).map((row) => row.map(code)),
     ),
   'main-classes': () =>
     `${table(
       ['class', 'tool'],
       Object.entries(MAIN_CLASSES).map((row) => row.map(code)),
-    )}\n\nEarlier packages:\n${list(OLD_PACKAGES)}.`,
+    )}\n\nEarlier packages:\n${list(LEGACY_PACKAGES)}.`,
   'removed-tools': () =>
     table(
       ['class', 'script', 'today'],
-      REMOVED_TOOLS.map(({ className, script, today }) => [
+      REMOVED_TOOLS.map(({ className, script, replacement }) => [
         code(className),
         script === undefined ? '' : code(script),
-        code(today),
+        code(replacement),
       ]),
     ),
 };

@@ -125,7 +125,7 @@ async function ownPages(
   io: CommandContext,
 ): Promise<[string, string][]> {
   const { name, subcommands = [] } = declaration;
-  const parser = await new CommandParser('ottla').addDeclared(declaration, io);
+  const parser = await new CommandParser('ottla').addSubcommand(declaration, io);
   const pages: [string, string][] = [
     [fileOf(parser.path), ownPage(parser, declaration, types.of(name, 'command.ts', 'command'))],
   ];

@@ -7,7 +7,7 @@ const MAX_FREE_BYTES = 16 * 1024 * 1024;
  * hundreds of megabytes, that takes as long as its real work. A buffer that is not released is collected as usual.
  */
 export class BufferPool {
-  readonly #lent = new WeakSet<ArrayBufferLike>();
+  readonly #inUse = new WeakSet<ArrayBufferLike>();
   /** The oldest first. */
   readonly #free: ArrayBufferLike[] = [];
 
@@ -18,14 +18,14 @@ export class BufferPool {
     // Spare capacity lets the memory be reused when the sizes vary a little.
     const [memory = Buffer.allocUnsafeSlow(Math.ceil(sizeBytes * 1.25)).buffer] =
       at < 0 ? [] : this.#free.splice(at, 1);
-    this.#lent.add(memory);
+    this.#inUse.add(memory);
     return Buffer.from(memory, 0, sizeBytes);
   };
 
   /** Returns the memory behind `view` to the pool. None of it may be used afterwards. Ignores memory from elsewhere. */
-  giveBack(part: Buffer): void {
-    if (!this.#lent.delete(part.buffer)) return;
-    this.#free.push(part.buffer);
+  release(view: Buffer): void {
+    if (!this.#inUse.delete(view.buffer)) return;
+    this.#free.push(view.buffer);
     while (this.#free.reduce((sum, { byteLength }) => sum + byteLength, 0) > MAX_FREE_BYTES) this.#free.shift();
   }
 }

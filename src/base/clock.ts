@@ -5,7 +5,7 @@ const { now } = Date;
 const { hrtime } = process;
 const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
 /** Calls a function right after the current work, before any timer or I/O. */
-export const soon: (run: () => void) => void = queueMicrotask.bind(globalThis);
+export const scheduleMicrotask: (run: () => void) => void = queueMicrotask.bind(globalThis);
 
 const millisecondsOf = (time: readonly [number, number]): number => time[0] * 1e3 + time[1] / 1e6;
 const startMs = millisecondsOf(hrtime()) - process.uptime() * 1e3;
@@ -61,9 +61,9 @@ class SystemTimer implements Timer {
 }
 
 // Node rounds a timer of 0 ms up to 1 ms. After a slow event loop iteration such a timer runs before new input is read.
-class NextTurn implements Timer {
+class ImmediateTimer implements Timer {
   readonly #handle: NodeJS.Immediate;
-  readonly #alarm: NodeJS.Timeout | undefined;
+  readonly #wakeupTimer: NodeJS.Timeout | undefined;
 
   constructor(run: () => void, isBackground: boolean) {
     if (!isBackground) {
@@ -71,17 +71,17 @@ class NextTurn implements Timer {
       return;
     }
     // Node does not wake up for an unref'd immediate. The wakeup timer repeats, because it can fire before Node sleeps.
-    const alarm: NodeJS.Timeout = setTimeout(() => alarm.refresh(), 1).unref();
-    this.#alarm = alarm;
+    const wakeupTimer: NodeJS.Timeout = setTimeout(() => wakeupTimer.refresh(), 1).unref();
+    this.#wakeupTimer = wakeupTimer;
     this.#handle = setImmediate(() => {
-      clearTimeout(alarm);
+      clearTimeout(wakeupTimer);
       run();
     }).unref();
   }
 
   cancel(): void {
     clearImmediate(this.#handle);
-    clearTimeout(this.#alarm);
+    clearTimeout(this.#wakeupTimer);
   }
 }
 
@@ -91,7 +91,7 @@ export const systemClock: Clock = {
   // `performance.now` gives the same, but Node loads eleven modules for it.
   monotonicMs: () => millisecondsOf(hrtime()) - startMs,
   schedule: (delayMs, run, isBackground = false) =>
-    delayMs <= 0 ? new NextTurn(run, isBackground) : new SystemTimer(delayMs, run, isBackground),
+    delayMs <= 0 ? new ImmediateTimer(run, isBackground) : new SystemTimer(delayMs, run, isBackground),
 };
 
 /** Resolves after `delayMs` of this clock. */

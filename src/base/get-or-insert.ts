@@ -1,10 +1,10 @@
 /** Returns the value of a key. When the map has none, `make` creates it and the map keeps it. */
 export function getOrInsert<K, V>(map: Map<K, V>, key: K, make: (key: K) => V): V {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make(key);
-  map.set(key, made);
-  return made;
+  const existing = map.get(key);
+  if (existing !== undefined) return existing;
+  const created = make(key);
+  map.set(key, created);
+  return created;
 }
 
 /** Groups items by a key and keeps their order. Node 20 has no `Map.groupBy`. */

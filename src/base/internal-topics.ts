@@ -20,10 +20,10 @@ export function internalLast<T>(items: readonly T[], nameOf: (item: T) => string
   return [...items].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-const STREAMS_TOPIC_ENDING =
+const STREAMS_TOPIC_SUFFIX =
   /-(?:changelog|repartition|subscription-(?:registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(?:REGISTRATION|RESPONSE)-\d+-topic)$/;
 
 /** True for the names that Kafka Streams gives to the topics that it creates for an application. */
 export function isNamedLikeStreamsTopic(name: string): boolean {
-  return STREAMS_TOPIC_ENDING.test(name);
+  return STREAMS_TOPIC_SUFFIX.test(name);
 }

@@ -1,4 +1,4 @@
-import { aboutSettings } from './setting-origins.ts';
+import { tagWithSettings } from './setting-origins.ts';
 
 /** The options of an Error. TypeScript has a type for them only with ES2022, and our users may compile for less. */
 export interface ErrorCause {
@@ -58,5 +58,5 @@ export function invalidRequest(message: string): KafkaError {
 
 /** @param settings the names of the settings that are wrong, so that the user can be told where they come from */
 export function configError(message: string, ...settings: readonly string[]): KafkaError {
-  return aboutSettings(new KafkaError('INVALID_CONFIG', message), ...settings);
+  return tagWithSettings(new KafkaError('INVALID_CONFIG', message), ...settings);
 }

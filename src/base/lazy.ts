@@ -12,7 +12,7 @@ export class Lazy<T extends object> {
     if (this.#value !== undefined) return this.#value;
     const value = this.#build();
     this.#value = value;
-    for (const act of this.#waiting.splice(0)) act(value);
+    for (const callback of this.#waiting.splice(0)) callback(value);
     return value;
   }
 
@@ -22,8 +22,8 @@ export class Lazy<T extends object> {
   }
 
   /** Calls `callback` with the value: now if it is built, else before the first `get` returns. */
-  whenBuilt(act: (value: T) => void): void {
-    if (this.#value === undefined) this.#waiting.push(act);
-    else act(this.#value);
+  whenBuilt(callback: (value: T) => void): void {
+    if (this.#value === undefined) this.#waiting.push(callback);
+    else callback(this.#value);
   }
 }

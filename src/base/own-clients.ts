@@ -1,10 +1,10 @@
 /** The client ids of ottla's own clients, and the classification of all client ids. */
 
 /** The client id of the test API. */
-export const CONTROL_CLIENT_ID = 'ottla-test-suite';
+export const TEST_API_CLIENT_ID = 'ottla-test-suite';
 
 /** The client id with which the web UI consumes. */
-export const PAGE_CLIENT_ID = 'ottla-page';
+export const WEB_UI_CLIENT_ID = 'ottla-page';
 
 /** These two are also sent as software names, by which the clients are recognized when the user has set `client.id`. */
 export const DOCTOR_CLIENT_ID = 'ottla-doctor';
@@ -23,7 +23,7 @@ export const USER_AGENT = 'ottla';
  * A config that DescribeConfigs returns only when it is requested by name. It tells a tool that it is safe to send HTTP
  * to this broker's port.
  */
-export const HTTP_SIGN = 'ottla.serves.http';
+export const SERVES_HTTP_CONFIG = 'ottla.serves.http';
 
 /**
  * - `internal`: a node, or a part of ottla that monitors or controls a broker.
@@ -52,8 +52,8 @@ export function isOttlaClient(clientId: string): boolean {
 
 /** Gives a part of ottla its own client id, unless the user has set one. Quotas and the routing of some services depend on that. */
 export function withClientId(settings: Map<string, string>, clientId: string): Map<string, string> {
-  const given = settings.get('client.id') ?? clientId;
-  return INTERNAL.test(given) || SCHEMA_COMMAND.test(given) ? settings.set('client.id', clientId) : settings;
+  const configured = settings.get('client.id') ?? clientId;
+  return INTERNAL.test(configured) || SCHEMA_COMMAND.test(configured) ? settings.set('client.id', clientId) : settings;
 }
 
 /** True for a client that sets the offsets of groups and never consumes for them. */

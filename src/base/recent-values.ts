@@ -3,22 +3,22 @@ export const STEP_MS = 5000;
 /** The number of retained steps: 15 minutes. */
 export const STEP_COUNT = 180;
 
-const MAX_NOTES = 200_000;
+const MAX_SAMPLES = 200_000;
 /** At most this many steps are merged to free capacity. */
-const MAX_JOINED_STEPS = 12;
+const MAX_MERGED_STEPS = 12;
 
 export function stepOf(timeMs: number): number {
   return Math.floor(timeMs / STEP_MS);
 }
 
 /** An object whose numeric values are sampled over time. */
-export interface Noted {
+export interface Sampled {
   /** The step of its last change. Belongs to {@link RecentValues}. */
-  notedStep: number;
+  sampledStep: number;
 }
 
 /** The objects that changed in one or more steps, and their values before that. */
-interface Span<T> {
+interface Bucket<T> {
   readonly firstStep: number;
   lastStep: number;
   readonly owners: T[];
@@ -26,113 +26,117 @@ interface Span<T> {
 }
 
 /** The values of one metric at the start of each step. The list ends with the step of its last change. */
-export type Past = readonly number[];
+export type SampleSeries = readonly number[];
 
 /**
  * Keeps 15 minutes of history for the metrics of objects, without a timer. An object is sampled once for each step in
  * which it changes, and not while it is idle. Above `maxSamples` samples, old steps are merged, and then the oldest are
  * evicted.
  */
-export class RecentValues<T extends Noted> {
+export class RecentValues<T extends Sampled> {
   readonly #valuesOf: (owner: T) => readonly number[];
-  readonly #maxNotes: number;
+  readonly #maxSamples: number;
   /** Oldest first. */
-  readonly #spans: Span<T>[] = [];
-  noteCount = 0;
+  readonly #buckets: Bucket<T>[] = [];
+  sampleCount = 0;
   /** The samples before this step were evicted. */
   firstKnownStep = 0;
 
   /** @param valuesOf returns the current values of an object, always the same number of them */
-  constructor(valuesOf: (owner: T) => readonly number[], maxNotes = MAX_NOTES) {
+  constructor(valuesOf: (owner: T) => readonly number[], maxSamples = MAX_SAMPLES) {
     this.#valuesOf = valuesOf;
-    this.#maxNotes = maxNotes;
+    this.#maxSamples = maxSamples;
   }
 
   /** Must be called before the values of an object change. */
   beforeChange(owner: T, timeMs: number): void {
     const step = stepOf(timeMs);
-    if (step !== owner.notedStep) this.#note(owner, step);
+    if (step !== owner.sampledStep) this.#sample(owner, step);
   }
 
-  #note(owner: T, step: number): void {
-    owner.notedStep = step;
+  #sample(owner: T, step: number): void {
+    owner.sampledStep = step;
     if (step < this.firstKnownStep) return;
-    const span = this.#spanOf(step);
-    span.owners.push(owner);
-    span.values.push(...this.#valuesOf(owner));
-    if (++this.noteCount > this.#maxNotes && !this.#join()) this.#forgetOldest();
+    const bucket = this.#bucketOf(step);
+    bucket.owners.push(owner);
+    bucket.values.push(...this.#valuesOf(owner));
+    if (++this.sampleCount > this.#maxSamples && !this.#merge()) this.#evictOldest();
   }
 
-  #spanOf(step: number): Span<T> {
-    const spans = this.#spans;
-    const at = spans.findLastIndex(({ firstStep }) => firstStep <= step);
-    const known = spans[at];
+  #bucketOf(step: number): Bucket<T> {
+    const buckets = this.#buckets;
+    const at = buckets.findLastIndex(({ firstStep }) => firstStep <= step);
+    const known = buckets[at];
     if (known !== undefined && step <= known.lastStep) return known;
-    const span = { firstStep: step, lastStep: step, owners: [], values: [] };
-    spans.splice(at + 1, 0, span);
-    while (spans[0] !== undefined && spans[0].lastStep < step - STEP_COUNT) this.#forgetOldest();
-    return span;
+    const bucket = { firstStep: step, lastStep: step, owners: [], values: [] };
+    buckets.splice(at + 1, 0, bucket);
+    while (buckets[0] !== undefined && buckets[0].lastStep < step - STEP_COUNT) this.#evictOldest();
+    return bucket;
   }
 
-  #forgetOldest(): void {
-    const oldest = this.#spans.shift();
+  #evictOldest(): void {
+    const oldest = this.#buckets.shift();
     if (oldest === undefined) return;
-    this.noteCount -= oldest.owners.length;
+    this.sampleCount -= oldest.owners.length;
     this.firstKnownStep = oldest.lastStep + 1;
   }
 
   /**
    * Merges the two adjacent buckets that cover the shortest time, except the newest. False when that frees no samples.
    */
-  #join(): boolean {
-    const spans = this.#spans;
-    const lengths = spans.slice(1, -1).map(({ lastStep }, i) => lastStep - (spans[i]?.firstStep ?? 0) + 1);
-    const at = lengths.indexOf(Math.min(MAX_JOINED_STEPS, ...lengths));
-    const [older, newer] = [spans[at], spans[at + 1]];
+  #merge(): boolean {
+    const buckets = this.#buckets;
+    const lengths = buckets.slice(1, -1).map(({ lastStep }, i) => lastStep - (buckets[i]?.firstStep ?? 0) + 1);
+    const at = lengths.indexOf(Math.min(MAX_MERGED_STEPS, ...lengths));
+    const [older, newer] = [buckets[at], buckets[at + 1]];
     if (older === undefined || newer === undefined) return false;
     const known = new Set(older.owners);
     const width = newer.values.length / newer.owners.length;
-    const countBefore = this.noteCount;
+    const countBefore = this.sampleCount;
     newer.owners.forEach((owner, i) => {
-      if (known.has(owner)) this.noteCount--;
+      if (known.has(owner)) this.sampleCount--;
       else {
         older.owners.push(owner);
         older.values.push(...newer.values.slice(i * width, (i + 1) * width));
       }
     });
     older.lastStep = newer.lastStep;
-    spans.splice(at + 1, 1);
-    return this.noteCount < countBefore;
+    buckets.splice(at + 1, 1);
+    return this.sampleCount < countBefore;
   }
 
   /**
    * The time series of each metric of the selected objects, from `firstStep` to `lastStep`. Objects that have not
    * changed since `firstStep` are omitted. Values within merged steps are interpolated linearly.
    */
-  read(firstStep: number, lastStep: number, isWanted: (owner: T) => boolean): Map<T, Past[]> {
-    const found = new Map<T, { readonly pasts: number[][]; after: readonly number[] }>();
+  read(firstStep: number, lastStep: number, isSelected: (owner: T) => boolean): Map<T, SampleSeries[]> {
+    const found = new Map<T, { readonly series: number[][]; after: readonly number[] }>();
     // Backwards, because the values after a bucket are those before the next one.
-    for (const span of this.#spans.filter((candidate) => candidate.lastStep >= firstStep).reverse()) {
-      const width = span.values.length / span.owners.length;
-      const stepCount = span.lastStep - span.firstStep + 1;
-      const lastIndex = Math.min(span.lastStep, lastStep) - firstStep;
-      for (let i = span.owners.length - 1; i >= 0; i--) {
-        const owner = span.owners[i];
-        if (owner === undefined || !isWanted(owner)) continue;
-        const before = span.values.slice(i * width, (i + 1) * width);
-        const entry = found.get(owner) ?? { pasts: before.map((): number[] => []), after: this.#valuesOf(owner) };
-        entry.pasts.forEach((past, column) => {
+    for (const bucket of this.#buckets.filter((candidate) => candidate.lastStep >= firstStep).reverse()) {
+      const width = bucket.values.length / bucket.owners.length;
+      const stepCount = bucket.lastStep - bucket.firstStep + 1;
+      const lastIndex = Math.min(bucket.lastStep, lastStep) - firstStep;
+      for (let i = bucket.owners.length - 1; i >= 0; i--) {
+        const owner = bucket.owners[i];
+        if (owner === undefined || !isSelected(owner)) continue;
+        const before = bucket.values.slice(i * width, (i + 1) * width);
+        const entry = found.get(owner) ?? { series: before.map((): number[] => []), after: this.#valuesOf(owner) };
+        entry.series.forEach((points, column) => {
           const [from = 0, to = 0] = [before[column], entry.after[column]];
-          while (past.length <= lastIndex) past.push(from);
-          past.fill(from, 0, lastIndex + 1);
+          while (points.length <= lastIndex) points.push(from);
+          points.fill(from, 0, lastIndex + 1);
           // A negative number stands for none.
-          for (let index = Math.max(0, span.firstStep - firstStep); from >= 0 && to >= 0 && index <= lastIndex; index++)
-            past[index] = from + Math.round(((to - from) * (firstStep + index - span.firstStep)) / stepCount);
+          for (
+            let index = Math.max(0, bucket.firstStep - firstStep);
+            from >= 0 && to >= 0 && index <= lastIndex;
+            index++
+          )
+            points[index] = from + Math.round(((to - from) * (firstStep + index - bucket.firstStep)) / stepCount);
         });
         entry.after = before;
         found.set(owner, entry);
       }
     }
-    return new Map(Array.from(found, ([owner, { pasts }]) => [owner, pasts]));
+    return new Map(Array.from(found, ([owner, { series }]) => [owner, series]));
   }
 }

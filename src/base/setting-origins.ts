@@ -8,25 +8,25 @@ import { causesOf } from './errors.ts';
 export type SettingOrigins = () => ReadonlyMap<string, string>;
 
 /** The names are kept beside the errors, because the fields of an error are public. */
-const SUBJECTS = new WeakMap<Error, readonly string[]>();
+const SETTINGS_BY_ERROR = new WeakMap<Error, readonly string[]>();
 
 /** Marks an error as being about these settings, and returns it. */
-export function aboutSettings<Thrown>(error: Thrown, ...names: readonly string[]): Thrown {
-  if (error instanceof Error && names.length > 0) SUBJECTS.set(error, names);
+export function tagWithSettings<Thrown>(error: Thrown, ...names: readonly string[]): Thrown {
+  if (error instanceof Error && names.length > 0) SETTINGS_BY_ERROR.set(error, names);
   return error;
 }
 
 /** The settings that an error or its causes are about. */
-export function settingsIn(error: unknown): string[] {
-  return causesOf(error).flatMap((cause) => SUBJECTS.get(cause) ?? []);
+export function settingsOfError(error: unknown): string[] {
+  return causesOf(error).flatMap((cause) => SETTINGS_BY_ERROR.get(cause) ?? []);
 }
 
 /** Runs `read`, and tags whatever it throws with these settings. */
-export function readingSettings<T>(names: readonly string[], read: () => T): T {
+export function tagErrorsWithSettings<T>(names: readonly string[], read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw aboutSettings(error, ...names);
+    throw tagWithSettings(error, ...names);
   }
 }
 
@@ -39,7 +39,7 @@ export function originsText(origins: Iterable<readonly [name: string, origin: st
 export function withOrigins(message: string, names: readonly string[], origins: SettingOrigins | undefined): string {
   const all = names.length === 0 ? [] : [...(origins?.() ?? [])];
   const found = names.flatMap((name) =>
-    all.filter(([given]) => given === name || (given.startsWith('listener.name.') && given.endsWith(`.${name}`))),
+    all.filter(([key]) => key === name || (key.startsWith('listener.name.') && key.endsWith(`.${name}`))),
   );
   return found.length === 0 ? message : `${message} (${originsText(found)})`;
 }

@@ -3,30 +3,30 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { LOCAL_BROKER_PROPERTIES } from '../configs/config-tables.ts';
-import { disabledFeaturesAdvice } from '../configs/features.ts';
-import { defaultsWith } from '../configs/leniencies.ts';
+import { disabledFeaturesHint } from '../configs/features.ts';
+import { applicableDefaults } from '../configs/leniencies.ts';
 import { Loggers } from '../configs/loggers.ts';
 import { DiskReserves } from '../log/directories/disk-reserve.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
-import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
+import { type UserChanges, withoutPendingUsers } from '../security/setup/user-changes.ts';
 import type { BrokerView } from './broker-view.ts';
 import { buildDispatcher } from './build-dispatcher.ts';
 import { findDefaultHost } from './config/default-host.ts';
 import { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
-import { Faults, type FaultsOptions } from './faults/faults.ts';
+import { FaultInjector, type FaultInjectorOptions } from './faults/faults.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
 import { type InitialController, newQuorum } from './kraft/open-metadata-log.ts';
 import { Listeners } from './listeners/listeners.ts';
-import { NodeLife } from './node-life.ts';
-import { buildParts, type NodeParts } from './node-parts.ts';
+import { NodeState } from './node-life.ts';
+import { buildComponents, type NodeComponents } from './node-parts.ts';
 import { type BrokerOperations, brokerOperations } from './operations.ts';
-import { brokerView, httpGateway, requiresLoginWith } from './outside.ts';
+import { authenticationCheckFor, brokerView, httpGateway } from './outside.ts';
 import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
 import { type NodeSecurity, openSecurity } from './security/node-security.ts';
@@ -35,7 +35,7 @@ import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
 const COMMIT_CHECK_MS = 5;
 const MAX_COMMIT_CHECKS = 20;
-const MAX_OWN_SYNC_WAIT_MS = 30_000;
+const MAX_LOCAL_SYNC_WAIT_MS = 30_000;
 const DISK_CHECK_MS = 5;
 const MAX_DISK_WAIT_MS = 500;
 
@@ -56,10 +56,10 @@ export interface BrokerServerOptions {
   readonly javaOptions?: string | undefined;
   readonly environment?: Partial<BrokerEnvironment>;
   /** True to respond to ZooKeeper's four-letter health checks. */
-  readonly answersFourLetterCommands?: boolean | undefined;
+  readonly servesFourLetterCommands?: boolean | undefined;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];
-  readonly faults?: FaultsOptions | undefined;
+  readonly faults?: FaultInjectorOptions | undefined;
   /**
    * Called when the broker's directory and ports are open. From then on it can be closed or network-partitioned, even
    * while it waits for a quorum.
@@ -68,7 +68,7 @@ export interface BrokerServerOptions {
   /** Users who are stored or removed before the first client is served. */
   readonly userChanges?: UserChanges | undefined;
   /** Called when the properties are known to be valid, before anything is opened. It may reject the start. */
-  readonly onConfigured?: ((view: Pick<BrokerView, 'node' | 'requiresLogin'>) => void) | undefined;
+  readonly onConfigured?: ((view: Pick<BrokerView, 'node' | 'requiresAuthentication'>) => void) | undefined;
   /** Called when the directory is locked, before any listener is open. A failure ends the start. */
   readonly beforeOpening?: (broker: BrokerServer) => void;
   /** Called when the node has the metadata and the users, before clients are served. A failure ends the start. */
@@ -88,12 +88,12 @@ export class BrokerServer {
   readonly operations: BrokerOperations;
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
-  readonly #parts: NodeParts;
-  readonly #life: NodeLife;
-  readonly #faults: Faults;
+  readonly #components: NodeComponents;
+  readonly #state: NodeState;
+  readonly #faults: FaultInjector;
   /** The changes of users that the metadata does not have yet. */
   #userChanges: UserChanges | undefined;
-  #isClosing: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
 
   /**
    * Starts a broker. Resolves when it serves clients. Throws KafkaError: INVALID_CONFIG (a property is wrong, or the
@@ -101,21 +101,31 @@ export class BrokerServer {
    * (port in use), SHUTDOWN_IN_PROGRESS (closed before it was ready).
    */
   static async start(options: BrokerServerOptions): Promise<BrokerServer> {
-    const given = { ...systemEnvironment, ...options.environment };
-    const loggers = new Loggers(given.logger, given.logLevel, given.leniencies.has('package-loggers'));
-    loggers.showInfoOf(given.infoParts ?? []);
-    const environment = { ...given, loggers, logger: loggers.of('node') };
-    const config = new BrokerConfig(options.properties, defaultsWith(given.leniencies, LOCAL_BROKER_PROPERTIES));
+    const baseEnvironment = { ...systemEnvironment, ...options.environment };
+    const loggers = new Loggers(
+      baseEnvironment.logger,
+      baseEnvironment.logLevel,
+      baseEnvironment.leniencies.has('package-loggers'),
+    );
+    loggers.enableInfo(baseEnvironment.infoComponents ?? []);
+    const environment = { ...baseEnvironment, loggers, logger: loggers.of('node') };
+    const config = new BrokerConfig(
+      options.properties,
+      applicableDefaults(baseEnvironment.leniencies, LOCAL_BROKER_PROPERTIES),
+    );
     const node = nodeConfig(options.properties, config);
-    const foreign = options.faults?.rules?.find((rule) => (rule.node ?? node.nodeId) !== node.nodeId);
-    if (foreign !== undefined)
-      throw new KafkaError('INVALID_CONFIG', `a fault names the node ${foreign.node}, and this is node ${node.nodeId}`);
-    options.onConfigured?.({ node, requiresLogin: requiresLoginWith(config) });
+    const otherNodeRule = options.faults?.rules?.find((rule) => (rule.node ?? node.nodeId) !== node.nodeId);
+    if (otherNodeRule !== undefined)
+      throw new KafkaError(
+        'INVALID_CONFIG',
+        `a fault names the node ${otherNodeRule.node}, and this is node ${node.nodeId}`,
+      );
+    options.onConfigured?.({ node, requiresAuthentication: authenticationCheckFor(config) });
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {
       const changes = server === undefined ? undefined : server.#userChanges;
-      return changes === undefined ? loader.image.security : withoutChanging(loader.image.security, changes);
+      return changes === undefined ? loader.image.security : withoutPendingUsers(loader.image.security, changes);
     };
     const { clock, random, logger, listen, origins } = environment;
     const { javaOptions } = options;
@@ -124,8 +134,8 @@ export class BrokerServer {
     const listeners = new Listeners({
       listeners: node.listeners,
       interBrokerListenerName: node.interBrokerListenerName,
-      logins: security.logins,
-      answersFourLetterCommands: options.answersFourLetterCommands,
+      saslByListener: security.saslByListener,
+      servesFourLetterCommands: options.servesFourLetterCommands,
       tlsAcceptors: security.tls?.acceptors,
       listen,
       config,
@@ -137,10 +147,10 @@ export class BrokerServer {
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
       const metadataLogDir = findMetadataLogDir(environment, resolve(node.metadataLogDir), logDirs);
-      const absolute = { ...node, logDirs, metadataLogDir };
-      const reserves = new DiskReserves(allDataDirs(absolute), environment);
+      const resolvedNode = { ...node, logDirs, metadataLogDir };
+      const reserves = new DiskReserves(allDataDirs(resolvedNode), environment);
       const { fileSystem } = reserves;
-      const context = { ...environment, fileSystem, reserves, config, node: absolute, defaultHost, loader };
+      const context = { ...environment, fileSystem, reserves, config, node: resolvedNode, defaultHost, loader };
       server = new BrokerServer(options, context, listeners, security);
     } catch (error) {
       await listeners.close(0);
@@ -151,7 +161,7 @@ export class BrokerServer {
       options.onOpened?.(server);
       await server.#start();
     } catch (error) {
-      await (server.#isClosing ?? server.#abort());
+      await (server.#closing ?? server.#abort());
       throw error;
     }
     return server;
@@ -179,7 +189,7 @@ export class BrokerServer {
     });
     this.#options = options;
     this.#userChanges = options.userChanges;
-    this.#life = new NodeLife({
+    this.#state = new NodeState({
       logger,
       stopServing: () => void listeners.close(0),
       onFatal: options.onFatal,
@@ -187,38 +197,53 @@ export class BrokerServer {
     const { clusterId } = dataDirs;
     const incarnationId = randomUuid(random);
     this.#context = { ...environment, nodeId, clusterId, incarnationId, image: loader.image };
-    this.#parts = buildParts(this.#context, {
+    this.#components = buildComponents(this.#context, {
       listeners,
       security,
       dataDirs,
-      onFatal: this.#life.fail,
+      onFatal: this.#state.fail,
       onUnfenced: () => this.#createInitialTopics(),
     });
-    this.view = brokerView(this.#context, this.#parts);
-    this.gateway = httpGateway(this.#context, this.#parts);
-    const dispatcher = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS);
-    this.#faults = new Faults(this.#context, dispatcher, this.#parts.replicaManager.purgatory, options.faults ?? {});
-    this.operations = brokerOperations(this.#context, this.#parts, this.#faults, () => this.#isClosing !== undefined);
+    this.view = brokerView(this.#context, this.#components);
+    this.gateway = httpGateway(this.#context, this.#components);
+    const dispatcher = buildDispatcher(this.#context, this.#components, options.handlers ?? ALL_HANDLERS);
+    this.#faults = new FaultInjector(
+      this.#context,
+      dispatcher,
+      this.#components.replicaManager.purgatory,
+      options.faults ?? {},
+    );
+    this.operations = brokerOperations(
+      this.#context,
+      this.#components,
+      this.#faults,
+      () => this.#closing !== undefined,
+    );
     listeners.handleFrame = dispatcher.handleFrame;
   }
 
   #createInitialTopics(): void {
-    createInitialTopics(this.#parts.channel, this.#options.topics ?? [], this.#life.ready, this.#life.startFailed);
+    createInitialTopics(
+      this.#components.channel,
+      this.#options.topics ?? [],
+      this.#state.markReady,
+      this.#state.startFailed,
+    );
   }
 
   async #start(): Promise<void> {
-    const { raft, metadataListener, lifecycle, listeners, logManager } = this.#parts;
+    const { raft, metadataListener, lifecycle, listeners, logManager } = this.#components;
     raft.addListener(metadataListener);
     // The registration may start before the quorum has a leader, because its request waits for one.
     if (this.node.roles.has('broker')) lifecycle.start();
-    else this.#life.ready();
+    else this.#state.markReady();
     raft.start();
     listeners.open('controller');
-    await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
-    const isStopped = (): boolean => this.#isClosing !== undefined || this.#life.hasFailed;
+    await this.#state.awaitStartup(this.config.number('server.max.startup.time.ms'), this.#context.clock);
+    const isStopped = (): boolean => this.#closing !== undefined || this.#state.hasFailed;
     if (this.#userChanges !== undefined) {
       const { storeUserChanges } = await import('./security/users.ts');
-      await storeUserChanges(this.#userChanges, this.#context, this.#parts, isStopped);
+      await storeUserChanges(this.#userChanges, this.#context, this.#components, isStopped);
     }
     if (isStopped()) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');
     this.#userChanges = undefined;
@@ -226,8 +251,8 @@ export class BrokerServer {
     logManager.start();
     this.#context.reserves.start();
     listeners.open('broker');
-    const advice = this.node.roles.has('broker') ? disabledFeaturesAdvice(this.#context.image.features) : undefined;
-    if (advice !== undefined) this.#context.logger.warn(advice);
+    const hint = this.node.roles.has('broker') ? disabledFeaturesHint(this.#context.image.features) : undefined;
+    if (hint !== undefined) this.#context.logger.warn(hint);
   }
 
   get node(): NodeConfig {
@@ -248,7 +273,7 @@ export class BrokerServer {
 
   /** The components of this node, for tests only. All other code uses {@link view}. */
   get internals() {
-    const { raft, controllerHost, logManager, replicaManager, groups, listeners } = this.#parts;
+    const { raft, controllerHost, logManager, replicaManager, groups, listeners } = this.#components;
     const { loader } = this.#context;
     const { controller } = controllerHost;
     return {
@@ -258,11 +283,11 @@ export class BrokerServer {
       logManager,
       replicaManager,
       listeners,
-      authorizer: this.#parts.authorizer,
-      shareDelivery: this.#parts.shareDelivery.get(),
-      shareState: this.#parts.shareState.get().coordinator,
+      authorizer: this.#components.authorizer,
+      shareDelivery: this.#components.shareDelivery.get(),
+      shareState: this.#components.shareState.get().coordinator,
       groups: groups.coordinator,
-      transactions: this.#parts.transactions.get().coordinator,
+      transactions: this.#components.transactions.get().coordinator,
     };
   }
 
@@ -275,8 +300,8 @@ export class BrokerServer {
   }
 
   /** Drops everything that this node sends to the given nodes, until the next call. Messages from those nodes still arrive. */
-  cutOffFrom(nodeIds: readonly number[]): void {
-    this.#parts.network.cutOffFrom(nodeIds);
+  isolateFrom(nodeIds: readonly number[]): void {
+    this.#components.network.isolateFrom(nodeIds);
   }
 
   /**
@@ -284,19 +309,19 @@ export class BrokerServer {
    * second call waits for the first one. A failed broker only unlocks the directory, at once.
    */
   close(): Promise<void> {
-    this.#isClosing ??= this.#close();
-    return this.#isClosing;
+    this.#closing ??= this.#close();
+    return this.#closing;
   }
 
   async #close(): Promise<void> {
-    this.#life.closed();
+    this.#state.markClosed();
     this.#faults.close();
-    this.#parts.listeners.stopAccepting('broker');
-    this.#parts.raft.prepareClose();
-    if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
-      const { raft, lifecycle } = this.#parts;
+    this.#components.listeners.stopAccepting('broker');
+    this.#components.raft.prepareClose();
+    if (this.config.boolean('controlled.shutdown.enable') && !this.#state.hasFailed) {
+      const { raft, lifecycle } = this.#components;
       const { nodeId, clock, image } = this.#context;
-      await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#life.hasFailed });
+      await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#state.hasFailed });
     }
     await this.#abort();
   }
@@ -304,18 +329,18 @@ export class BrokerServer {
   /** Unlocks the directory without writing anything more, like a killed process. For simulated crashes. */
   abandon(): void {
     this.#context.reserves.close();
-    this.#parts.logManager.abandon();
+    this.#components.logManager.abandon();
   }
 
   // The controller's last records may not be committed yet. Other voters may be gone, but a slow local fsync will
   // complete.
   async #waitForCommits(): Promise<void> {
     const { loader, clock } = this.#context;
-    const { raft } = this.#parts;
-    const deadlineMs = clock.monotonicMs() + MAX_OWN_SYNC_WAIT_MS;
+    const { raft } = this.#components;
+    const deadlineMs = clock.monotonicMs() + MAX_LOCAL_SYNC_WAIT_MS;
     for (let checks = 0; checks < MAX_COMMIT_CHECKS && loader.lastAppliedOffset + 1 < raft.logEndOffset; ) {
       const isSyncing = raft.isLeader && raft.recoveryPoint < raft.logEndOffset && clock.monotonicMs() < deadlineMs;
-      if (!isSyncing || this.#life.hasFailed) checks++;
+      if (!isSyncing || this.#state.hasFailed) checks++;
       await new Promise<void>((done) => void clock.schedule(COMMIT_CHECK_MS, done));
     }
   }
@@ -324,37 +349,37 @@ export class BrokerServer {
   async #waitForDisks(): Promise<void> {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + MAX_DISK_WAIT_MS;
-    while (this.#parts.logManager.disks.isBusy && clock.monotonicMs() < deadlineMs) {
+    while (this.#components.logManager.disks.isBusy && clock.monotonicMs() < deadlineMs) {
       await new Promise<void>((done) => void clock.schedule(DISK_CHECK_MS, done));
     }
   }
 
   async #abort(): Promise<void> {
-    const parts = this.#parts;
-    const { brokerEpoch } = parts.lifecycle;
+    const components = this.#components;
+    const { brokerEpoch } = components.lifecycle;
     this.#faults.close();
     this.#context.reserves.close();
-    parts.stopCoordinators();
-    parts.replicaManager.shutdown();
-    await parts.listeners.close(undefined, 'broker');
-    parts.rejections.writes.close();
-    parts.lifecycle.close();
-    parts.registrar?.close();
-    parts.channel.close();
-    parts.controllerHost.close();
-    if (!this.#life.hasFailed) await this.#waitForCommits();
-    parts.metadataListener.close(!this.#life.hasFailed);
+    components.stopCoordinators();
+    components.replicaManager.shutdown();
+    await components.listeners.close(undefined, 'broker');
+    components.rejections.writes.close();
+    components.lifecycle.close();
+    components.registrar?.close();
+    components.channel.close();
+    components.controllerHost.close();
+    if (!this.#state.hasFailed) await this.#waitForCommits();
+    components.metadataListener.close(!this.#state.hasFailed);
     try {
-      await new Promise<void>((done) => parts.raft.close(RAFT_CLOSE_TIMEOUT_MS, done));
+      await new Promise<void>((done) => components.raft.close(RAFT_CLOSE_TIMEOUT_MS, done));
     } catch (error) {
       this.#context.logger.error('the metadata log could not be closed; it will be recovered', error);
     }
     // The controller listener closes last, because other nodes may need our vote until then.
-    await parts.listeners.close(0);
-    parts.network.close();
-    if (!this.#life.hasFailed) await parts.logManager.prepareClose();
-    if (!this.#life.hasFailed) await this.#waitForDisks();
-    if (this.#life.hasFailed) parts.logManager.abandon();
-    else parts.logManager.close(brokerEpoch);
+    await components.listeners.close(0);
+    components.network.close();
+    if (!this.#state.hasFailed) await components.logManager.prepareClose();
+    if (!this.#state.hasFailed) await this.#waitForDisks();
+    if (this.#state.hasFailed) components.logManager.abandon();
+    else components.logManager.close(brokerEpoch);
   }
 }

@@ -11,7 +11,7 @@ import type { PartitionRegistration } from '../metadata/partition-registration.t
 import type { QuorumStatus } from '../raft/raft-node.ts';
 import type { Permissions } from '../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../security/principal.ts';
-import type { CountedQuota, Quota } from '../security/quotas/quota-table.ts';
+import type { Quota, QuotaWithStats } from '../security/quotas/quota-table.ts';
 import type { NodeConfig } from './config/node-config.ts';
 import type { ClientProblem } from './listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
@@ -20,14 +20,14 @@ import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
 import type { StorageDamage } from './partitions/storage-damage.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
-import type { Written } from './partitions/writer-history.ts';
+import type { ProduceStats } from './partitions/writer-history.ts';
 import type { RecentView } from './recent-view.ts';
 import type { UnwrittenRecords } from './requests/rejections/rejected-writes.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
 import type { SharePartitionView } from './share/partition-view.ts';
 
-export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
-export type { Changing, RecentLogs, RecentPositions, RecentTopic, Steps } from './recent-view.ts';
+export type { ClientProblemKind, DeniedPermission } from './listeners/client-problems.ts';
+export type { RecentLogs, RecentPositions, RecentTopic, StepRange, TimeSeries } from './recent-view.ts';
 export type { RejectionSummary } from './requests/rejections/rejection-counter.ts';
 export type {
   ClientProblem,
@@ -54,7 +54,7 @@ export interface BrokerView {
   /** `host:port` of a listener for clients on this machine. */
   addressOf(listener: NodeConfig['listeners'][number]): string;
   /** True when the clients of a listener authenticate, with SASL or with a certificate. */
-  requiresLogin(listener: ListenerInfo): boolean;
+  requiresAuthentication(listener: ListenerInfo): boolean;
   /** True when clients need authentication, TLS or permissions on any broker listener. */
   readonly isSecured: boolean;
 
@@ -86,11 +86,11 @@ export interface BrokerView {
   /** The last 15 minutes. */
   readonly recent: RecentView;
   /** The client that produced a record through this broker; undefined when that is no longer tracked. */
-  writerOf(topic: string, partition: number, offset: number): Writer | undefined;
+  producerOf(topic: string, partition: number, offset: number): RecordProducer | undefined;
   /** The connections that most recently started to produce, including closed ones. */
-  recentWriters(): readonly ConnectionView[];
+  recentProducers(): readonly ConnectionView[];
   /** The records that a connection has written, by the id of their topic; undefined when it has written none. */
-  writtenBy(connection: ConnectionView): ReadonlyMap<Uuid, Readonly<Written>> | undefined;
+  producedBy(connection: ConnectionView): ReadonlyMap<Uuid, Readonly<ProduceStats>> | undefined;
 
   /** The open connections of clients and other brokers. A connection keeps its object identity. */
   connections(): ConnectionView[];
@@ -102,7 +102,7 @@ export interface BrokerView {
   clientMetrics(): readonly ReportingClient[];
   /** Undefined for a user who may do everything: a super user, or anybody when there is no authorizer. */
   permissionsOf(principal: KafkaPrincipal, address: string): Permissions | undefined;
-  quotas(): readonly Readonly<CountedQuota>[];
+  quotas(): readonly Readonly<QuotaWithStats>[];
   /** True when the entity of a quota still has its limit. */
   hasQuota(quota: Quota): boolean;
   /** The throttle time caused by `max.connection.creation.rate`, per listener. */
@@ -120,9 +120,9 @@ export interface BrokerView {
   shareDeliveries(groupId: string): SharePartitionView[];
 }
 
-export type ConnectionView = Readonly<Omit<ConnectionInfo, 'login'>>;
+export type ConnectionView = Readonly<Omit<ConnectionInfo, 'saslSession'>>;
 
-interface Writer {
+interface RecordProducer {
   readonly clientId: string;
   readonly connection: ConnectionView;
 }
@@ -142,10 +142,10 @@ export interface ReplicaView {
   readonly isr: readonly number[];
   /** Undefined on a follower. */
   readonly leadership: { readonly minInsyncReplicas: number } | undefined;
-  readonly log: Readonly<Pick<PartitionLog, LogFact | LogQuery>>;
+  readonly log: Readonly<Pick<PartitionLog, LogProperty | LogQuery>>;
 }
 
-type LogFact =
+type LogProperty =
   | 'logStartOffset'
   | 'lastStableOffset'
   | 'highWatermark'

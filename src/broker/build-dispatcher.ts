@@ -1,5 +1,5 @@
 import type { NodeContext } from './config/node-context.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 import { Forwarder } from './peers/forwarder.ts';
 import { ClusterView } from './requests/cluster-view.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
@@ -9,11 +9,11 @@ import type { RegisteredHandler } from './requests/handler.ts';
 /** Builds the dispatcher of a node, with the services that its handlers get. */
 export function buildDispatcher(
   context: NodeContext,
-  parts: NodeParts,
+  components: NodeComponents,
   handlers: readonly RegisteredHandler[],
 ): Dispatcher {
   const { nodeId, clusterId, node, config, loader, image, clock, random, loggers } = context;
-  const { listeners } = parts;
+  const { listeners } = components;
   const table = new DispatchTable(handlers);
   const dispatcher: Dispatcher = new Dispatcher(table, {
     nodeId,
@@ -23,7 +23,7 @@ export function buildDispatcher(
     config,
     image,
     cluster: new ClusterView(image, nodeId, node.listeners, random),
-    replicaManager: parts.replicaManager,
+    replicaManager: components.replicaManager,
     listeners,
     dispatch: {
       advertisedApis: (listenerType) => table.advertised(listenerType),
@@ -31,52 +31,52 @@ export function buildDispatcher(
       handleForwarded: (...request) => dispatcher.handleForwarded(...request),
     },
     kraft: {
-      raft: parts.raft,
-      controller: parts.controllerHost.controller,
-      forwarder: new Forwarder(parts.channel, config.number('request.timeout.ms')),
+      raft: components.raft,
+      controller: components.controllerHost.controller,
+      forwarder: new Forwarder(components.channel, config.number('request.timeout.ms')),
       metadataOffset: () => loader.lastAppliedOffset,
-      coordinatorPartitions: parts.coordinatorPartitions,
+      coordinatorPartitions: components.coordinatorPartitions,
     },
     security: {
-      authorizer: parts.authorizer,
+      authorizer: components.authorizer,
       quotas: listeners.clientQuotas,
-      checkKeyStores: (changed, names) => parts.tls?.checkChange(changed, names),
+      checkKeyStores: (changed, names) => components.tls?.checkChange(changed, names),
       addressOfHost: context.addressOfHost,
     },
-    storage: { logManager: parts.logManager, logDirs: node.logDirs, diskSpace: context.diskSpace },
+    storage: { logManager: components.logManager, logDirs: node.logDirs, diskSpace: context.diskSpace },
     fetch: {
       sessions: new FetchSessionCache(config.number('max.incremental.fetch.session.cache.slots'), clock, random),
       maxFetchWaitMs: context.maxFetchWaitMs,
     },
-    autoTopics: parts.autoTopics,
+    autoTopics: components.autoTopics,
     leniencies: context.leniencies,
-    groups: parts.groups.coordinator,
+    groups: components.groups.coordinator,
     share: {
       get coordinator() {
-        return parts.shareState.get().coordinator;
+        return components.shareState.get().coordinator;
       },
       get delivery() {
-        return parts.shareDelivery.get();
+        return components.shareDelivery.get();
       },
     },
     transactions: {
-      producerIds: parts.producerIds,
+      producerIds: components.producerIds,
       get coordinator() {
-        return parts.transactions.get().coordinator;
+        return components.transactions.get().coordinator;
       },
       get markers() {
-        return parts.transactions.get().markers;
+        return components.transactions.get().markers;
       },
       get verifier() {
-        return parts.transactions.get().verifier;
+        return components.transactions.get().verifier;
       },
     },
     monitoring: {
       loggers,
-      telemetry: parts.telemetry,
-      leniencyNotes: parts.leniencyNotes,
-      rejections: parts.rejections,
-      missedSubscriptions: parts.missedSubscriptions,
+      telemetry: components.telemetry,
+      leniencyTracker: components.leniencyTracker,
+      rejections: components.rejections,
+      missedSubscriptions: components.missedSubscriptions,
     },
   });
   return dispatcher;

@@ -8,7 +8,7 @@ import type { Logger } from '../base/logger.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { KafkaPrincipal } from '../security/principal.ts';
 import type { Credentials } from '../security/sasl/mechanism.ts';
-import type { Denied } from './listeners/client-problems.ts';
+import type { DeniedPermission } from './listeners/client-problems.ts';
 import type { PeerLink, ResponseSink } from './listeners/connection-info.ts';
 import type { HttpAcceptor } from './listeners/http-stream.ts';
 import type { AcceptedStream } from './listeners/tcp-server.ts';
@@ -26,9 +26,14 @@ export interface HttpGateway {
   /** Checks a password or a token with the mechanisms of a listener. Error: SASL_AUTHENTICATION_FAILED. */
   checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void;
   /** Logs a failed authentication and records it for the doctor. `description` is appended to the client's name. */
-  reportFailedLogin(logger: Logger, address: string, kind: 'missing-login' | 'wrong-password', refusal: string): void;
+  reportFailedAuthentication(
+    logger: Logger,
+    address: string,
+    kind: 'missing-login' | 'wrong-password',
+    description: string,
+  ): void;
   /** Logs an authorization failure and records it for the doctor. */
-  reportDenial(logger: Logger, address: string, request: string, denied: Denied): void;
+  reportDenial(logger: Logger, address: string, request: string, denied: DeniedPermission): void;
   /** Connects a client in this process. Its user is `principal`, or else the node itself. */
   connectInProcess(clientId: string, principal: KafkaPrincipal | undefined): InProcessHandler;
   /** The TLS and SASL settings for connections to other brokers. */

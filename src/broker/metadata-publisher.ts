@@ -67,19 +67,19 @@ export class MetadataPublisher {
     for (const log of [...logManager.logs()]) {
       const topic = image.topic(log.topic);
       const isReplica = topic?.partitions[log.partition]?.replicas.includes(nodeId) === true;
-      if (topic !== undefined && isReplica && log.isOf(topic.id) !== false) continue;
+      if (topic !== undefined && isReplica && log.belongsTo(topic.id) !== false) continue;
       const owner = log.topicId === undefined ? undefined : image.topicById(log.topicId)?.name;
       if (owner !== log.topic && owner?.toLowerCase() === log.topic.toLowerCase()) {
         const cause = 'copying to a case-insensitive file system merges the directories of such topics';
         logger.error(`${log.directory} has the id of the topic ${owner} and is left as it is; ${cause}`);
         continue;
       }
-      const path = logManager.setAside(log);
+      const path = logManager.markStray(log);
       logger.warn(`${log.topicPartition} does not belong to this broker; its directory was renamed to ${path}`);
     }
     for (const topic of logManager.topics()) logManager.updateConfig(topic);
     this.#isStarted = true;
     this.#options.coordinatorPartitions.update();
-    replicaManager.takeUpAll();
+    replicaManager.startAll();
   }
 }

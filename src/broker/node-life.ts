@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 
-export interface NodeLifeOptions {
+export interface NodeStateOptions {
   readonly logger: Logger;
   /** Closes all listeners at once. */
   stopServing(): void;
@@ -16,29 +16,29 @@ export interface NodeLifeOptions {
  * A node whose metadata log has failed stops like a killed one: there is no controller to notify, and the disk may
  * reject all writes.
  */
-export class NodeLife {
+export class NodeState {
   readonly #started: Promise<void>;
-  readonly #options: NodeLifeOptions;
-  #startDone: () => void = () => {};
-  #startFailed: (error: unknown) => void = () => {};
+  readonly #options: NodeStateOptions;
+  #resolveStart: () => void = () => {};
+  #rejectStart: (error: unknown) => void = () => {};
   #isReady = false;
   #hasFailed = false;
 
-  constructor(options: NodeLifeOptions) {
+  constructor(options: NodeStateOptions) {
     this.#options = options;
     this.#started = new Promise((done, failed) => {
-      this.#startDone = done;
-      this.#startFailed = failed;
+      this.#resolveStart = done;
+      this.#rejectStart = failed;
     });
     // Prevents an "unhandled rejection" before the caller awaits the promise.
     this.#started.catch(() => {});
   }
 
   /** Resolves when the node is ready; rejects when the start fails or takes too long. */
-  startedWithin(timeoutMs: number, clock: Clock): Promise<void> {
+  awaitStartup(timeoutMs: number, clock: Clock): Promise<void> {
     if (!Number.isFinite(timeoutMs)) return this.#started;
     const message = `the node was not ready within server.max.startup.time.ms (${timeoutMs} ms)`;
-    const timer = clock.schedule(timeoutMs, () => this.#startFailed(new KafkaError('REQUEST_TIMED_OUT', message)));
+    const timer = clock.schedule(timeoutMs, () => this.#rejectStart(new KafkaError('REQUEST_TIMED_OUT', message)));
     return this.#started.finally(() => timer.cancel());
   }
 
@@ -47,15 +47,15 @@ export class NodeLife {
     return this.#hasFailed;
   }
 
-  readonly ready = (): void => {
+  readonly markReady = (): void => {
     this.#isReady = true;
-    this.#startDone();
+    this.#resolveStart();
   };
 
-  readonly startFailed = (error: unknown): void => this.#startFailed(error);
+  readonly startFailed = (error: unknown): void => this.#rejectStart(error);
 
-  closed(): void {
-    this.#startFailed(new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed before it was ready'));
+  markClosed(): void {
+    this.#rejectStart(new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed before it was ready'));
   }
 
   readonly fail = (error: unknown): void => {
@@ -63,7 +63,7 @@ export class NodeLife {
     this.#hasFailed = true;
     this.#options.stopServing();
     // A caller that still waits for the start gets the error there.
-    this.#startFailed(error);
+    this.#rejectStart(error);
     if (!this.#isReady) return;
     this.#options.logger.error('the broker has failed', error);
     this.#options.onFatal?.(error);

@@ -10,7 +10,7 @@ import type { Persister } from '../share/persister.ts';
 import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
 import { Groups } from './groups/groups.ts';
-import { buildKraft, type KraftOptions, type KraftParts } from './kraft/build-kraft.ts';
+import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
 import { addressesOf } from './kraft/open-metadata-log.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
@@ -24,7 +24,7 @@ import { Replication } from './partitions/replication/replication.ts';
 import { BrokerChannels } from './peers/broker-channel.ts';
 import { endOffsetsThrough } from './peers/end-offsets.ts';
 import { producerIdsFrom } from './peers/producer-ids.ts';
-import { LeniencyNotes } from './requests/leniency-notes.ts';
+import { LeniencyTracker } from './requests/leniency-notes.ts';
 import { MissedSubscriptions } from './requests/missed-subscriptions.ts';
 import { RejectedWrites } from './requests/rejections/rejected-writes.ts';
 import { RejectionTracker } from './requests/rejections/rejection-tracker.ts';
@@ -38,18 +38,18 @@ import { openLogs } from './storage/open-logs.ts';
 import { LostMarkers } from './transactions/lost-markers.ts';
 import { Transactions } from './transactions/transactions.ts';
 
-export interface NodePartsOptions extends Pick<KraftOptions, 'dataDirs' | 'onUnfenced' | 'onFatal'> {
+export interface NodeComponentsOptions extends Pick<KraftOptions, 'dataDirs' | 'onUnfenced' | 'onFatal'> {
   readonly listeners: Listeners;
   readonly security: NodeSecurity;
 }
 
-export type NodeParts = ReturnType<typeof buildParts>;
+export type NodeComponents = ReturnType<typeof buildComponents>;
 
 /**
  * Builds the components of a node in dependency order. Nothing runs before `BrokerServer` starts it. Three calls go
  * from an earlier component to a later one; they are bound at the end.
  */
-export function buildParts(context: NodeContext, options: NodePartsOptions) {
+export function buildComponents(context: NodeContext, options: NodeComponentsOptions) {
   const { nodeId, node, config, loader, image, clock, random, logger, loggers, connector } = context;
   const { listeners, security, dataDirs, onUnfenced, onFatal } = options;
   const directoryFailed = lateBound<[FailedDirectory], void>('directoryFailed');
@@ -65,7 +65,7 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
       logManager,
       network,
       portOf: (listenerName) => listeners.portOf(listenerName),
-      onMetadataCurrent: () => tls?.caughtUp(),
+      onMetadataCurrent: () => tls?.markCaughtUp(),
       onCaughtUp: startPartitions.call,
       onUnfenced,
       onFatal,
@@ -83,14 +83,14 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
     if (configs.get(RESOURCE_BROKER)?.has(String(nodeId))) tls?.reload();
     lifecycle.configsChanged();
   });
-  const watched = { ...context, fileSystem: logManager.fileSystem };
-  const replicaManager = buildReplicaManager(watched, logManager, network, kraft);
+  const monitoredContext = { ...context, fileSystem: logManager.fileSystem };
+  const replicaManager = buildReplicaManager(monitoredContext, logManager, network, kraft);
   const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
   // This listener comes first, so that a coordinator loads the restored markers.
   replicaManager.onLeadership((partition, isLeader) => {
     if (isLeader) lostMarkers.ifBuilt?.restore(partition);
   });
-  const features = buildFeatures(watched, listeners, network, kraft, replicaManager, logManager);
+  const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
   const publisher = new MetadataPublisher({
     nodeId,
@@ -129,7 +129,7 @@ function buildReplicaManager(
   context: NodeContext,
   logManager: LogManager,
   network: NodeNetwork,
-  { channel, lifecycle }: KraftParts,
+  { channel, lifecycle }: KraftComponents,
 ) {
   const { nodeId, node, config, loader, image, clock, loggers, fileSystem } = context;
   const { interBrokerListenerName } = node;
@@ -159,7 +159,7 @@ function buildFeatures(
   context: NodeContext,
   listeners: Listeners,
   network: NodeNetwork,
-  { channel, lifecycle }: KraftParts,
+  { channel, lifecycle }: KraftComponents,
   replicaManager: ReplicaManager,
   { damage }: LogManager,
 ) {
@@ -184,9 +184,12 @@ function buildFeatures(
   );
   const rejections = buildRejectionTracker(context, replicaManager, brokers);
   const onTimeout = rejections.transactionTimedOut.bind(rejections);
-  const ofTransactions = { markerChannel: brokers.open('txn-markers'), verifierChannel: brokers.open('txn-verifier') };
+  const transactionChannels = {
+    markerChannel: brokers.open('txn-markers'),
+    verifierChannel: brokers.open('txn-verifier'),
+  };
   const transactions = new Lazy(
-    () => new Transactions(context, { coordinators, replicaManager, producerIds, onTimeout, ...ofTransactions }),
+    () => new Transactions(context, { coordinators, replicaManager, producerIds, onTimeout, ...transactionChannels }),
   );
   const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
   const internalReplicas = new InternalReplicas({ nodeId, clock, logger, config, image, channel });
@@ -196,14 +199,14 @@ function buildFeatures(
   const persister = persisterOf(shareState);
   const endOffsets = endOffsetsThrough(brokers.open('share-lag'));
   const groups = new Groups(context, { coordinators, persister, endOffsets });
-  const ofDelivery = {
+  const deliveryOptions = {
     recent: replicaManager.recent,
     buffers: listeners.memory.buffers,
     leaders: brokers.open('dead-letters'),
-    cutsLastBatch: !context.leniencies.has('whole-batches'),
+    includesPartialBatch: !context.leniencies.has('whole-batches'),
   };
   const shareDelivery = new Lazy(
-    () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...ofDelivery }),
+    () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...deliveryOptions }),
   );
   replicaManager.onLeadership((partition, isLeader) => {
     // Stored state needs background processing, such as timing out an open transaction.
@@ -219,10 +222,10 @@ function buildFeatures(
     internalReplicas.close();
     brokers.close();
   };
-  const leniencyNotes = new LeniencyNotes({ image, replicaManager, problems: listeners.problems });
-  const notes = { leniencyNotes, rejections, missedSubscriptions: new MissedSubscriptions() };
+  const leniencyTracker = new LeniencyTracker({ image, replicaManager, problems: listeners.problems });
+  const trackers = { leniencyTracker, rejections, missedSubscriptions: new MissedSubscriptions() };
   const topics = { autoTopics, internalReplicas, coordinatorPartitions };
-  return { transactions, producerIds, ...topics, ...notes, shareState, groups, shareDelivery, stopCoordinators };
+  return { transactions, producerIds, ...topics, ...trackers, shareState, groups, shareDelivery, stopCoordinators };
 }
 
 function buildRejectionTracker(context: NodeContext, replicaManager: ReplicaManager, brokers: BrokerChannels) {

@@ -4,24 +4,29 @@
  * wire format.
  */
 
-import { type AccountQuestion, type BrokerAccount, viewAccount } from './account/account-view.ts';
+import { type BrokerDiagnostics, collectDiagnostics, type DiagnosticsRequest } from './account/account-view.ts';
 import type { NodeContext } from './config/node-context.ts';
-import type { Faults } from './faults/faults.ts';
+import type { FaultInjector } from './faults/faults.ts';
 import { faultOperations } from './faults/operations.ts';
 import type { FaultOperations, SavedRule } from './faults/types.ts';
 import { type CoordinatorOperations, coordinatorOperations } from './force/coordinator-operations.ts';
 import { type LogOperations, logOperations } from './force/log-operations.ts';
-import { type Doubt, type SomeMembers, type Yielding, YieldingMembers } from './force/yielding-members.ts';
+import {
+  type GroupMemberIds,
+  StaleMembers,
+  type StaleMembersInput,
+  type SuspectMembers,
+} from './force/yielding-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 import { type StateView, viewState } from './state-view.ts';
 
 export type * from './account/account-view.ts';
 export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
-export type { Doubt } from './force/yielding-members.ts';
+export type { SuspectMembers } from './force/yielding-members.ts';
 export type * from './state-view.ts';
 
-interface BrokerCondition {
+interface BrokerHealth {
   /** A data dir whose disk is full. */
   readonly fullFolder: string | null;
   /** True when the cluster has no other broker, not even a stopped one. */
@@ -33,68 +38,69 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   /** Resets the in-memory state that earlier tests left in this broker, and replaces its fault rules with `rules`. */
   forget(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
-  condition(): BrokerCondition;
+  condition(): BrokerHealth;
   /** Returns this broker's diagnostics for the given groups and for the consumers of the given topics. */
-  account(question: AccountQuestion): BrokerAccount;
+  account(query: DiagnosticsRequest): BrokerDiagnostics;
   /**
    * Marks members as stale: they are evicted as soon as another member joins their group. Must be sent to the
    * coordinator.
    */
-  letMembersYield(input: Yielding): void;
+  letMembersYield(input: StaleMembersInput): void;
   /**
    * Returns those of the given members that may be leaked consumers. A heartbeat from one within `armMs` starts a poll
    * probe.
    */
-  doubtMembers(input: SomeMembers & { readonly armMs: number }): Doubt | undefined;
+  doubtMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
   /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
-  trustMembers(input: SomeMembers): void;
+  trustMembers(input: GroupMemberIds): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 
 export function brokerOperations(
   context: NodeContext,
-  parts: NodeParts,
-  faults: Faults,
+  components: NodeComponents,
+  faults: FaultInjector,
   isStopping: () => boolean,
 ): BrokerOperations {
   const { clock } = context;
-  const { listeners } = parts;
-  const ofCoordinators = coordinatorOperations(
+  const { listeners } = components;
+  const coordinatorOps = coordinatorOperations(
     clock,
-    parts.groups.coordinator,
-    parts.transactions,
-    parts.shareDelivery,
+    components.groups.coordinator,
+    components.transactions,
+    components.shareDelivery,
   );
-  const yielding = new YieldingMembers(clock, parts.groups.coordinator, ofCoordinators);
+  const staleMembers = new StaleMembers(clock, components.groups.coordinator, coordinatorOps);
   return {
-    ...ofCoordinators,
-    ...logOperations(context, parts.replicaManager, parts.logManager, parts.coordinatorPartitions),
+    ...coordinatorOps,
+    ...logOperations(context, components.replicaManager, components.logManager, components.coordinatorPartitions),
     ...faultOperations(context, faults),
-    viewState: () => viewState(context, parts, faults, yielding),
+    viewState: () => viewState(context, components, faults, staleMembers),
     condition: () => ({
-      fullFolder: context.reserves.shortDirectory ?? null,
+      fullFolder: context.reserves.lowSpaceDirectory ?? null,
       isAlone: context.image.brokers.size === 1,
       isStopping: isStopping(),
     }),
-    account: (question) => viewAccount(context, parts, faults, question),
-    letMembersYield: (input) => yielding.note(input),
-    doubtMembers: (input) => yielding.doubt(input),
-    trustMembers: (input) => yielding.trust(input),
+    account: (query) => collectDiagnostics(context, components, faults, query),
+    letMembersYield: (input) => staleMembers.track(input),
+    doubtMembers: (input) => staleMembers.findSuspects(input),
+    trustMembers: (input) => staleMembers.markPolled(input),
     forget(rules = []) {
-      yielding.returnedMs = clock.nowMs();
+      staleMembers.restoredAtMs = clock.nowMs();
       faults.clear();
-      for (const rule of rules) faults.book.write(rule);
-      faults.hindered.clear();
-      parts.groups.coordinator.events.accounts.forgetPast();
-      parts.shareDelivery.ifBuilt?.runs.forgetDrops();
-      listeners.closedReaders.all = [];
-      parts.leniencyNotes.decideAll();
-      listeners.problems.forget();
-      parts.rejections.forget();
-      parts.replicaManager.replication.dataLoss.clear();
-      for (const { deliveries, log } of parts.replicaManager.partitions()) deliveries.floorOffset = log.logStartOffset;
+      for (const rule of rules) faults.registry.write(rule);
+      faults.blockedClients.clear();
+      components.groups.coordinator.events.histories.clearHistory();
+      components.shareDelivery.ifBuilt?.consumedRanges.clearDrops();
+      listeners.closedConsumers.all = [];
+      components.leniencyTracker.resolvePending();
+      listeners.problems.clear();
+      components.rejections.clear();
+      components.replicaManager.replication.dataLoss.clear();
+      for (const { deliveries, log } of components.replicaManager.partitions())
+        deliveries.floorOffset = log.logStartOffset;
     },
-    clientProblems: () => listeners.problems.all().map(({ kind, sentence }) => ({ kind, sentence })),
+    clientProblems: () => listeners.problems.all().map(({ kind, message }) => ({ kind, sentence: message })),
   };
 }

@@ -9,13 +9,13 @@ import { listenerSettings } from './config/listener-settings.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { NodeComponents } from './node-parts.ts';
 import { storageDamage } from './partitions/storage-damage.ts';
-import { ownConnection } from './peers/broker-channel.ts';
+import { inProcessConnection } from './peers/broker-channel.ts';
 import { recentView } from './recent-view.ts';
 
-export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
-  const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
+export function brokerView(context: NodeContext, components: NodeComponents): BrokerView {
+  const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = components;
   const { node, clusterId, loader, image } = context;
   const first = firstListener(node.listeners);
   const port = (name = first.name): number => listeners.portOf(name);
@@ -26,7 +26,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     port,
     firstListener: first,
     addressOf: (listener) => clientAddress(listener, port),
-    requiresLogin: requiresLoginWith(context.config),
+    requiresAuthentication: authenticationCheckFor(context.config),
     isSecured:
       authorizer !== undefined ||
       node.listeners.some(({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT'),
@@ -39,7 +39,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     onlineDataDirs: () => [...logManager.directoryIds.keys()],
     replicas: () => replicaManager.partitions(),
     replica: (topic, partition) => replicaManager.get(topic, partition),
-    isAutoCreated: (topic) => parts.autoTopics.hasCreated(topic),
+    isAutoCreated: (topic) => components.autoTopics.hasCreated(topic),
     lostReplicas: () => replicaManager.replication.lost.list(),
     dataLosses: () => replicaManager.replication.dataLoss.list(),
     storageDamage: () =>
@@ -48,19 +48,19 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
         logManager,
         raft.status.voters.every(({ id }) => id === node.nodeId),
       ),
-    unwrittenRecords: () => parts.rejections.writes.unwritten(),
+    unwrittenRecords: () => components.rejections.writes.unwritten(),
     traffic: replicaManager.traffic,
-    recent: recentView(image, parts),
-    writerOf(topic, partition, offset) {
+    recent: recentView(image, components),
+    producerOf(topic, partition, offset) {
       const replica = replicaManager.get(topic, partition);
-      return replica && replicaManager.writers.find(replica, offset);
+      return replica && replicaManager.producerHistory.find(replica, offset);
     },
-    recentWriters: () => replicaManager.writers.connections,
-    writtenBy: (connection) => replicaManager.writers.writtenBy(connection),
+    recentProducers: () => replicaManager.producerHistory.connections,
+    producedBy: (connection) => replicaManager.producerHistory.producedBy(connection),
     connections: () => Array.from(listeners.connections(), ({ info }) => info),
     observeRequests: (observer) => listeners.observe(observer),
     clientProblems() {
-      parts.leniencyNotes.decideAll();
+      components.leniencyTracker.resolvePending();
       return listeners.problems.all();
     },
     clientMetrics: () => telemetry.clients(),
@@ -70,13 +70,13 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     hasQuota: (quota) => listeners.clientQuotas.tables[quota.key].has(quota),
     acceptThrottles: () => listeners.acceptThrottles,
     shareDeliveries: (groupId) => shareDelivery.ifBuilt?.describe(groupId) ?? [],
-    ...groupsView(parts),
+    ...groupsView(components),
   };
 }
 
 type GroupsView = Pick<BrokerView, 'groups' | 'committedOffsets' | 'commitTimeMs' | 'groupEvents' | 'topologyProblem'>;
 
-function groupsView({ groups: { coordinator } }: NodeParts): GroupsView {
+function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
   const shards = () => [...coordinator.runtime.activeStates];
   return {
     groups: () =>
@@ -108,12 +108,12 @@ function groupsView({ groups: { coordinator } }: NodeParts): GroupsView {
     groupEvents: (groupId, after) => coordinator.events.ofGroup(groupId, after),
     topologyProblem(groupId) {
       const [group] = shards().flatMap(({ groups }) => groups.get(groupId) ?? []);
-      return group?.type === 'streams' ? (group as StreamsGroup).fitted?.problem?.statusDetail : undefined;
+      return group?.type === 'streams' ? (group as StreamsGroup).resolvedTopology?.problem?.statusDetail : undefined;
     },
   };
 }
 
-export function httpGateway(context: NodeContext, { listeners, network }: NodeParts): HttpGateway {
+export function httpGateway(context: NodeContext, { listeners, network }: NodeComponents): HttpGateway {
   const { problems } = listeners;
   // An HTTP client has neither a client id nor a library.
   const clientAt = (remoteAddress: string) => ({
@@ -127,15 +127,15 @@ export function httpGateway(context: NodeContext, { listeners, network }: NodePa
     },
     adoptSocket: (listenerName, socket) => listeners.acceptHttp(listenerName, socket),
     checkCredentials: (...attempt) => listeners.checkCredentials(...attempt),
-    reportFailedLogin(logger, address, kind, refusal) {
-      const problem = problems.note(kind, clientAt(address), '', () => refusal, { refusal });
+    reportFailedAuthentication(logger, address, kind, description) {
+      const problem = problems.record(kind, clientAt(address), '', () => description, { reason: description });
       problems.log(logger, problem);
     },
     reportDenial: (logger, address, request, denied) =>
-      problems.log(logger, problems.noteDenial(clientAt(address), '', request, denied)),
+      problems.log(logger, problems.recordDenial(clientAt(address), '', request, denied)),
     connectInProcess(clientId, principal) {
       const connection = {
-        ...ownConnection(clientId, context.clock, context.node.interBrokerListenerName),
+        ...inProcessConnection(clientId, context.clock, context.node.interBrokerListenerName),
         ...(principal && { principal }),
       };
       return (frame, sink, link) => listeners.handleFrame(frame, connection, sink, link);
@@ -144,7 +144,7 @@ export function httpGateway(context: NodeContext, { listeners, network }: NodePa
   };
 }
 
-export function requiresLoginWith(config: BrokerConfig): BrokerView['requiresLogin'] {
+export function authenticationCheckFor(config: BrokerConfig): BrokerView['requiresAuthentication'] {
   return ({ name, securityProtocol }) =>
     securityProtocol.startsWith('SASL') ||
     (securityProtocol === 'SSL' &&

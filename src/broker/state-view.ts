@@ -9,11 +9,11 @@ import type { MetadataImage } from '../metadata/metadata-image.ts';
 import { isReassigning } from '../metadata/partition-registration.ts';
 import type { Acl } from '../protocol/acls.ts';
 import type { NodeContext } from './config/node-context.ts';
-import type { Faults } from './faults/faults.ts';
+import type { FaultInjector } from './faults/faults.ts';
 import type { SavedRule } from './faults/types.ts';
 import { type PartitionView, servedHighWatermark } from './force/log-operations.ts';
-import type { YieldingMembers } from './force/yielding-members.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { StaleMembers } from './force/yielding-members.ts';
+import type { NodeComponents } from './node-parts.ts';
 
 export interface TopicLayout {
   readonly name: string;
@@ -124,37 +124,37 @@ const UNFINISHED: ReadonlySet<string> = new Set(['Ongoing', 'PrepareCommit', 'Pr
 
 export function viewState(
   context: NodeContext,
-  parts: NodeParts,
-  faults: Faults,
-  yielding: YieldingMembers,
+  components: NodeComponents,
+  faults: FaultInjector,
+  staleMembers: StaleMembers,
 ): StateView {
   const { nodeId, image, loader, loggers } = context;
-  const { runtime } = parts.groups.coordinator;
-  const transactions = parts.transactions.ifBuilt?.coordinator;
-  const { logs, folders, isServed } = viewLogs(context, parts);
-  const clients = [...parts.listeners.connections()].flatMap(({ info }) =>
+  const { runtime } = components.groups.coordinator;
+  const transactions = components.transactions.ifBuilt?.coordinator;
+  const { logs, folders: replicaDirs, isServed } = viewLogs(context, components);
+  const clients = [...components.listeners.connections()].flatMap(({ info }) =>
     classifyClient(info.clientId) === 'internal' ? [] : info,
   );
   const starting = clients.filter(
     ({ connectedMs, groupId, lastFetchMs }) =>
-      connectedMs >= yielding.returnedMs && groupId === undefined && lastFetchMs < 0,
+      connectedMs >= staleMembers.restoredAtMs && groupId === undefined && lastFetchMs < 0,
   );
-  faults.book.catchUp();
+  faults.registry.catchUp();
   return {
-    ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders },
+    ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders: replicaDirs },
     isReady:
       isServed &&
       !runtime.isLoading &&
       transactions?.runtime.isLoading !== true &&
       runtime.activeStates.every(isSettled),
     groups: runtime.activeStates.flatMap((shard) =>
-      Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId), yielding)),
+      Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId), staleMembers)),
     ),
     transactionalIds: [...(transactions?.list() ?? [])].flatMap(([id, { state }]) => (UNFINISHED.has(state) ? id : [])),
     hasReaders: clients.some(({ lastFetchMs }) => lastFetchMs >= 0),
     startingClientIds: [...new Set(starting.map(({ clientId }) => clientId))],
     loggers: [...loggers.levels],
-    faults: Array.from(faults.book.rules.values(), ({ saved }) => saved),
+    faults: Array.from(faults.registry.rules.values(), ({ saved }) => saved),
     sharesFaults: faults.isShared,
   };
 }
@@ -180,8 +180,8 @@ function viewMetadata(image: MetadataImage, metadataOffset: number): MetadataVie
       const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
       return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
     }),
-    quotas: [...security.clientQuotas()].flatMap(({ entity: parts, quotas }) => {
-      const entity = parts.map(({ entityType, entityName }) => [entityType, entityName] as const).sort();
+    quotas: [...security.clientQuotas()].flatMap(({ entity: components, quotas }) => {
+      const entity = components.map(({ entityType, entityName }) => [entityType, entityName] as const).sort();
       return Array.from(quotas, ([name, value]) => ({ entity, name, value }));
     }),
     credentials: Array.from(security.scramCredentials(), ({ name: user, mechanism, iterations, ...bytes }) => ({
@@ -193,15 +193,15 @@ function viewMetadata(image: MetadataImage, metadataOffset: number): MetadataVie
   };
 }
 
-function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }: NodeParts) {
+function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }: NodeComponents) {
   const logs: LogRange[] = [];
-  const folders: ReplicaDirectory[] = [];
-  const hasChoice = logManager.directoryIds.size > 1;
+  const replicaDirs: ReplicaDirectory[] = [];
+  const hasMultipleDirs = logManager.directoryIds.size > 1;
   let isServed = true;
   for (const { name: topic, partitions } of image.topics()) {
     for (const [partition, { leader }] of partitions.entries()) {
-      const logDir = hasChoice ? logManager.directoryOf(topic, partition) : undefined;
-      if (logDir !== undefined) folders.push({ brokerId: nodeId, topic, partition, logDir });
+      const logDir = hasMultipleDirs ? logManager.directoryOf(topic, partition) : undefined;
+      if (logDir !== undefined) replicaDirs.push({ brokerId: nodeId, topic, partition, logDir });
       if (leader !== nodeId) continue;
       const replica = replicaManager.get(topic, partition);
       if (servedHighWatermark(replica) === undefined) isServed = false;
@@ -212,7 +212,7 @@ function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }
       if (end > 0) logs.push({ topic, partition, start: log.logStartOffset, end });
     }
   }
-  return { logs, folders, isServed };
+  return { logs, folders: replicaDirs, isServed };
 }
 
 /** False while the removal of an offset is being replicated. */
@@ -228,18 +228,18 @@ function viewGroup(
   image: MetadataImage,
   { offsets }: GroupShard,
   group: AnyGroup,
-  yielding: YieldingMembers,
+  staleMembers: StaleMembers,
 ): GroupView {
   const { groupId, type, state, isEmpty } = group;
-  const yieldingIds = yielding.of(groupId);
+  const staleIds = staleMembers.staleIdsOf(groupId);
   return {
     ...{ groupId, type, state },
     members: membersOf(group).map(({ memberId, clientId }) => ({
       memberId,
       clientId,
-      yields: yieldingIds.includes(memberId),
+      yields: staleIds.includes(memberId),
     })),
-    trustedIds: yielding.trustedIn(groupId).filter((memberId) => group.members.has(memberId)),
+    trustedIds: staleMembers.polledIn(groupId).filter((memberId) => group.members.has(memberId)),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
     offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {

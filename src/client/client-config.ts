@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { configError } from '../network/errors.ts';
 import { CONNECT_TO_SETTING, parseTunnels, type Tunnel } from '../network/tunnels.ts';
-import { type ConfigDefinitions, ConfigValues, invalid } from './config-parser.ts';
+import { type ConfigDefinitions, ConfigValues, invalidValueError } from './config-parser.ts';
 import { normalizeAddresses } from './connections/bootstrap.ts';
 import { THROTTLED_TIMEOUT_SETTING } from './own-defaults.ts';
 
@@ -20,7 +20,7 @@ export const commonDefinitions = {
     type: 'string',
     default: 'use_all_dns_ips',
     oneOf: ['use_all_dns_ips', 'resolve_canonical_bootstrap_servers_only'],
-    isOnlyChecked: true,
+    isIgnored: true,
   },
   'connections.max.idle.ms': { type: 'long', default: '300000' },
   'default.api.timeout.ms': { type: 'int', default: '60000', min: 0 },
@@ -38,8 +38,8 @@ export const commonDefinitions = {
   'retry.backoff.max.ms': { type: 'long', default: '1000', min: 0 },
   'socket.connection.setup.timeout.ms': { type: 'long', default: '10000', min: 0 },
   'socket.connection.setup.timeout.max.ms': { type: 'long', default: '30000', min: 0 },
-  'receive.buffer.bytes': { type: 'int', default: '65536', min: -1, isOnlyChecked: true },
-  'send.buffer.bytes': { type: 'int', default: '131072', min: -1, isOnlyChecked: true },
+  'receive.buffer.bytes': { type: 'int', default: '65536', min: -1, isIgnored: true },
+  'send.buffer.bytes': { type: 'int', default: '131072', min: -1, isIgnored: true },
   'security.protocol': { type: 'string', default: 'PLAINTEXT', oneOf: SECURITY_PROTOCOLS, ignoreCase: true },
   'sasl.mechanism': { type: 'string', default: 'GSSAPI' },
   'sasl.jaas.config': { type: 'string' },
@@ -73,7 +73,7 @@ export const commonDefinitions = {
 
 const CLIENT_NAMES = { admin: 'AdminClient', producer: 'Producer', consumer: 'Consumer' } as const;
 const CLIENT_ID_PREFIXES = { admin: 'adminclient-', producer: 'producer-', consumer: 'consumer-' } as const;
-let clientsMade = 0;
+let clientIdSequence = 0;
 
 /** The checked settings that every client has. Times are in ms. */
 export class ClientConfig {
@@ -112,9 +112,9 @@ export class ClientConfig {
     const values = new ConfigValues(properties, { ...commonDefinitions, ...definitions });
     this.kind = kind;
     this.values = values;
-    const given = values.string('client.id');
+    const configuredId = values.string('client.id');
     const groupId = properties.get('group.id');
-    this.clientId = given === '' ? defaultClientId(kind, groupId) : given;
+    this.clientId = configuredId === '' ? defaultClientId(kind, groupId) : configuredId;
     const group = kind === 'consumer' ? `, groupId=${groupId ?? 'null'}` : '';
     this.logPrefix = `[${CLIENT_NAMES[kind]} clientId=${this.clientId}${group}] `;
     const controllers = values.list('bootstrap.controllers');
@@ -141,7 +141,7 @@ export class ClientConfig {
     this.reconnectBackoffMaxMs = values.number('reconnect.backoff.max.ms');
   }
 
-  get showsCertificate(): boolean {
+  get usesClientCertificate(): boolean {
     const hasKey = ['ssl.keystore.location', 'ssl.keystore.key'].some((name) => this.values.isSet(name));
     return hasKey && this.securityProtocol.endsWith('SSL');
   }
@@ -149,13 +149,13 @@ export class ClientConfig {
 
 function tunnelsOf(text: string): Tunnel[] {
   const tunnels = text === '' ? [] : parseTunnels(text);
-  if (typeof tunnels === 'string') throw invalid(CONNECT_TO_SETTING, text, tunnels);
+  if (typeof tunnels === 'string') throw invalidValueError(CONNECT_TO_SETTING, text, tunnels);
   return tunnels;
 }
 
 function defaultClientId(kind: ClientKind, groupId: string | undefined): string {
   const middle = kind === 'consumer' && groupId !== undefined ? `${groupId}-` : '';
-  return `${CLIENT_ID_PREFIXES[kind]}${middle}${++clientsMade}`;
+  return `${CLIENT_ID_PREFIXES[kind]}${middle}${++clientIdSequence}`;
 }
 
 function checkAddresses(servers: readonly string[], controllers: readonly string[]): void {

@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { silentLogger } from '../base/logger.ts';
-import { type Polling, within } from '../base/waiting/deadline.ts';
+import { type PollOptions, withTimeout } from '../base/waiting/deadline.ts';
 import type { Connection, Node } from '../network/connection.ts';
 import {
   closedError,
@@ -26,7 +26,7 @@ import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_NULL_TOPICS, metadataBody, warnAboutTopics } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
 import { ClientTimers } from './timers.ts';
-import { type Wait, type WaitSubject, Waits } from './waits.ts';
+import { type Wait, type WaitSubject, WaitTracker } from './waits.ts';
 
 const NO_NODE = 'Timed out waiting for a node assignment. Call: ';
 
@@ -67,13 +67,13 @@ export class KafkaClient {
   readonly environment: ClientEnvironment;
   readonly network: Network;
   readonly metadata = new ClusterMetadata();
-  readonly waits: Waits;
+  readonly waits: WaitTracker;
   readonly #bootstrap: readonly Node[];
   readonly #retryBackoff: ExponentialBackoff;
   readonly #timers: ClientTimers;
   #refreshing: Promise<void> | undefined;
   #forController: KafkaClient | undefined;
-  #apart: KafkaClient | undefined;
+  #auxiliary: KafkaClient | undefined;
   #isClosed = false;
 
   /**
@@ -101,14 +101,15 @@ export class KafkaClient {
     const guard = environment.guard ?? new ClusterGuard();
     this.environment = { ...environment, guard };
     this.network = new Network(config, this.environment, guard, { bootstrap, metadata: this.metadata });
-    const { answered } = environment.logger;
-    if (answered !== undefined) {
-      this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });
+    const { onResponse } = environment.logger;
+    if (onResponse !== undefined) {
+      this.network.onResponse = (apiName, request, response) =>
+        onResponse({ client: this, apiName, request, response });
     }
     this.#timers = new ClientTimers(environment.clock);
     this.#bootstrap = bootstrap;
     this.#retryBackoff = new ExponentialBackoff(config.retryBackoffMs, config.retryBackoffMaxMs, environment.random);
-    this.waits = new Waits(this);
+    this.waits = new WaitTracker(this);
     environment.onClient?.(this);
   }
 
@@ -120,7 +121,7 @@ export class KafkaClient {
   close(): void {
     this.#isClosed = true;
     this.#forController?.close();
-    this.#apart?.close();
+    this.#auxiliary?.close();
     this.network.close();
     this.#timers.close();
   }
@@ -140,14 +141,14 @@ export class KafkaClient {
    * A client that logs nothing and has its own connections, for requests that must not queue behind fetches. It closes
    * with this one.
    */
-  get apart(): KafkaClient {
-    this.#apart ??= this.another();
-    if (this.#isClosed) this.#apart.close();
-    return this.#apart;
+  get auxiliary(): KafkaClient {
+    this.#auxiliary ??= this.createSibling();
+    if (this.#isClosed) this.#auxiliary.close();
+    return this.#auxiliary;
   }
 
   /** A new client with the same settings, without logging or the `onClient` hook. The caller closes it. */
-  another(bootstrap = this.#bootstrap): KafkaClient {
+  createSibling(bootstrap = this.#bootstrap): KafkaClient {
     const environment = { ...this.environment, logger: silentLogger, onClient: undefined };
     return new KafkaClient(this.config, bootstrap, environment);
   }
@@ -163,7 +164,7 @@ export class KafkaClient {
   }
 
   /** The settings for `pollUntil` with pauses that reject when the client is closed. */
-  polling(timeoutMs: number, pauseMs: Polling['pauseMs']): Polling {
+  polling(timeoutMs: number, pauseMs: PollOptions['pauseMs']): PollOptions {
     return { clock: this.environment.clock, timeoutMs, pauseMs, sleep: (delayMs) => this.sleep(delayMs) };
   }
 
@@ -183,27 +184,32 @@ export class KafkaClient {
    */
   async call<T>(call: Call<T>): Promise<T> {
     if (this.config.usesControllers && call.servedByControllers !== true) throw notServedByControllers();
-    return this.waits.during({ ...subjectOf(call.node), ...call.subject }, (wait) => this.#attempts(call, wait));
+    return this.waits.track({ ...subjectOf(call.node), ...call.subject }, (wait) => this.#callWithRetries(call, wait));
   }
 
-  async #attempts<T>(call: Call<T>, wait: Wait): Promise<T> {
+  async #callWithRetries<T>(call: Call<T>, wait: Wait): Promise<T> {
     const { clock } = this.environment;
     const deadline = this.network.throttle.deadline(call.timeoutMs ?? this.config.defaultApiTimeoutMs);
     let lastError: unknown;
     for (let tries = 0; ; ) {
       const connection = await this.assign(call.node, deadline(), call.name, lastError, wait);
       try {
-        return await call.attempt(connection, this.#attemptMs(deadline()));
+        return await call.attempt(connection, this.#attemptTimeoutMs(deadline()));
       } catch (error) {
         lastError = error;
-        wait.note(error);
+        wait.recordError(error);
         const backoffMs = this.retryBackoffMs(tries++);
         const [nowMs, deadlineMs] = [clock.nowMs(), deadline()];
-        const isOver = nowMs >= deadlineMs || (isRetriable(error) && tries > this.config.retries);
-        if (isOver && error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') throw error;
-        if (isOver)
-          throw this.waits.timeout(wait, callText(call.name, deadlineMs, tries, nowMs, nowMs + backoffMs), error);
-        if (!isRetriable(error) && !isNotController(error) && !this.#hasDetour(call.node, error)) throw error;
+        const isExpired = nowMs >= deadlineMs || (isRetriable(error) && tries > this.config.retries);
+        if (isExpired && error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') throw error;
+        if (isExpired)
+          throw this.waits.timeout(
+            wait,
+            callTimeoutMessage(call.name, deadlineMs, tries, nowMs, nowMs + backoffMs),
+            error,
+          );
+        if (!isRetriable(error) && !isNotController(error) && !this.#canFallBackToBootstrap(call.node, error))
+          throw error;
         this.#checkPeers(false);
         await this.sleep(Math.min(backoffMs, Math.max(0, deadlineMs - nowMs)));
         if (isNotController(error) || isStaleMetadata(error)) await this.#tryRefresh(deadlineMs);
@@ -215,8 +221,8 @@ export class KafkaClient {
    * True when the advertised addresses are unreachable or belong to another cluster, but a bootstrap address may serve
    * the call.
    */
-  #hasDetour(choice: NodeChoice, error: unknown): boolean {
-    const isUsable = (node: Node): boolean => !this.network.isForeign(node);
+  #canFallBackToBootstrap(choice: NodeChoice, error: unknown): boolean {
+    const isUsable = (node: Node): boolean => !this.network.isUnusable(node);
     return (
       typeof choice !== 'number' &&
       hasReason(error, 'other-cluster', 'advertised-unreachable') &&
@@ -224,7 +230,7 @@ export class KafkaClient {
     );
   }
 
-  #attemptMs(deadlineMs: number): number {
+  #attemptTimeoutMs(deadlineMs: number): number {
     return Math.max(1, Math.min(this.config.requestTimeoutMs, deadlineMs - this.environment.clock.nowMs()));
   }
 
@@ -235,9 +241,9 @@ export class KafkaClient {
       ...call,
       attempt: async (connection, timeoutMs) => {
         const bounds = { timeoutMs, minVersion, maxVersion };
-        const answer = await connection.send(request, response, (version: number) => body(timeoutMs, version), bounds);
-        call.check?.(answer);
-        return answer;
+        const decoded = await connection.send(request, response, (version: number) => body(timeoutMs, version), bounds);
+        call.check?.(decoded);
+        return decoded;
       },
     });
   }
@@ -255,7 +261,9 @@ export class KafkaClient {
     wait?: Wait,
   ): Promise<Connection> {
     if (wait === undefined)
-      return this.waits.during(subjectOf(choice), (own) => this.assign(choice, deadlineMs, callName, lastError, own));
+      return this.waits.track(subjectOf(choice), (newWait) =>
+        this.assign(choice, deadlineMs, callName, lastError, newWait),
+      );
     const { clock } = this.environment;
     const limitMs = Math.max(deadlineMs, wait.sinceMs + this.config.throttledTimeoutMs);
     const postponed = this.network.throttle.deadline(deadlineMs - clock.nowMs());
@@ -274,17 +282,17 @@ export class KafkaClient {
           waitMs = connection?.throttleDelayMs ?? (choice === 'any' ? 0 : this.network.backoffMs(node));
         }
       }
-      const leftMs = deadline() - clock.nowMs();
-      this.#checkPeers(leftMs <= 0);
-      if (leftMs <= 0) throw this.waits.timeout(wait, NO_NODE + callName, lastError);
-      await this.sleep(Math.min(Math.max(waitMs, 1), leftMs));
+      const remainingMs = deadline() - clock.nowMs();
+      this.#checkPeers(remainingMs <= 0);
+      if (remainingMs <= 0) throw this.waits.timeout(wait, NO_NODE + callName, lastError);
+      await this.sleep(Math.min(Math.max(waitMs, 1), remainingMs));
     }
   }
 
   /** Throws when no broker is known and every bootstrap address has failed fatally. */
-  #checkPeers(isOver: boolean): void {
+  #checkPeers(isExpired: boolean): void {
     if (this.metadata.isReady || this.#isClosed) return;
-    const errors = this.#bootstrap.map((node) => this.network.hopelessness(node, isOver));
+    const errors = this.#bootstrap.map((node) => this.network.fatalErrorOf(node, isExpired));
     if (errors[0] !== undefined && !errors.includes(undefined)) throw errors[0];
   }
 
@@ -295,14 +303,14 @@ export class KafkaClient {
     wait: Wait,
     choice: NodeChoice = 'any',
   ): Promise<Connection | undefined> {
-    const leftMs = Math.min(deadlineMs - this.environment.clock.nowMs(), SLOW_CONNECTION_MS);
+    const remainingMs = Math.min(deadlineMs - this.environment.clock.nowMs(), SLOW_CONNECTION_MS);
     try {
-      return await within(this.environment.clock, leftMs, this.network.connect(node));
+      return await withTimeout(this.environment.clock, remainingMs, this.network.connect(node));
     } catch (error) {
-      if (this.#hasDetour(choice, error)) return void wait.note(error);
+      if (this.#canFallBackToBootstrap(choice, error)) return void wait.recordError(error);
       if (isAuthenticationFailure(error) || !isRetriable(error)) throw error;
       if (!(error instanceof PeerError && error.kind === 'wrong answer')) this.#warnAboutBootstrap(node);
-      wait.note(error);
+      wait.recordError(error);
       return undefined;
     }
   }
@@ -323,7 +331,7 @@ export class KafkaClient {
     if (this.config.usesControllers && !this.metadata.isReady) await this.#tryRefresh(deadlineMs);
     if (choice === 'controller' || this.config.usesControllers) {
       const controller = this.metadata.brokers.get(this.metadata.controllerId);
-      if (controller !== undefined && this.#isTriable(controller)) return controller;
+      if (controller !== undefined && this.#canTry(controller)) return controller;
     }
     return this.network.leastLoaded(this.#nodes());
   }
@@ -331,16 +339,17 @@ export class KafkaClient {
   /** The known brokers; the bootstrap addresses when no broker is known or none can be reached (KIP-899). */
   #nodes(): readonly Node[] {
     const brokers = [...this.metadata.brokers.values()];
-    const staysWithBrokers = brokers.length > 0 && this.config.values.string('metadata.recovery.strategy') === 'none';
-    const nodes = staysWithBrokers || brokers.some((node) => this.#isTriable(node)) ? brokers : this.#bootstrap;
-    const own = nodes.filter((node) => !this.network.isForeign(node));
-    return own.some((node) => this.#isTriable(node)) ? own : nodes;
+    const isRebootstrapDisabled =
+      brokers.length > 0 && this.config.values.string('metadata.recovery.strategy') === 'none';
+    const nodes = isRebootstrapDisabled || brokers.some((node) => this.#canTry(node)) ? brokers : this.#bootstrap;
+    const usable = nodes.filter((node) => !this.network.isUnusable(node));
+    return usable.some((node) => this.#canTry(node)) ? usable : nodes;
   }
 
-  #isTriable(node: Node): boolean {
+  #canTry(node: Node): boolean {
     return (
       this.network.backoffMs(node) === 0 &&
-      !this.network.isForeign(node) &&
+      !this.network.isUnusable(node) &&
       this.environment.guard?.misrouted.has(node.id) !== true
     );
   }
@@ -365,8 +374,8 @@ export class KafkaClient {
   async #refresh(deadlineMs: number): Promise<void> {
     if (this.config.usesControllers) {
       const { describeControllers } = await import('./connections/controllers.ts');
-      const connection = await this.waits.during({}, (wait) => this.#anyConnection(deadlineMs, wait));
-      return describeControllers(this, connection, this.#attemptMs(deadlineMs));
+      const connection = await this.waits.track({}, (wait) => this.#anyConnection(deadlineMs, wait));
+      return describeControllers(this, connection, this.#attemptTimeoutMs(deadlineMs));
     }
     await this.fetchMetadata([], deadlineMs);
   }
@@ -377,11 +386,11 @@ export class KafkaClient {
       const node = this.network.leastLoaded(nodes);
       const connection = node === undefined ? undefined : await this.#tryConnect(node, deadlineMs, wait);
       if (connection !== undefined) return connection;
-      const leftMs = deadlineMs - this.environment.clock.nowMs();
-      this.#checkPeers(leftMs <= 0);
-      if (leftMs <= 0) throw this.waits.timeout(wait, `${NO_NODE}fetchMetadata`);
+      const remainingMs = deadlineMs - this.environment.clock.nowMs();
+      this.#checkPeers(remainingMs <= 0);
+      if (remainingMs <= 0) throw this.waits.timeout(wait, `${NO_NODE}fetchMetadata`);
       const backoffMs = Math.min(...nodes.map((candidate) => this.network.backoffMs(candidate)));
-      await this.sleep(Math.min(Math.max(backoffMs, 1), leftMs));
+      await this.sleep(Math.min(Math.max(backoffMs, 1), remainingMs));
     }
   }
 
@@ -396,9 +405,9 @@ export class KafkaClient {
   ): Promise<Decoded<typeof metadataResponse>> {
     const mayCreate = allowAutoTopicCreation && readOnlyProfile(this.config) === undefined;
     const body = (version: number) => metadataBody(topicsField(topics, version), version, mayCreate);
-    const { correlationId, response } = await this.waits.during({}, async (wait) => {
+    const { correlationId, response } = await this.waits.track({}, async (wait) => {
       const connection = await this.#anyConnection(deadlineMs, wait);
-      const options = { timeoutMs: this.#attemptMs(deadlineMs) };
+      const options = { timeoutMs: this.#attemptTimeoutMs(deadlineMs) };
       const { nextCorrelationId } = connection;
       return {
         correlationId: nextCorrelationId,
@@ -406,13 +415,13 @@ export class KafkaClient {
       };
     });
     throwIfError(response.errorCode);
-    if (response.brokers.length > 0) this.takeMetadata(response);
+    if (response.brokers.length > 0) this.updateMetadata(response);
     warnAboutTopics(this, response, correlationId);
     return response;
   }
 
   /** Stores a Metadata response. After the first one the bootstrap connections serve the brokers with the same addresses. */
-  takeMetadata(response: Decoded<typeof metadataResponse>): void {
+  updateMetadata(response: Decoded<typeof metadataResponse>): void {
     const isFirst = !this.metadata.isReady;
     this.metadata.update(response);
     if (isFirst) this.adoptBootstrapConnections();
@@ -442,7 +451,13 @@ function subjectOf(choice: NodeChoice): WaitSubject {
 }
 
 /** The message of Kafka's Admin client for a call that timed out. */
-export function callText(name: string, deadlineMs: number, tries: number, nowMs: number, nextMs: number): string {
+export function callTimeoutMessage(
+  name: string,
+  deadlineMs: number,
+  tries: number,
+  nowMs: number,
+  nextMs: number,
+): string {
   const call = `Call(callName=${name}, deadlineMs=${deadlineMs}, tries=${tries}, nextAllowedTryMs=${nextMs})`;
   return `${call} timed out at ${nowMs} after ${tries} attempt(s)`;
 }

@@ -9,7 +9,7 @@ interface ConfigDefinition {
   readonly oneOf?: readonly string[];
   readonly ignoreCase?: boolean;
   /** True for a setting that is validated as in Kafka, but has no effect on this client. */
-  readonly isOnlyChecked?: true;
+  readonly isIgnored?: true;
 }
 
 export type ConfigDefinitions = Readonly<Record<string, ConfigDefinition>>;
@@ -68,7 +68,8 @@ function check(name: string, text: string, definition: ConfigDefinition): void {
       checkNumber(name, text, definition);
       return;
     case 'boolean':
-      if (!/^(true|false)$/i.test(text)) throw invalid(name, text, 'Expected value to be either true or false');
+      if (!/^(true|false)$/i.test(text))
+        throw invalidValueError(name, text, 'Expected value to be either true or false');
       return;
     default:
       checkString(name, text, definition);
@@ -79,13 +80,13 @@ function checkNumber(name: string, text: string, definition: ConfigDefinition): 
   const value = Number(text);
   const limit = definition.type === 'int' ? INT_MAX : Number.MAX_SAFE_INTEGER;
   if (!/^[+-]?\d+$/.test(text) || Math.abs(value) > limit + 1) {
-    throw invalid(name, text, `Not a number of type ${definition.type.toUpperCase()}`);
+    throw invalidValueError(name, text, `Not a number of type ${definition.type.toUpperCase()}`);
   }
   if (definition.min !== undefined && value < definition.min) {
-    throw invalid(name, text, `Value must be at least ${definition.min}`);
+    throw invalidValueError(name, text, `Value must be at least ${definition.min}`);
   }
   if (definition.max !== undefined && value > definition.max) {
-    throw invalid(name, text, `Value must be no more than ${definition.max}`);
+    throw invalidValueError(name, text, `Value must be no more than ${definition.max}`);
   }
 }
 
@@ -94,7 +95,7 @@ function checkString(name: string, text: string, definition: ConfigDefinition): 
   if (oneOf === undefined) return;
   const value = ignoreCase === true ? text.toUpperCase() : text;
   if (oneOf.includes(value)) return;
-  throw invalid(
+  throw invalidValueError(
     name,
     text,
     `String must be one of${ignoreCase === true ? ' (case insensitive)' : ''}: ${oneOf.join(', ')}`,
@@ -102,6 +103,6 @@ function checkString(name: string, text: string, definition: ConfigDefinition): 
 }
 
 /** The error for an invalid value, with Kafka's text. */
-export function invalid(name: string, value: string, why: string) {
-  return configError(`Invalid value ${value} for configuration ${name}: ${why}`, [name]);
+export function invalidValueError(name: string, value: string, reason: string) {
+  return configError(`Invalid value ${value} for configuration ${name}: ${reason}`, [name]);
 }

@@ -11,7 +11,7 @@ import type { ClientKind } from './client-config.ts';
 import type { ClusterGuard } from './connections/cluster-guard.ts';
 
 /** An event of a client's connection to a node. */
-export interface NodeNews {
+export interface ConnectionEvent {
   readonly host: string;
   readonly port: number;
   readonly isTls: boolean;
@@ -50,9 +50,9 @@ export type LogEvent =
 export interface ClientLogger extends Logger {
   warn(message: string, event?: LogEvent): void;
   error(message: string, cause?: unknown, event?: LogEvent): void;
-  readonly nodeNews?: (news: NodeNews) => void;
+  readonly onConnectionEvent?: (event: ConnectionEvent) => void;
   /** Sees every response, to explain the authorization failures in it. */
-  readonly answered?: (exchange: Exchange) => void;
+  readonly onResponse?: (exchange: Exchange) => void;
   /** Called when the client was closed. No more events follow. */
   readonly closed?: () => void;
 }
@@ -75,7 +75,7 @@ export interface ClientEnvironment {
    * True for the client of one of Kafka's tools. Its timeouts have the messages of Kafka's clients, which name no
    * cause.
    */
-  readonly hasKafkaTexts?: boolean;
+  readonly usesKafkaMessages?: boolean;
   /** Pins the cluster id across clients. By default the client's own first response pins it. */
   readonly guard?: ClusterGuard | undefined;
   /** Sees each new client, to watch its waits. */
@@ -83,7 +83,7 @@ export interface ClientEnvironment {
   /** Counts the processes of a cluster's controllers; undefined when they do not run on this machine. */
   readonly localControllers?: (clusterId: string | null) => Promise<ControllerCount | undefined>;
   /** Sees each change that a read-only client rejects, before the caller gets the error. */
-  readonly onRefusal?: (error: KafkaError) => void;
+  readonly onReadOnlyViolation?: (error: KafkaError) => void;
   /** Sees the settings of each new client. */
   readonly onSettings?: ((properties: ReadonlyMap<string, string>, kind: ClientKind) => void) | undefined;
   /** The value of KAFKA_OPTS. Its JAAS file counts when a client has no `sasl.jaas.config`. */

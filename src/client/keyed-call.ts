@@ -2,12 +2,12 @@ import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
 import { isRetriable, isStaleMetadata, notServedByControllers } from '../network/errors.ts';
-import { callText, type KafkaClient } from './client.ts';
+import { callTimeoutMessage, type KafkaClient } from './client.ts';
 import type { Result, Results } from './types.ts';
 import { Wait, type WaitSubject } from './waits.ts';
 
 /** The id of the broker that serves each key, or the error of the search. Keys that are missing are looked up again. */
-export type Places = Map<string, number | KafkaError>;
+export type LookupResults = Map<string, number | KafkaError>;
 
 /** A call for many keys that belong to different brokers, like the calls of Kafka's AdminApiDriver. */
 export interface KeyedCall<K, V> {
@@ -22,14 +22,14 @@ export interface KeyedCall<K, V> {
   readonly onResult?: ((id: string, result: Result<V>) => void) | undefined;
   readonly subjectOf: (key: K) => WaitSubject;
   /** The broker of a key, when an earlier response has named it. A key is looked up if that broker turns out to be wrong. */
-  readonly knownPlace?: ((key: K) => number | undefined) | undefined;
+  readonly cachedBrokerId?: ((key: K) => number | undefined) | undefined;
   /** Finds the brokers of keys. It calls `onLookupError` for each key that it omits because of an error. */
   readonly lookup: (
     keys: ReadonlyMap<string, K>,
     connection: Connection,
     timeoutMs: number,
-    onRefusal: (id: string, error: KafkaError) => void,
-  ) => Promise<Places>;
+    onLookupError: (id: string, error: KafkaError) => void,
+  ) => Promise<LookupResults>;
   /** Sends a request for the keys of one broker. Keys with a retriable error are tried again; other errors are final. */
   readonly attempt: (
     connection: Connection,
@@ -44,27 +44,27 @@ export async function keyedCall<K, V>(client: KafkaClient, call: KeyedCall<K, V>
     const error = notServedByControllers();
     return new Map([...call.keys.keys()].map((id) => [id, error]));
   }
-  const run = new KeyedRun(client, call);
-  await run.finish().finally(client.waits.add(() => run.firstWait));
-  return new Map([...call.keys.keys()].map((id) => [id, run.resultOf(id)]));
+  const driver = new KeyedCallDriver(client, call);
+  await driver.finish().finally(client.waits.add(() => driver.firstWait));
+  return new Map([...call.keys.keys()].map((id) => [id, driver.resultOf(id)]));
 }
 
 /** A broker that cannot be reached for so long may have lost its keys to another one. */
 const UNREACHABLE_MS = 500;
 const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
 
-class KeyedRun<K, V> {
+class KeyedCallDriver<K, V> {
   readonly #client: KafkaClient;
   readonly #call: KeyedCall<K, V>;
   readonly #deadline: () => number;
   readonly #results = new Map<string, { readonly result: Result<V> }>();
-  readonly #places = new Map<string, number>();
+  readonly #brokerIds = new Map<string, number>();
   /** The last retriable error of a key. */
   readonly #lastErrors = new Map<string, unknown>();
   /** The last error response for a key, and the last failure of its connection. */
-  readonly #setbacks = new Map<string, Wait>();
+  readonly #failures = new Map<string, Wait>();
   /** The broker that each key was given to last. */
-  readonly #lastPlaces = new Map<string, number>();
+  readonly #lastBrokerIds = new Map<string, number>();
   readonly #startMs: number;
   #tries = 0;
   /** True when a broker could not be reached in this round. The round then does not count as a try. */
@@ -76,8 +76,8 @@ class KeyedRun<K, V> {
     this.#startMs = client.environment.clock.nowMs();
     this.#deadline = client.network.throttle.deadline(call.timeoutMs ?? client.config.defaultApiTimeoutMs);
     for (const [id, key] of call.keys) {
-      const place = call.knownPlace?.(key);
-      if (place !== undefined) this.#places.set(id, place);
+      const brokerId = call.cachedBrokerId?.(key);
+      if (brokerId !== undefined) this.#brokerIds.set(id, brokerId);
     }
   }
 
@@ -94,25 +94,25 @@ class KeyedRun<K, V> {
   }
 
   #waitOf(id: string, key: K): Wait {
-    const { refusal, loss } = this.#setbacks.get(id) ?? {};
-    const subject = { ...this.#call.subjectOf(key), node: this.#lastPlaces.get(id) };
-    return new Wait(subject, this.#startMs).note(refusal).note(loss);
+    const { brokerError, connectionError } = this.#failures.get(id) ?? {};
+    const subject = { ...this.#call.subjectOf(key), node: this.#lastBrokerIds.get(id) };
+    return new Wait(subject, this.#startMs).recordError(brokerError).recordError(connectionError);
   }
 
-  readonly #note = (id: string, error: KafkaError): void => {
-    getOrInsert(this.#setbacks, id, () => new Wait({}, this.#startMs)).note(error);
+  readonly #recordError = (id: string, error: KafkaError): void => {
+    getOrInsert(this.#failures, id, () => new Wait({}, this.#startMs)).recordError(error);
   };
 
   async finish(): Promise<void> {
     for (;;) {
       this.#wasUnreachable = false;
-      await this.#findPlaces();
-      await this.#askBrokers();
+      await this.#lookUpBrokers();
+      await this.#sendToBrokers();
       if (this.#pending().size === 0) return;
       if (!this.#wasUnreachable) this.#tries++;
       const nowMs = this.#client.environment.clock.nowMs();
       if (nowMs >= this.#deadline() || this.#tries > this.#client.config.retries || this.#client.isClosed) {
-        this.#giveUp(nowMs);
+        this.#timeOutPending(nowMs);
         return;
       }
       const backoffMs = this.#client.retryBackoffMs(Math.max(0, this.#tries - 1));
@@ -125,40 +125,40 @@ class KeyedRun<K, V> {
   }
 
   #timeLeftMs(): number {
-    const leftMs = this.#deadline() - this.#client.environment.clock.nowMs();
-    return Math.max(1, Math.min(leftMs, this.#client.config.requestTimeoutMs));
+    const remainingMs = this.#deadline() - this.#client.environment.clock.nowMs();
+    return Math.max(1, Math.min(remainingMs, this.#client.config.requestTimeoutMs));
   }
 
-  async #findPlaces(): Promise<void> {
+  async #lookUpBrokers(): Promise<void> {
     const { name, lookupApi, lookup } = this.#call;
-    const unplacedKeys = new Map([...this.#pending()].filter(([id]) => !this.#places.has(id)));
-    if (unplacedKeys.size === 0) return;
-    const connection = await this.#assignOrFail('any', `${name}(api=${lookupApi})`, unplacedKeys, this.#deadline());
+    const unmappedKeys = new Map([...this.#pending()].filter(([id]) => !this.#brokerIds.has(id)));
+    if (unmappedKeys.size === 0) return;
+    const connection = await this.#assignOrFail('any', `${name}(api=${lookupApi})`, unmappedKeys, this.#deadline());
     if (connection === undefined) return;
     try {
-      const places = await lookup(unplacedKeys, connection, this.#timeLeftMs(), this.#note);
-      for (const id of unplacedKeys.keys()) this.#lastPlaces.delete(id);
-      for (const [id, place] of places) {
-        if (typeof place === 'number') this.#places.set(id, place);
-        else this.#settle(id, place);
+      const lookupResults = await lookup(unmappedKeys, connection, this.#timeLeftMs(), this.#recordError);
+      for (const id of unmappedKeys.keys()) this.#lastBrokerIds.delete(id);
+      for (const [id, brokerId] of lookupResults) {
+        if (typeof brokerId === 'number') this.#brokerIds.set(id, brokerId);
+        else this.#settle(id, brokerId);
       }
     } catch (error) {
-      this.#failAll(unplacedKeys, error);
+      this.#failAll(unmappedKeys, error);
     }
   }
 
-  async #askBrokers(): Promise<void> {
+  async #sendToBrokers(): Promise<void> {
     const byBroker = new Map<number, Map<string, K>>();
     for (const [id, key] of this.#pending()) {
-      const place = this.#places.get(id);
-      if (place !== undefined) getOrInsert(byBroker, place, () => new Map()).set(id, key);
+      const brokerId = this.#brokerIds.get(id);
+      if (brokerId !== undefined) getOrInsert(byBroker, brokerId, () => new Map()).set(id, key);
     }
-    await Promise.all([...byBroker].map(([brokerId, keys]) => this.#askBroker(brokerId, keys)));
+    await Promise.all([...byBroker].map(([brokerId, keys]) => this.#sendToBroker(brokerId, keys)));
   }
 
-  async #askBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
+  async #sendToBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
     const { name, api, attempt } = this.#call;
-    for (const id of keys.keys()) this.#lastPlaces.set(id, brokerId);
+    for (const id of keys.keys()) this.#lastBrokerIds.set(id, brokerId);
     const untilMs = Math.min(this.#deadline(), this.#client.environment.clock.nowMs() + UNREACHABLE_MS);
     const connection = await this.#assignOrFail(brokerId, `${name}(api=${api})`, keys, untilMs);
     if (connection === undefined) return;
@@ -186,8 +186,8 @@ class KeyedRun<K, V> {
       if (untilMs < this.#deadline() && isRetriable(error)) {
         this.#wasUnreachable = true;
         for (const id of keys.keys()) {
-          this.#places.delete(id);
-          this.#note(id, error);
+          this.#brokerIds.delete(id);
+          this.#recordError(id, error);
         }
         return undefined;
       }
@@ -207,13 +207,13 @@ class KeyedRun<K, V> {
       return;
     }
     this.#lastErrors.set(id, result);
-    this.#note(id, result);
+    this.#recordError(id, result);
     if (
       isStaleMetadata(result) ||
       COORDINATOR_MOVED.has(result.errorName) ||
       result.errorName === 'NETWORK_EXCEPTION'
     ) {
-      this.#places.delete(id);
+      this.#brokerIds.delete(id);
     }
   }
 
@@ -222,11 +222,11 @@ class KeyedRun<K, V> {
     this.#call.onResult?.(id, result);
   }
 
-  #giveUp(nowMs: number): void {
+  #timeOutPending(nowMs: number): void {
     const { name, api, lookupApi } = this.#call;
     for (const [id, key] of this.#pending()) {
-      const callName = `${name}(api=${this.#places.has(id) ? api : lookupApi})`;
-      const text = callText(callName, this.#deadline(), this.#tries, nowMs, nowMs);
+      const callName = `${name}(api=${this.#brokerIds.has(id) ? api : lookupApi})`;
+      const text = callTimeoutMessage(callName, this.#deadline(), this.#tries, nowMs, nowMs);
       const error = this.#client.waits.timeout(this.#waitOf(id, key), text, this.#lastErrors.get(id));
       this.#finishKey(id, error);
     }

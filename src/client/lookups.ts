@@ -1,11 +1,11 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
-import { errorOf, finalError, isRetriable, namedError, withReason } from '../network/errors.ts';
+import { asNonRetriable, errorOf, isRetriable, namedError, withReason } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
-import { isSnapshot, knownCoordinators } from './admin/snapshot.ts';
+import { isSnapshotMode, knownCoordinators } from './admin/snapshot.ts';
 import type { KafkaClient } from './client.ts';
-import type { Places } from './keyed-call.ts';
+import type { LookupResults } from './keyed-call.ts';
 import { type KeyedCall, keyedCall } from './keyed-call.ts';
 import { metadataBody } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
@@ -39,8 +39,8 @@ export function callLeaders<P extends TopicPartition, V>(
     lookupApi: 'METADATA',
     subjectOf: ({ topic, partition }) => ({ topic, partition }),
     keys: new Map(partitions.map((item) => [partitionName(item.topic, item.partition), item])),
-    knownPlace:
-      brokerId === undefined && (isSnapshot(client) || client.metadata.isWatched)
+    cachedBrokerId:
+      brokerId === undefined && (isSnapshotMode(client) || client.metadata.isWatched)
         ? ({ topic, partition }) => client.metadata.leader(topic, partition)?.id
         : undefined,
     lookup:
@@ -59,51 +59,51 @@ export async function callCoordinators<V>(
   { attempt, ...call }: CallForItems<string, V>,
 ): Promise<Results<string, V>> {
   if (ids.length > 0 && readOnlyProfile(client.config) !== undefined) {
-    const { reasonNotToLookUp } = await import('./refusals/coordinator-topics.ts');
-    const errorFor = await reasonNotToLookUp(client, type, call.api);
+    const { checkReadOnlyLookup } = await import('./refusals/coordinator-topics.ts');
+    const errorFor = await checkReadOnlyLookup(client, type, call.api);
     if (errorFor !== undefined) return new Map(ids.map((id) => [id, errorFor(id)]));
   }
-  const known = type === 'GROUP' ? knownCoordinators(client) : undefined;
+  const coordinatorCache = type === 'GROUP' ? knownCoordinators(client) : undefined;
   return keyedCall<string, V>(client, {
     ...call,
     lookupApi: 'FIND_COORDINATOR',
     subjectOf: (id) => coordinatedSubject(CoordinatorType[type], id),
     keys: new Map(ids.map((id) => [id, id])),
-    knownPlace: (id) => known?.get(id),
-    lookup: lookUpCoordinators(CoordinatorType[type], known),
+    cachedBrokerId: (id) => coordinatorCache?.get(id),
+    lookup: lookUpCoordinators(CoordinatorType[type], coordinatorCache),
     attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.keys()], timeoutMs),
   });
 }
 
 /** The subject of a wait for the coordinator of a key. */
 export function coordinatedSubject(keyType: number, id: string): WaitSubject {
-  return { coordinated: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
+  return { coordinatorKey: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
 }
 
 /** Finds the leaders of partitions with Metadata. */
 function lookUpLeaders(client: KafkaClient, needsTopics: boolean): KeyedCall<TopicPartition, never>['lookup'] {
-  return async (keys, connection, timeoutMs, onRefusal) => {
-    const named = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
-    const body = (version: number) => metadataBody(named, version);
+  return async (keys, connection, timeoutMs, onLookupError) => {
+    const requestTopics = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
+    const body = (version: number) => metadataBody(requestTopics, version);
     const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs });
-    client.takeMetadata(response);
+    client.updateMetadata(response);
     const topics = new Map(
       response.topics.map(({ name, errorCode, partitions }) => {
         const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
         return [name, { errorCode, leaders }];
       }),
     );
-    const places: Places = new Map();
+    const results: LookupResults = new Map();
     for (const [id, key] of keys) {
       const topic = topics.get(key.topic);
       const error = errorOf(topic?.errorCode ?? 0);
-      if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) places.set(id, error);
+      if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) results.set(id, error);
       const leaderId = topic?.leaders.get(key.partition) ?? -1;
-      if (leaderId >= 0) places.set(id, leaderId);
-      else if (needsTopics && error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') places.set(id, finalError(error));
-      else onRefusal(id, error ?? namedError('LEADER_NOT_AVAILABLE'));
+      if (leaderId >= 0) results.set(id, leaderId);
+      else if (needsTopics && error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') results.set(id, asNonRetriable(error));
+      else onLookupError(id, error ?? namedError('LEADER_NOT_AVAILABLE'));
     }
-    return places;
+    return results;
   };
 }
 
@@ -113,39 +113,39 @@ export const CoordinatorType = { GROUP: 0, TRANSACTION: 1 } as const;
 function lookupError(error: KafkaError, key: string): KafkaError {
   const isGroup = error.errorName === 'GROUP_AUTHORIZATION_FAILED';
   if (!isGroup && error.errorName !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') return error;
-  const what = `${isGroup ? 'groupId' : 'transactionalId'} \`CoordinatorKey(idValue='${key}', type=${isGroup ? 'GROUP' : 'TRANSACTION'})\``;
-  const text = `FindCoordinator request for ${what} failed due to authorization failure`;
+  const keyText = `${isGroup ? 'groupId' : 'transactionalId'} \`CoordinatorKey(idValue='${key}', type=${isGroup ? 'GROUP' : 'TRANSACTION'})\``;
+  const text = `FindCoordinator request for ${keyText} failed due to authorization failure`;
   return withReason(new KafkaError(error.errorName, text), 'coordinator-lookup-denied');
 }
 
 /** Finds the coordinators of groups or transactional ids, with one request if the broker supports that (KIP-699), else pipelined. */
 function lookUpCoordinators(
   keyType: number,
-  known: Map<string, number> | undefined,
+  coordinatorCache: Map<string, number> | undefined,
 ): KeyedCall<string, never>['lookup'] {
-  return async (keys, connection, timeoutMs, onRefusal) => {
+  return async (keys, connection, timeoutMs, onLookupError) => {
     const version = connection.versions.choose(findCoordinatorRequest);
-    const places: Places = new Map();
-    const addPlace = (key: string, nodeId: number, error: KafkaError | undefined): void => {
-      if (error === undefined) known?.set(key, nodeId);
-      if (error === undefined) places.set(key, nodeId);
-      else if (isRetriable(error)) onRefusal(key, error);
-      else places.set(key, lookupError(error, key));
+    const results: LookupResults = new Map();
+    const addResult = (key: string, nodeId: number, error: KafkaError | undefined): void => {
+      if (error === undefined) coordinatorCache?.set(key, nodeId);
+      if (error === undefined) results.set(key, nodeId);
+      else if (isRetriable(error)) onLookupError(key, error);
+      else results.set(key, lookupError(error, key));
     };
     if (version >= FIRST_VERSION_WITH_SEVERAL_KEYS) {
       const body = { keyType, coordinatorKeys: [...keys.keys()] };
       const response = await connection.send(findCoordinatorRequest, findCoordinatorResponse, body, { timeoutMs });
       for (const found of response.coordinators) {
-        addPlace(found.key, found.nodeId, errorOf(found.errorCode, found.errorMessage || undefined));
+        addResult(found.key, found.nodeId, errorOf(found.errorCode, found.errorMessage || undefined));
       }
-      return places;
+      return results;
     }
     const lookUp = async (key: string): Promise<void> => {
       const body = version < FIRST_VERSION_WITH_KEY_TYPE ? { key } : { key, keyType };
       const response = await connection.send(findCoordinatorRequest, findCoordinatorResponse, body, { timeoutMs });
-      addPlace(key, response.nodeId, errorOf(response.errorCode, response.errorMessage || undefined));
+      addResult(key, response.nodeId, errorOf(response.errorCode, response.errorMessage || undefined));
     };
     await Promise.all([...keys.keys()].map(lookUp));
-    return places;
+    return results;
   };
 }

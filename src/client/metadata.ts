@@ -71,10 +71,10 @@ export class ClusterMetadata {
       const partitions = topic.partitions
         .map(({ partitionIndex, ...rest }) => ({ partition: partitionIndex, ...rest }))
         .sort((a, b) => a.partition - b.partition);
-      const kept = this.topics.get(topic.name);
+      const cached = this.topics.get(topic.name);
       const { name, topicId, isInternal, errorCode } = topic;
-      const isSameTopic = kept?.topicId === topicId;
-      const merged = isSameTopic ? partitions.map((p) => newerOf(p, kept.partitions[p.partition])) : partitions;
+      const isSameTopic = cached?.topicId === topicId;
+      const merged = isSameTopic ? partitions.map((p) => newerOf(p, cached.partitions[p.partition])) : partitions;
       this.topics.set(topic.name, { name, topicId, isInternal, errorCode, partitions: merged });
       if (topicId !== ZERO_UUID) this.#namesById.set(topicId, name);
     }

@@ -17,7 +17,7 @@ export const READ_ONLY_SETTING = 'ottla.read.only';
  * The APIs that change nothing. All others are rejected, even with `validateOnly`, because that relies on the broker.
  * Metadata and Fetch depend on their fields. FindCoordinator can create an internal topic, which `lookups.ts` prevents.
  */
-export const READING_APIS: ReadonlySet<string> = new Set<keyof typeof ApiKey>([
+export const READ_ONLY_APIS: ReadonlySet<string> = new Set<keyof typeof ApiKey>([
   'ApiVersions',
   'SaslHandshake',
   'SaslAuthenticate',
@@ -61,7 +61,7 @@ interface Body {
  * Describes the change that a request would make, to follow "ottla does not" in a message; undefined when it only
  * reads.
  */
-export function changeBy(apiName: string, version: number, body: Body): string | undefined {
+export function describeMutation(apiName: string, version: number, body: Body): string | undefined {
   if (apiName === 'Metadata') {
     // Older versions have no field for it, and always create.
     const creates = version < FIRST_VERSION_WITH_AUTO_TOPIC_CREATION || body.allowAutoTopicCreation !== false;
@@ -70,43 +70,43 @@ export function changeBy(apiName: string, version: number, body: Body): string |
   // The fetch of a follower moves the high watermark and the ISR.
   if (apiName === 'Fetch' && Math.max(body.replicaId ?? -1, body.replicaState?.replicaId ?? -1) >= 0)
     return 'fetch as a replica';
-  return READING_APIS.has(apiName) ? undefined : sendingOf(apiName);
+  return READ_ONLY_APIS.has(apiName) ? undefined : sendRequestText(apiName);
 }
 
-export function sendingOf(apiName: string): string {
+export function sendRequestText(apiName: string): string {
   return `send the request ${apiName}`;
 }
 
 /** The name of the client's read-only profile; undefined when the client may change things. */
 export function readOnlyProfile({ values }: ClientConfig): string | undefined {
-  return profileIn(values.isSet(READ_ONLY_SETTING) ? values.string(READ_ONLY_SETTING) : undefined);
+  return parseReadOnlySetting(values.isSet(READ_ONLY_SETTING) ? values.string(READ_ONLY_SETTING) : undefined);
 }
 
 /** Reads the value of the setting. Only `false` allows changes, so that a mistyped value does not. */
-export function profileIn(value: string | undefined): string | undefined {
+export function parseReadOnlySetting(value: string | undefined): string | undefined {
   return value?.trim().toLowerCase() === 'false' ? undefined : value?.trim();
 }
 
-type Listener = Pick<ClientEnvironment, 'onRefusal'>;
+type Listener = Pick<ClientEnvironment, 'onReadOnlyViolation'>;
 
 /** @param change the text after "ottla does not" in the message */
-export function readOnlyError(profile: string, change: string, { onRefusal }: Listener = {}): ClientError {
+export function readOnlyError(profile: string, change: string, { onReadOnlyViolation }: Listener = {}): ClientError {
   const text = `the profile ${JSON.stringify(profile)} is read-only, so ottla does not ${change}`;
   const exception = 'org.apache.kafka.common.errors.PolicyViolationException';
   const error = new ClientError(exception, 'POLICY_VIOLATION', text, false, { reason: 'read-only' });
-  onRefusal?.(error);
+  onReadOnlyViolation?.(error);
   return error;
 }
 
 /** Operations that are bound to be rejected call this first, so that they neither wait nor prompt the user. */
-export function refuseIfReadOnly(properties: ReadonlyMap<string, string>, change: string, listener?: Listener): void {
-  const profile = profileIn(properties.get(READ_ONLY_SETTING));
+export function throwIfReadOnly(properties: ReadonlyMap<string, string>, change: string, listener?: Listener): void {
+  const profile = parseReadOnlySetting(properties.get(READ_ONLY_SETTING));
   if (profile !== undefined) throw readOnlyError(profile, change, listener);
 }
 
 export function readOnlyGate(profile: string, listener?: Listener): RequestGate {
   return (apiName, version, body) => {
-    const change = changeBy(apiName, version, body);
+    const change = describeMutation(apiName, version, body);
     return change === undefined ? undefined : readOnlyError(profile, change, listener);
   };
 }

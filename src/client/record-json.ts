@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../base/errors.ts';
-import { plainName, sameName, similarName } from '../base/text/closest.ts';
+import { normalizeName, resolveAlias, similarName } from '../base/text/closest.ts';
 import { jsonMembers } from '../base/text/json-members.ts';
 import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../base/text/json-reader.ts';
 
@@ -34,12 +34,12 @@ export interface RecordFromJson {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   /** Undefined for a plain string. */
-  readonly keyNotes?: PartNotes | undefined;
-  readonly valueNotes?: PartNotes | undefined;
+  readonly keyEncodingInfo?: EncodingInfo | undefined;
+  readonly valueEncodingInfo?: EncodingInfo | undefined;
 }
 
 /** The metadata that a JSON line has about a key or value, for encoding it with a schema. */
-export interface PartNotes {
+export interface EncodingInfo {
   readonly form: 'string' | 'base64' | 'json';
   readonly schemaId?: number | undefined;
   /** The hash of the schema. Unlike the id, it is the same in every cluster and context. */
@@ -151,7 +151,7 @@ export function recordFromValidJson(
 ): RecordFromJson {
   if (!text.trimStart().startsWith('{')) throw new RecordFormatError('it is not a JSON object');
   const members = membersOf(text);
-  if (!members.has('value') && ![...members.keys()].some((name) => meantField(name, RECORD) === 'value')) {
+  if (!members.has('value') && ![...members.keys()].some((name) => suggestField(name, RECORD) === 'value')) {
     throw new NoValueError('it has no "value"');
   }
   checkNames(members, RECORD, onUnknownField);
@@ -166,12 +166,12 @@ export function recordFromValidJson(
     headers: headersOf(members.get('headers'), onUnknownField),
     key: bytesOf(members, 'key'),
     value: bytesOf(members, 'value'),
-    keyNotes: notesOf(members, 'key', onUnknownField),
-    valueNotes: notesOf(members, 'value', onUnknownField),
+    keyEncodingInfo: encodingInfoOf(members, 'key', onUnknownField),
+    valueEncodingInfo: encodingInfoOf(members, 'value', onUnknownField),
   };
 }
 
-function shown(text: string): string {
+function abbreviate(text: string): string {
   return compactJson(text.slice(0, MAX_SHOWN_LENGTH)) + (text.length > MAX_SHOWN_LENGTH ? '...' : '');
 }
 
@@ -180,18 +180,18 @@ function membersOf(object: string): Members {
   const reader = new JsonReader(object);
   for (const kind = reader.enter(); kind === 'object' && reader.hasMember(); ) {
     const name = unquoted(reader.name());
-    if (members.has(name)) throw new RecordFormatError(`it has the field ${shown(JSON.stringify(name))} twice`);
+    if (members.has(name)) throw new RecordFormatError(`it has the field ${abbreviate(JSON.stringify(name))} twice`);
     members.set(name, reader.uncheckedValue());
   }
   return members;
 }
 
-function meantField(name: string, { used }: Fields): string | undefined {
-  const plain = plainName(name);
+function suggestField(name: string, { used }: Fields): string | undefined {
+  const plain = normalizeName(name);
   const letters = (word: string): string => [...word.toLowerCase()].sort().join('');
   return (
     // A schema object may also have fields of other tools, such as `name` or `format`.
-    (used === SCHEMA.used ? undefined : sameName(name, used)) ??
+    (used === SCHEMA.used ? undefined : resolveAlias(name, used)) ??
     used.find((known) => known.length === plain.length && letters(known) === letters(plain)) ??
     similarName(plain, used)
   );
@@ -200,9 +200,12 @@ function meantField(name: string, { used }: Fields): string | undefined {
 function checkNames(members: Members, fields: Fields, onUnknownField: OnUnknownField): void {
   for (const name of members.keys()) {
     if (fields.used.includes(name) || fields.ignored.includes(name)) continue;
-    const meant = meantField(name, fields);
-    if (meant === undefined) onUnknownField(name);
-    else throw new RecordFormatError(`the field ${shown(JSON.stringify(name))} is not known; did you mean "${meant}"?`);
+    const suggestion = suggestField(name, fields);
+    if (suggestion === undefined) onUnknownField(name);
+    else
+      throw new RecordFormatError(
+        `the field ${abbreviate(JSON.stringify(name))} is not known; did you mean "${suggestion}"?`,
+      );
   }
 }
 
@@ -210,14 +213,14 @@ function optionalText(members: Members, name: string): string | undefined {
   const text = members.get(name) ?? 'null';
   if (text === 'null') return undefined;
   if (text.startsWith('"') && text !== '""') return unquoted(text);
-  throw new RecordFormatError(`"${name}" must be a text, received ${shown(text)}`);
+  throw new RecordFormatError(`"${name}" must be a text, received ${abbreviate(text)}`);
 }
 
 function optionalNumber(members: Members, name: string, expected: string): number | undefined {
   const text = members.get(name) ?? 'null';
   if (text === 'null') return undefined;
   if (Number.isSafeInteger(Number(text)) && Number(text) >= 0) return Number(text);
-  throw new RecordFormatError(`"${name}" must be ${expected}, received ${shown(text)}`);
+  throw new RecordFormatError(`"${name}" must be ${expected}, received ${abbreviate(text)}`);
 }
 
 function headersOf(headers: string | undefined, onUnknownField: OnUnknownField): RecordHeader[] {
@@ -229,7 +232,7 @@ function headersOf(headers: string | undefined, onUnknownField: OnUnknownField):
     checkNames(members, HEADER, onUnknownField);
     const key = members.get('key');
     if (!key?.startsWith('"')) {
-      throw new RecordFormatError(`a header must be {"key": "name", "value": "text"}, received ${shown(text)}`);
+      throw new RecordFormatError(`a header must be {"key": "name", "value": "text"}, received ${abbreviate(text)}`);
     }
     const value = bytesOf(members, 'value');
     const keyBytes = members.has('keyEncoding') ? bytesOf(members, 'key') : null;
@@ -245,7 +248,7 @@ function bytesOf(members: Members, name: 'key' | 'value'): Buffer | null {
   const encoding = members.get(field) ?? 'null';
   if (encoding === 'null') return plainBytes(name, text);
   if (unquoted(encoding) !== BASE64)
-    throw new RecordFormatError(`"${field}" must be "${BASE64}", received ${shown(encoding)}`);
+    throw new RecordFormatError(`"${field}" must be "${BASE64}", received ${abbreviate(encoding)}`);
   const bytes = text === 'null' ? null : base64Bytes(text);
   if (bytes === undefined) throw new RecordFormatError(`"${name}" is not valid base64, but "${field}" says that it is`);
   return bytes;
@@ -279,7 +282,11 @@ function base64Bytes(json: string): Buffer | undefined {
   return bytes.toString(BASE64) === text ? bytes : undefined;
 }
 
-function notesOf(members: Members, name: 'key' | 'value', onUnknownField: OnUnknownField): PartNotes | undefined {
+function encodingInfoOf(
+  members: Members,
+  name: 'key' | 'value',
+  onUnknownField: OnUnknownField,
+): EncodingInfo | undefined {
   const fields = FIELDS_OF[name];
   const text = members.get(name) ?? '""';
   const encoding = members.get(fields.encoding) ?? 'null';
@@ -287,20 +294,20 @@ function notesOf(members: Members, name: 'key' | 'value', onUnknownField: OnUnkn
   const form = text === 'null' ? 'json' : encoding !== 'null' ? BASE64 : text.startsWith('"') ? 'string' : 'json';
   if (schema === 'null') return form === 'string' || text === 'null' ? undefined : { form };
   if (!schema.startsWith('{'))
-    throw new RecordFormatError(`"${fields.schema}" must be like {"id": 1}, received ${shown(schema)}`);
-  const facts = membersOf(schema);
-  checkNames(facts, SCHEMA, onUnknownField);
-  const original = base64Bytes(facts.get('original') ?? '');
-  if (facts.has('original') && !original)
+    throw new RecordFormatError(`"${fields.schema}" must be like {"id": 1}, received ${abbreviate(schema)}`);
+  const schemaMembers = membersOf(schema);
+  checkNames(schemaMembers, SCHEMA, onUnknownField);
+  const original = base64Bytes(schemaMembers.get('original') ?? '');
+  if (schemaMembers.has('original') && !original)
     throw new RecordFormatError(`"${fields.schema}.original" is not valid base64`);
-  const guid = optionalText(facts, 'guid');
+  const guid = optionalText(schemaMembers, 'guid');
   if (guid !== undefined && !GUID.test(guid)) throw new RecordFormatError(`"${fields.schema}.guid" is not a GUID`);
   return {
     form,
     guid,
-    schemaId: optionalNumber(facts, 'id', 'the id of a schema'),
-    type: optionalText(facts, 'type'),
-    message: optionalText(facts, 'message'),
+    schemaId: optionalNumber(schemaMembers, 'id', 'the id of a schema'),
+    type: optionalText(schemaMembers, 'type'),
+    message: optionalText(schemaMembers, 'message'),
     original,
     decoded: members.get(fields.decoded),
   };

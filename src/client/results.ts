@@ -3,20 +3,20 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Result, Results } from './types.ts';
 
 /** The results without those that failed. */
-export function succeeded<K, V>(results: Results<K, V> | undefined): Map<K, V> {
+export function successfulResults<K, V>(results: Results<K, V> | undefined): Map<K, V> {
   const values = new Map<K, V>();
   for (const [key, result] of results ?? []) if (!(result instanceof KafkaError)) values.set(key, result);
   return values;
 }
 
 /** All results. Throws the first error among them. */
-export function allSucceeded<K, V>(results: Results<K, V>): Map<K, V> {
+export function unwrapResults<K, V>(results: Results<K, V>): Map<K, V> {
   for (const result of results.values()) if (result instanceof KafkaError) throw result;
-  return succeeded(results);
+  return successfulResults(results);
 }
 
 /** The result of a call that may be unsupported or unauthorized; undefined after a KafkaError. */
-export async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+export async function ignoreKafkaError<T>(call: Promise<T>): Promise<T | undefined> {
   const result = await resultOf(call);
   return result instanceof KafkaError ? undefined : result;
 }

@@ -1,13 +1,13 @@
 import type { Clock, Timer } from '../base/clock.ts';
 import { closedError } from '../network/errors.ts';
 
-const ENDED: Timer = { cancel() {} };
+const NOOP_TIMER: Timer = { cancel() {} };
 
 /** The timers of one client. They end when it is closed, so that it stops working and does not keep the process alive. */
 export class ClientTimers {
   readonly #clock: Clock;
   /** One abort function for each pending timer. */
-  readonly #endings = new Set<() => void>();
+  readonly #aborters = new Set<() => void>();
   #isClosed = false;
 
   constructor(clock: Clock) {
@@ -28,33 +28,33 @@ export class ClientTimers {
 
   close(): void {
     this.#isClosed = true;
-    for (const end of this.#endings) end();
+    for (const abort of this.#aborters) abort();
   }
 
   #start(delayMs: number, run: () => void, onClosed: () => void): Timer {
     if (this.#isClosed) {
       onClosed();
-      return ENDED;
+      return NOOP_TIMER;
     }
     const timer = this.#clock.schedule(delayMs, () => {
-      this.#endings.delete(end);
+      this.#aborters.delete(abort);
       run();
     });
     const cancel = (): void => {
-      this.#endings.delete(end);
+      this.#aborters.delete(abort);
       timer.cancel();
     };
-    const end = (): void => {
+    const abort = (): void => {
       cancel();
       onClosed();
     };
-    this.#endings.add(end);
+    this.#aborters.add(abort);
     return { cancel };
   }
 }
 
 /** A sleep that can be woken early, which cancels its timer. */
-export class Pause {
+export class InterruptibleSleep {
   readonly #clock: Clock;
   #wake: (() => void) | undefined;
   #isWoken = false;

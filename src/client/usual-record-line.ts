@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { attempt } from '../base/errors.ts';
 import { isJson, JsonReader } from '../base/text/json-reader.ts';
-import { BACKSLASH, BLANK, COMMA, QUOTE, ZERO } from '../base/text/lines/ascii.ts';
+import { BACKSLASH, COMMA, QUOTE, SPACE, ZERO } from '../base/text/lines/ascii.ts';
 import { hasBytesAt, type KeyAndValue } from '../base/text/lines/line-cutter.ts';
 import { plainBytes, type RecordHeader } from './record-json.ts';
 
@@ -12,11 +12,11 @@ const MAX_DIGITS = 15;
 /** Longer lines gain nothing here. */
 const MAX_LINE_BYTES = 64 * 1024;
 /** Returned instead of a length. */
-const MISTAKE = -2;
+const NO_MATCH = -2;
 
 /** The supported fields, in the order of `recordToJson`. */
 const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'timestampType', 'headers', 'key', 'value'] as const;
-const NAMES = FIELDS.map((field) => nameOf(Buffer.from(`"${field}":`)));
+const NAMES = FIELDS.map((field) => packName(Buffer.from(`"${field}":`)));
 const VALUE_BIT = 1 << FIELDS.indexOf('value');
 const KEY_NAME = Buffer.from('"key":');
 const VALUE_NAME = Buffer.from('"value":');
@@ -31,12 +31,12 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 const ESCAPED = new Uint8Array(256);
 for (const letter of '"\\/bfnrt') ESCAPED[letter.charCodeAt(0)] = String(JSON.parse(`"\\${letter}"`)).charCodeAt(0);
 
-interface Name {
+interface PackedName {
   readonly length: number;
   readonly words: readonly number[];
 }
 
-function nameOf(bytes: Buffer): Name {
+function packName(bytes: Buffer): PackedName {
   const { length } = bytes;
   const word = (_: unknown, index: number): number => bytes.readInt32LE(Math.min(4 * index, length - 4));
   return { length, words: Array.from({ length: Math.ceil(length / 4) }, word) };
@@ -48,7 +48,7 @@ function nameOf(bytes: Buffer): Name {
  * It does not parse nested JSON; a key or value that is not a simple string is left to JsonReader. The fields describe
  * the last line that matched.
  */
-export class UsualRecordLine implements KeyAndValue {
+export class FastRecordParser implements KeyAndValue {
   /** Holds the key and the value, without their escapes. */
   readonly bytes = Buffer.allocUnsafe(MAX_LINE_BYTES);
   keyStart = 0;
@@ -83,27 +83,27 @@ export class UsualRecordLine implements KeyAndValue {
     this.topic = undefined;
     this.partition = this.timestampMs = this.keyLength = -1;
     this.headers = NO_HEADERS;
-    if (!this.#skips(BEGIN)) return false;
+    if (!this.#trySkip(BEGIN)) return false;
     let seen = 0;
     let field = -1;
     do {
-      field = this.#name(field + 1);
+      field = this.#readName(field + 1);
       if (field < 0 || (seen & (1 << field)) !== 0 || !this.#readField(FIELDS[field])) return false;
       seen |= 1 << field;
-    } while (this.#skipsComma());
-    if ((seen & VALUE_BIT) === 0 || !this.#skips(END) || this.#at !== end) return false;
+    } while (this.#trySkipComma());
+    if ((seen & VALUE_BIT) === 0 || !this.#trySkip(END) || this.#at !== end) return false;
     return this.#isAscii || isUtf8(source.subarray(start, end));
   }
 
   /** Reads the name of a field, and returns its index or -1. It tries the expected one first. */
-  #name(expected: number): number {
-    for (let field = expected; field < NAMES.length; field++) if (this.#skipsName(NAMES[field])) return field;
-    for (let field = 0; field < expected; field++) if (this.#skipsName(NAMES[field])) return field;
+  #readName(expected: number): number {
+    for (let field = expected; field < NAMES.length; field++) if (this.#trySkipName(NAMES[field])) return field;
+    for (let field = 0; field < expected; field++) if (this.#trySkipName(NAMES[field])) return field;
     return -1;
   }
 
   /** Names are a third of a line, so four bytes are compared at a time. The last word overlaps the one before it. */
-  #skipsName(name: Name | undefined): boolean {
+  #trySkipName(name: PackedName | undefined): boolean {
     const at = this.#at;
     if (name === undefined || at + name.length > this.#end) return false;
     const { words, length } = name;
@@ -119,13 +119,13 @@ export class UsualRecordLine implements KeyAndValue {
       case 'topic':
         return this.#readTopic();
       case 'partition':
-        this.partition = this.#wholeNumber();
-        return this.partition >= 0 || this.#skips(NULL);
+        this.partition = this.#readInteger();
+        return this.partition >= 0 || this.#trySkip(NULL);
       case 'offset':
-        return this.#wholeNumber() >= 0;
+        return this.#readInteger() >= 0;
       case 'timestamp':
-        this.timestampMs = this.#wholeNumber();
-        return this.timestampMs >= 0 || this.#skips(NULL);
+        this.timestampMs = this.#readInteger();
+        return this.timestampMs >= 0 || this.#trySkip(NULL);
       case 'timestampType':
         return this.#copyString();
       case 'headers':
@@ -133,11 +133,11 @@ export class UsualRecordLine implements KeyAndValue {
       case 'key':
         this.keyStart = this.#filled;
         this.keyLength = this.#copyContent();
-        return this.keyLength !== MISTAKE;
+        return this.keyLength !== NO_MATCH;
       default:
         this.valueStart = this.#filled;
         this.valueLength = this.#copyContent();
-        return this.valueLength !== MISTAKE;
+        return this.valueLength !== NO_MATCH;
     }
   }
 
@@ -154,31 +154,31 @@ export class UsualRecordLine implements KeyAndValue {
   }
 
   #readHeaders(): boolean {
-    if (!this.#skips(LIST_BEGIN)) return false;
-    if (this.#skips(LIST_END)) return true;
+    if (!this.#trySkip(LIST_BEGIN)) return false;
+    if (this.#trySkip(LIST_END)) return true;
     const headers: RecordHeader[] = [];
     do {
       const start = this.#filled;
-      if (!this.#skips(BEGIN) || !this.#skips(KEY_NAME) || !this.#copyString()) return false;
+      if (!this.#trySkip(BEGIN) || !this.#trySkip(KEY_NAME) || !this.#copyString()) return false;
       const middle = this.#filled;
-      const length = this.#skipsComma() && this.#skips(VALUE_NAME) ? this.#copyContent() : MISTAKE;
-      if (length === MISTAKE || !this.#skips(END)) return false;
+      const length = this.#trySkipComma() && this.#trySkip(VALUE_NAME) ? this.#copyContent() : NO_MATCH;
+      if (length === NO_MATCH || !this.#trySkip(END)) return false;
       const value = length < 0 ? null : this.bytes.subarray(middle, middle + length);
       headers.push({ key: this.bytes.toString('utf8', start, middle), value });
-    } while (this.#skipsComma());
+    } while (this.#trySkipComma());
     this.headers = headers;
-    return this.#skips(LIST_END);
+    return this.#trySkip(LIST_END);
   }
 
   /** Copies a key or value to `bytes`. Returns its length, -1 for null, or NO_MATCH. */
   #copyContent(): number {
     const start = this.#filled;
     if (this.#copyString()) return this.#filled - start;
-    if (this.#skips(NULL)) return -1;
+    if (this.#trySkip(NULL)) return -1;
     const rest = this.#source.toString('utf8', this.#at, this.#end);
     const text = attempt(() => new JsonReader(rest).uncheckedValue()) ?? '';
     const content = rest.startsWith(text) && isJson(text) ? attempt(() => plainBytes('value', text)) : undefined;
-    if (!content || rest.includes('\ufffd')) return MISTAKE;
+    if (!content || rest.includes('\ufffd')) return NO_MATCH;
     this.#filled += content.copy(this.bytes, start);
     this.#moveTo(this.#at + Buffer.byteLength(text));
     return content.length;
@@ -198,7 +198,7 @@ export class UsualRecordLine implements KeyAndValue {
         byte = ESCAPED[source[++at] ?? 0] as number;
         if (byte === 0) return false;
       } else if (byte <= QUOTE) {
-        if (byte < BLANK) return false;
+        if (byte < SPACE) return false;
         if (byte === QUOTE) {
           if (allBits >= FIRST_NOT_ASCII) this.#isAscii = false;
           this.#filled = filled;
@@ -213,7 +213,7 @@ export class UsualRecordLine implements KeyAndValue {
   }
 
   /** Returns -1 without advancing, unless digits without a leading zero follow. */
-  #wholeNumber(): number {
+  #readInteger(): number {
     const source = this.#source;
     const start = this.#at;
     let value = 0;
@@ -228,13 +228,13 @@ export class UsualRecordLine implements KeyAndValue {
     return value;
   }
 
-  #skips(piece: Buffer): boolean {
-    if (!hasBytesAt(this.#source, this.#at, this.#end, piece)) return false;
-    this.#moveTo(this.#at + piece.length);
+  #trySkip(token: Buffer): boolean {
+    if (!hasBytesAt(this.#source, this.#at, this.#end, token)) return false;
+    this.#moveTo(this.#at + token.length);
     return true;
   }
 
-  #skipsComma(): boolean {
+  #trySkipComma(): boolean {
     if (this.#at >= this.#end || this.#source[this.#at] !== COMMA) return false;
     this.#moveTo(this.#at + 1);
     return true;
@@ -243,7 +243,7 @@ export class UsualRecordLine implements KeyAndValue {
   /** Moves to a position and skips the spaces there. */
   #moveTo(position: number): void {
     let at = position;
-    while (at < this.#end && this.#source[at] === BLANK) at++;
+    while (at < this.#end && this.#source[at] === SPACE) at++;
     this.#at = at;
   }
 }

@@ -6,7 +6,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { isRetriable, PeerError, timeoutError } from '../network/errors.ts';
 import type { KafkaClient } from './client.ts';
-import { obstacleOf } from './connections/obstacles.ts';
+import { findClientSideCause } from './connections/obstacles.ts';
 import { partitionName } from './types.ts';
 
 /** The part of the cluster that an operation depends on. */
@@ -24,9 +24,9 @@ export interface WaitSubject {
   /** True when records are written. */
   readonly isWrite?: boolean;
   /** True for an operation that may take long in a healthy cluster. */
-  readonly isLongWork?: boolean;
+  readonly isLongRunning?: boolean;
   /** The group or the transactional id whose coordinator must respond. */
-  readonly coordinated?: { readonly kind: 'group' | 'transactional id'; readonly id: string };
+  readonly coordinatorKey?: { readonly kind: 'group' | 'transactional id'; readonly id: string };
 }
 
 /** The state of an operation that is waiting for the cluster, or that waited until it failed. */
@@ -35,72 +35,78 @@ export class Wait {
   /** The wall-clock time at which the operation began, or last made progress. */
   readonly sinceMs: number;
   /** The last error response from a broker. */
-  refusal: KafkaError | undefined;
+  brokerError: KafkaError | undefined;
   /** The last connection failure, unless a broker has responded since. */
-  loss: KafkaError | undefined;
+  connectionError: KafkaError | undefined;
 
   constructor(subject: WaitSubject, sinceMs: number) {
     this.subject = subject;
     this.sinceMs = sinceMs;
   }
 
-  note(error: unknown): this {
+  recordError(error: unknown): this {
     if (!(error instanceof KafkaError)) return this;
-    const inner = ENDS.get(error)?.wait;
-    for (const failure of inner === undefined ? [error] : [inner.refusal, inner.loss]) this.#keep(failure);
+    const inner = FAILED_WAITS.get(error)?.wait;
+    for (const failure of inner === undefined ? [error] : [inner.brokerError, inner.connectionError])
+      this.#record(failure);
     return this;
   }
 
-  #keep(error: KafkaError | undefined): void {
+  #record(error: KafkaError | undefined): void {
     if (error === undefined) return;
-    if (error.errorName !== 'NETWORK_EXCEPTION') [this.refusal, this.loss] = [error, undefined];
+    if (error.errorName !== 'NETWORK_EXCEPTION') [this.brokerError, this.connectionError] = [error, undefined];
     // The last attempt often has very little time left, so its timeout is less informative than the response before it.
-    else if (!(error instanceof PeerError && error.kind === 'silent' && this.refusal !== undefined)) this.loss = error;
+    else if (!(error instanceof PeerError && error.kind === 'silent' && this.brokerError !== undefined))
+      this.connectionError = error;
   }
 
   /** The subject for a message, such as `orders-0`; undefined when the operation is for the whole cluster. */
   get subjectText(): string | undefined {
-    const { topic, partition, coordinated } = this.subject;
-    if (coordinated !== undefined) return safeLine(`the ${coordinated.kind} ${coordinated.id}`);
+    const { topic, partition, coordinatorKey } = this.subject;
+    if (coordinatorKey !== undefined) return safeLine(`the ${coordinatorKey.kind} ${coordinatorKey.id}`);
     if (topic === undefined) return undefined;
     return safeLine(partition === undefined ? `the topic ${topic}` : partitionName(topic, partition));
   }
 
   /** Describes the last error or state of the operation, for use in a message. */
-  get lastNews(): string {
-    const { refusal, loss, subjectText } = this;
+  get statusText(): string {
+    const { brokerError, connectionError, subjectText } = this;
     const about = subjectText === undefined ? '' : ` for ${subjectText}`;
-    if (loss !== undefined) return loss instanceof PeerError ? `the broker at ${loss.message}` : clauseOf(loss);
+    if (connectionError !== undefined)
+      return connectionError instanceof PeerError
+        ? `the broker at ${connectionError.message}`
+        : messageFragment(connectionError);
     if (this.subject.awaitsChange === true) return `broker ${this.subject.node} does not work with the change yet`;
-    if (refusal !== undefined) return `the broker answers ${refusal.errorName}${about}: ${clauseOf(refusal)}`;
+    if (brokerError !== undefined)
+      return `the broker answers ${brokerError.errorName}${about}: ${messageFragment(brokerError)}`;
     return `${this.subject.node === undefined ? 'the broker' : `broker ${this.subject.node}`} has not answered${about}`;
   }
 }
 
-function clauseOf({ message }: Error): string {
+function messageFragment({ message }: Error): string {
   return safeLine(message.replace(/\.$/, ''));
 }
 
-export interface EndedWait {
+export interface FailedWait {
   readonly client: KafkaClient;
   readonly wait: Wait;
   /** The client's own error. */
   readonly error: Error;
 }
 
-const ENDS = new WeakMap<Error, EndedWait>();
+const FAILED_WAITS = new WeakMap<Error, FailedWait>();
 
 /** The wait that failed with this error, or with one of its causes. */
-export function endedWaitOf(error: unknown): EndedWait | undefined {
-  return error instanceof Error ? (ENDS.get(error) ?? endedWaitOf(error.cause)) : undefined;
+export function failedWaitOf(error: unknown): FailedWait | undefined {
+  return error instanceof Error ? (FAILED_WAITS.get(error) ?? failedWaitOf(error.cause)) : undefined;
 }
 
-export function longestOf(waits: readonly (Wait | undefined)[]): Wait | undefined {
+export function longestWaitOf(waits: readonly (Wait | undefined)[]): Wait | undefined {
   return waits.flatMap((wait) => wait ?? []).sort((a, b) => a.sinceMs - b.sinceMs)[0];
 }
 
 /** The waits of one client. */
-export class Waits {
+export class WaitTracker {
   readonly #client: KafkaClient;
   readonly #sources = new Set<() => Wait | undefined>();
 
@@ -115,13 +121,13 @@ export class Waits {
   }
 
   /** Tracks an operation that retries. The operation records its failures in the wait. */
-  async during<T>(subject: WaitSubject, work: (wait: Wait) => Promise<T>): Promise<T> {
+  async track<T>(subject: WaitSubject, operation: (wait: Wait) => Promise<T>): Promise<T> {
     const wait = new Wait(subject, this.#client.environment.clock.nowMs());
     const end = this.add(() => wait);
     try {
-      return await work(wait);
+      return await operation(wait);
     } catch (error) {
-      throw isRetriable(error) ? this.ended(wait.note(error), error) : error;
+      throw isRetriable(error) ? this.markFailed(wait.recordError(error), error) : error;
     } finally {
       end();
     }
@@ -130,19 +136,20 @@ export class Waits {
   /** The wait that has lasted longest. */
   get longest(): Wait | undefined {
     const waits = [...this.#sources].flatMap((source) => source() ?? []);
-    const longest = longestOf(waits);
-    if (longest === undefined || longest.refusal !== undefined) return longest;
+    const longest = longestWaitOf(waits);
+    if (longest === undefined || longest.brokerError !== undefined) return longest;
     // An operation that waits for a lookup has no response of its own.
-    const { refusal } = waits.find((it) => it.refusal !== undefined && it.subjectText === longest.subjectText) ?? {};
-    return new Wait(longest.subject, longest.sinceMs).note(refusal).note(longest.loss);
+    const { brokerError } =
+      waits.find((it) => it.brokerError !== undefined && it.subjectText === longest.subjectText) ?? {};
+    return new Wait(longest.subject, longest.sinceMs).recordError(brokerError).recordError(longest.connectionError);
   }
 
   /** Associates an error with the wait that it ended, for {@link failedWaitOf}. */
-  ended<E>(wait: Wait, error: E): E {
-    if (error instanceof Error) ENDS.set(error, { client: this.#client, wait, error });
+  markFailed<E>(wait: Wait, error: E): E {
+    if (error instanceof Error) FAILED_WAITS.set(error, { client: this.#client, wait, error });
     // Warn here, because Kafka's tools print no cause, and read-only commands continue without the broker.
-    const obstacle = obstacleOf(this.#client, wait);
-    if (obstacle !== undefined) this.#client.environment.guard?.warn(`${obstacle.text}. ${obstacle.hint}`);
+    const clientCause = findClientSideCause(this.#client, wait);
+    if (clientCause !== undefined) this.#client.environment.guard?.warn(`${clientCause.text}. ${clientCause.hint}`);
     return error;
   }
 
@@ -151,12 +158,12 @@ export class Waits {
    * wait's last status. Only the client of one of Kafka's tools gets the message of Kafka's clients.
    */
   timeout(wait: Wait, kafkaText: string, cause?: unknown): KafkaError {
-    return this.ended(
+    return this.markFailed(
       wait,
       timeoutError(
-        this.#client.environment.hasKafkaTexts === true
+        this.#client.environment.usesKafkaMessages === true
           ? kafkaText
-          : (obstacleOf(this.#client, wait)?.text ?? wait.lastNews),
+          : (findClientSideCause(this.#client, wait)?.text ?? wait.statusText),
         cause,
       ),
     );

@@ -15,11 +15,11 @@ function guardOf(cluster: Cluster): ClusterGuard {
     return node !== undefined && cluster.process(node.id).state() === 'stopped';
   };
   const { clusterId } = cluster.spec;
-  return new ClusterGuard({ clusterId, strangerAt: ({ port }) => (isDeadAt(port) ? {} : undefined) });
+  return new ClusterGuard({ clusterId, otherProcessAt: ({ port }) => (isDeadAt(port) ? {} : undefined) });
 }
 
 /** A client of one node with a short timeout. It uses the controller listener when the node has no broker listener. */
-export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<KafkaClient> {
+export function nodeAdminClient(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<KafkaClient> {
   const timeout = String(timeoutMs);
   const isBroker = node.port !== undefined;
   return KafkaClient.create(
@@ -38,7 +38,7 @@ export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIM
 }
 
 /** A client of all brokers, with Kafka's usual timeouts. */
-export function clientOfAll(cluster: Cluster): Promise<KafkaClient> {
+export function clusterAdminClient(cluster: Cluster): Promise<KafkaClient> {
   const address = ['bootstrap.servers', launcherServers(cluster.spec)] as const;
   return KafkaClient.create('admin', new Map([address, ...launcherProperties(cluster), LAUNCHER_CLIENT]), {
     guard: guardOf(cluster),

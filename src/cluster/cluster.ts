@@ -10,20 +10,20 @@ import { unregisterBroker } from '../client/admin/cluster/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import { userChangesVariable } from '../security/setup/user-changes.ts';
-import { clientOf } from './cluster-client.ts';
-import { writePermission } from './control-permission.ts';
-import { Cuts } from './faults/cuts.ts';
-import { type FirstRule, writeFirstRules } from './faults/first-rules.ts';
-import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
+import { nodeAdminClient } from './cluster-client.ts';
+import { writeTestApiPermission } from './control-permission.ts';
+import { NetworkPartitions } from './faults/cuts.ts';
+import { type InitialFault, writeInitialFaults } from './faults/first-rules.ts';
+import { recoveryHint, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, lastWriteMs, type NodeSpec, portsOf } from './layout.ts';
-import { spreadLeaders } from './leaders.ts';
+import { rebalanceLeaders } from './leaders.ts';
 import type { Launch } from './processes/launch.ts';
 import { NodeProcess } from './processes/node-process.ts';
 import type { OttlaCommand } from './processes/ottla-command.ts';
-import { isWorking, waitUntilReady } from './readiness.ts';
+import { isNodeResponsive, waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { certificatesOf, withSecurity, writeFilesForClients } from './security/access.ts';
-import { storeUsers, usersWithOtherPassword } from './security/users.ts';
+import { storeUsers, usersWithChangedPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
 import { withContainerPortLike } from './spec/container-ports.ts';
 import { type ClusterPlan, listenersLike, makeNode, planCluster } from './spec/plan.ts';
@@ -45,11 +45,11 @@ export interface ClusterEnvironment {
    * Formats an `ottla cluster` command that targets the cluster in a directory, for hints. The default names no
    * directory.
    */
-  readonly lineFor?: (directory: string, words: readonly string[]) => string;
+  readonly formatCommand?: (directory: string, args: readonly string[]) => string;
   /** True when the nodes must stop when this process ends; default false. */
-  readonly endsWithUs?: boolean;
+  readonly stopsWithParent?: boolean;
   /** True when the nodes need not fsync, because their data is removed with them; default false. */
-  readonly skipsSyncs?: boolean;
+  readonly skipsFsync?: boolean;
 }
 
 const PROPERTIES_HEADER = '# Written by ottla at each start, so edits are lost. Use --override, or the compose file.\n';
@@ -62,18 +62,18 @@ const REMOVAL_TIMEOUT_MS = 30_000;
 export class Cluster {
   readonly layout: ClusterLayout;
   readonly #environment: ClusterEnvironment;
-  readonly cuts: Cuts;
+  readonly networkPartitions: NetworkPartitions;
   #spec: ClusterSpec;
   /** The last start of each node that this object has started. */
   readonly launches = new Map<number, Launch>();
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
   /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
-  weakeningFlags: readonly string[] = [];
+  securityDowngradeFlags: readonly string[] = [];
   /** True when the next start allows test API calls that destroy data or disrupt clients. */
-  allowsControl = false;
+  allowsTestApi = false;
   /** The fault rules that the next {@link start} adds. */
-  readonly firstRules: FirstRule[] = [];
+  readonly initialFaults: InitialFault[] = [];
   /** The time of the last write before the last start; undefined unless that started all nodes. */
   idleSinceMs: number | undefined;
 
@@ -81,7 +81,9 @@ export class Cluster {
     this.layout = layout;
     this.#spec = spec;
     this.#environment = environment;
-    this.cuts = new Cuts(layout, environment.fileSystem, environment.clock, (id) => this.process(id));
+    this.networkPartitions = new NetworkPartitions(layout, environment.fileSystem, environment.clock, (id) =>
+      this.process(id),
+    );
   }
 
   /** Opens the cluster in a directory. Throws ClusterError when there is none. */
@@ -121,8 +123,8 @@ export class Cluster {
   }
 
   /** An `ottla cluster` command line for this cluster. */
-  line(...words: string[]): string {
-    return this.#environment.lineFor?.(this.layout.directory, words) ?? `ottla cluster ${words.join(' ')}`;
+  commandLine(...args: string[]): string {
+    return this.#environment.formatCommand?.(this.layout.directory, args) ?? `ottla cluster ${args.join(' ')}`;
   }
 
   get clock(): Clock {
@@ -181,16 +183,21 @@ export class Cluster {
    * @param fileUsers the user changes from a compose file
    */
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
-    await Promise.all(this.#ids.map((id) => !this.process(id).isPausedOnPurpose() && isWorking(this, id)));
+    await Promise.all(this.#ids.map((id) => !this.process(id).isPausedByLauncher() && isNodeResponsive(this, id)));
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
-    this.#noteIdleness(stopped.length);
+    this.#recordIdleSince(stopped.length);
     this.#environment.checkPorts?.(stopped.flatMap(portsOf), this.layout.directory);
     if (stopped.length === this.nodes.length) this.#prepareColdStart();
-    writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
-    writePermission(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
+    writeInitialFaults(this.layout, this.nodes, this.initialFaults.splice(0), stopped.length < this.nodes.length);
+    writeTestApiPermission(
+      this.layout,
+      this.allowsTestApi,
+      stopped.length < this.nodes.length,
+      this.#environment.random,
+    );
     const unavailable = unavailableNodes(this);
     if (unavailable.size === this.nodes.length)
-      throw new ClusterError(`the cluster cannot start: ${recoveryAdvice(this)}`);
+      throw new ClusterError(`the cluster cannot start: ${recoveryHint(this)}`);
     const moved = await withFreeControllerPorts(this.nodes, stopped);
     if (moved !== undefined) this.#writeSpec({ ...this.#spec, nodes: moved });
     await claimPorts(stopped.flatMap(portsOf));
@@ -201,7 +208,7 @@ export class Cluster {
       const ids = this.#ids.filter((id) => !unavailable.has(id));
       await this.#launch(stopped, fileUsers ?? this.#userChanges(), ids, isCancelled);
       const resetNames = await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
-      if (isRestart) await spreadLeaders(this, isCancelled);
+      if (isRestart) await rebalanceLeaders(this, isCancelled);
       return resetNames;
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
@@ -247,7 +254,7 @@ export class Cluster {
     }
   }
 
-  #noteIdleness(startedCount: number): void {
+  #recordIdleSince(startedCount: number): void {
     const isCold = startedCount === this.nodes.length && this.runningIds().length === 0;
     this.idleSinceMs = isCold ? lastWriteMs(this.#ids.map((id) => this.layout.dataDir(id))) : undefined;
   }
@@ -276,7 +283,7 @@ export class Cluster {
       const resets = started.flatMap(({ id }) => this.launches.get(id)?.eventsOf('password-reset') ?? []);
       resetNames = stored.map(({ name }) => name).filter((name) => resets.some(({ user }) => user === name));
     } else {
-      resetNames = await usersWithOtherPassword(this, stored);
+      resetNames = await usersWithChangedPassword(this, stored);
       const missing = changes.users.filter((user) => !stored.includes(user) || resetNames.includes(user.name));
       if (!(await storeUsers(this, missing, [...security.droppedNames, ...resetNames]))) return [];
     }
@@ -292,17 +299,17 @@ export class Cluster {
    */
   async change(plan: ClusterPlan): Promise<readonly string[]> {
     const isRunning = this.runningIds().length > 0;
-    const movesTo = movedPort(this.#spec, plan.port);
+    const newPort = movedPort(this.#spec, plan.port);
     const { spec, changes } = await changeSpec(
       this.#spec,
       isRunning ? { ...plan, port: undefined } : plan,
       this.#environment.random,
     );
     this.#resetsPasswords = plan.security?.users !== undefined;
-    if (changes.length === 0 && movesTo === undefined) return [];
+    if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
       throw new ClusterError(
-        `the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: ${this.line('stop')}; for a second cluster, use another --name`,
+        `the cluster in ${this.layout.directory} is running with different settings; to change them, stop it first: ${this.commandLine('stop')}; for a second cluster, use another --name`,
       );
     this.#writeSpec(spec);
     return changes;
@@ -310,12 +317,12 @@ export class Cluster {
 
   /** The generated properties of a node. Creates the certificates that they name. */
   propertiesOf(node: NodeSpec, spec = this.#spec): Readonly<Record<string, string>> {
-    const open = nodeProperties(spec, node, this.layout.dataDir(node.id));
-    return withSecurity(open, spec.security, certificatesOf(spec, this.layout, this.#environment));
+    const baseProperties = nodeProperties(spec, node, this.layout.dataDir(node.id));
+    return withSecurity(baseProperties, spec.security, certificatesOf(spec, this.layout, this.#environment));
   }
 
   #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Launch {
-    const { fileSystem, command, endsWithUs = false, skipsSyncs = false } = this.#environment;
+    const { fileSystem, command, stopsWithParent = false, skipsFsync = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
     writeFilesForClients(this);
     const properties = this.propertiesOf(node);
@@ -326,7 +333,7 @@ export class Cluster {
     );
     const controllers = initialControllers(this.#spec);
     const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
-    const { clusterId, hasPage = true, allowedHosts = [], nodeFlags = {} } = this.#spec;
+    const { clusterId, hasPage: hasWebUi = true, allowedHosts = [], nodeFlags = {} } = this.#spec;
     const args = [
       // The real path, because some systems identify the process only by its command line.
       ...['serve', '--output', 'json', '--config', realpathSync(this.layout.propertiesPath(node.id))],
@@ -338,15 +345,15 @@ export class Cluster {
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(node.containerPort === undefined ? [] : ['--containers']),
-      ...(skipsSyncs ? ['--unsynced'] : []),
-      ...(hasPage ? [] : ['--no-page']),
+      ...(skipsFsync ? ['--unsynced'] : []),
+      ...(hasWebUi ? [] : ['--no-page']),
       ...Object.entries(nodeFlags).map(([flag, value]) => (value === true ? flag : `${flag}=${value}`)),
       // Outside of compose the launcher checks for security downgrades itself, so its nodes need not reject them.
-      ...(fileSystem.exists(this.layout.composeNotesPath)
-        ? this.weakeningFlags
+      ...(fileSystem.exists(this.layout.composeStatePath)
+        ? this.securityDowngradeFlags
         : ['--no-users', '--no-acls', '--no-tls']),
     ];
-    return this.process(node.id).start(command, args, endsWithUs, {
+    return this.process(node.id).start(command, args, stopsWithParent, {
       ...this.#variables,
       ...userChangesVariable(userChanges),
     });
@@ -355,7 +362,7 @@ export class Cluster {
   /** Starts one node. Resolves when it is ready; a node that is isolated from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
-    this.#noteIdleness(1);
+    this.#recordIdleSince(1);
     this.#environment.checkPorts?.(portsOf(node), this.layout.directory);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
@@ -393,13 +400,13 @@ export class Cluster {
     const { random } = this.#environment;
     if (this.runningIds().length === 0)
       throw new ClusterError(
-        `the cluster is not running, so no broker can join it; start it first: ${this.line('start', '-d')}`,
+        `the cluster is not running, so no broker can join it; start it first: ${this.commandLine('start', '-d')}`,
       );
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
     const last = Math.max(...this.nodes.map((node) => node.port ?? 0));
     const [claimed] = await claimPorts([port ?? (await nextFreePort(last + 1))]);
-    const made = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
-    const node = await withContainerPortLike(this.nodes, made);
+    const newNode = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
+    const node = await withContainerPortLike(this.nodes, newNode);
     const before = this.#spec;
     this.#writeSpec({ ...before, nodes: [...this.nodes, node] });
     try {
@@ -424,8 +431,8 @@ export class Cluster {
       (node) => node.id !== id && node.port !== undefined && this.process(node.id).state() === 'running',
     );
     if (other === undefined)
-      throw new ClusterError(`no other broker is running; start the cluster first: ${this.line('start', '-d')}`);
-    const client = await clientOf(this, other, REMOVAL_TIMEOUT_MS);
+      throw new ClusterError(`no other broker is running; start the cluster first: ${this.commandLine('start', '-d')}`);
+    const client = await nodeAdminClient(this, other, REMOVAL_TIMEOUT_MS);
     try {
       await moveReplicasAway(client, this, id, isCancelled);
       await this.stopNode(id);
@@ -452,17 +459,17 @@ export class Cluster {
     const duplicate = named.find((id, i) => named.indexOf(id) !== i);
     if (duplicate !== undefined) throw new ClusterError(`node ${duplicate} is in two groups`);
     for (const id of named) this.node(id);
-    await this.cuts.cut(groups);
+    await this.networkPartitions.partition(groups);
   }
 
   /** Removes all network partitions. */
   async heal(): Promise<void> {
-    await this.cuts.heal(this.#ids);
+    await this.networkPartitions.heal(this.#ids);
   }
 
   /** The nodes from which a network partition separates a node. */
-  cutOffFrom(id: number): readonly number[] {
-    return this.cuts.of(id);
+  isolatedFrom(id: number): readonly number[] {
+    return this.networkPartitions.blockedPeersOf(id);
   }
 
   /** Kills the running nodes and removes the cluster with all data. Returns the files that are not ottla's. */
@@ -477,7 +484,7 @@ export class Cluster {
   static async purgeDirectory(directory: string, environment: ClusterEnvironment): Promise<string[]> {
     const { fileSystem, clock } = environment;
     const layout = new ClusterLayout(directory, fileSystem);
-    layout.checkIsOwn();
+    layout.checkIsOttlaCluster();
     const processes = layout.nodeIds().map((id) => new NodeProcess(id, layout, fileSystem, clock));
     const running = processes.filter((process) => process.state() !== 'stopped');
     await settleAll(running.map((node) => node.kill()));

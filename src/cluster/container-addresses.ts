@@ -28,9 +28,13 @@ export function containerAddresses(ports: readonly number[], hasTls: boolean, ha
 }
 
 /** Undefined for a cluster without `--containers`. */
-export function containerAddressesOf({ nodes, security, hasPage }: ClusterSpec): ContainerAddresses | undefined {
+export function containerAddressesOf({
+  nodes,
+  security,
+  hasPage: hasWebUi,
+}: ClusterSpec): ContainerAddresses | undefined {
   const first = nodes.find(({ containerPort }) => containerPort !== undefined);
   if (first === undefined) return undefined;
   const hasTls = containerListenerOf(first)?.securityProtocol.endsWith('SSL') ?? security?.tls === true;
-  return containerAddresses(containerPortsOf(nodes), hasTls, hasPage !== false);
+  return containerAddresses(containerPortsOf(nodes), hasTls, hasWebUi !== false);
 }

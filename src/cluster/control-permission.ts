@@ -7,7 +7,7 @@ import type { Random } from '../base/random.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
 import type { ClusterLayout } from './layout.ts';
 
-export interface ControlPermission {
+export interface TestApiPermission {
   /** True when everybody who may use the web UI may also make these calls. */
   readonly isForAll: boolean;
   /** The secret with which the process that started the cluster makes them in any case. */
@@ -15,18 +15,23 @@ export interface ControlPermission {
 }
 
 /** Undefined when a release without such calls has started the cluster. */
-export function readPermission({ fileSystem, permissionPath }: ClusterLayout): ControlPermission | undefined {
+export function readTestApiPermission({ fileSystem, permissionPath }: ClusterLayout): TestApiPermission | undefined {
   if (!fileSystem.exists(permissionPath)) return undefined;
   const { isForAll, key } = parseObject(fileSystem.readFile(permissionPath).toString()) ?? {};
   return typeof key === 'string' ? { isForAll: isForAll === true, key } : undefined;
 }
 
 /** A running cluster keeps its key, and a permission that it has. */
-export function writePermission(layout: ClusterLayout, isForAll: boolean, isRunning: boolean, random: Random): void {
-  const before = isRunning ? readPermission(layout) : undefined;
+export function writeTestApiPermission(
+  layout: ClusterLayout,
+  isForAll: boolean,
+  isRunning: boolean,
+  random: Random,
+): void {
+  const existing = isRunning ? readTestApiPermission(layout) : undefined;
   const permission = {
-    isForAll: isForAll || before?.isForAll === true,
-    key: before?.key ?? random.bytes(24).toString('hex'),
+    isForAll: isForAll || existing?.isForAll === true,
+    key: existing?.key ?? random.bytes(24).toString('hex'),
   };
   layout.fileSystem.writeFileAtomically(layout.permissionPath, JSON.stringify(permission), OWNER_ONLY);
 }

@@ -8,8 +8,8 @@ import type { FileSystem } from '../base/system/files/file-system.ts';
 import {
   DATA_DIR_FILES,
   diskUsageBytes,
+  type FilePatterns,
   OWNER_ONLY,
-  type OwnFiles,
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
@@ -18,7 +18,7 @@ import {
 import { defaultDirectory, NO_HOME_TEXT } from '../base/system/files/user-directories.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { hasMetadataRecords } from '../configs/log-dirs.ts';
-import type { SecurityChoice } from '../security/setup/choice.ts';
+import type { SecurityFlags } from '../security/setup/choice.ts';
 
 /** A node's role, as in `process.roles`. */
 export type NodeRole = 'broker' | 'controller';
@@ -70,7 +70,7 @@ export function launcherAddress({ host, internalPort, port, controllerPort }: No
   return `${host}:${internalPort ?? port ?? controllerPort}`;
 }
 
-export interface ClusterSecurity extends SecurityChoice {
+export interface ClusterSecurity extends SecurityFlags {
   readonly nodePassword: string;
   /** Users whose former passwords may still be in the metadata log. */
   readonly droppedNames: readonly string[];
@@ -124,9 +124,12 @@ export interface ClusterSpec {
 }
 
 /** The address of the web UI on the first broker among some nodes. Every broker serves it unless the user turned it off. */
-export function pageUrlOf({ hasPage, security }: ClusterSpec, nodes: readonly NodeSpec[]): string | undefined {
+export function webUiUrlOf(
+  { hasPage: hasWebUi, security }: ClusterSpec,
+  nodes: readonly NodeSpec[],
+): string | undefined {
   const broker = nodes.find(isBroker);
-  if (broker === undefined || hasPage === false) return undefined;
+  if (broker === undefined || hasWebUi === false) return undefined;
   const [listener] = broker.listeners ?? [];
   const hasTls = listener?.securityProtocol.endsWith('SSL') ?? security?.tls;
   return `${hasTls ? 'https' : 'http'}://${listener?.advertisedHost ?? broker.host}:${broker.port}`;
@@ -155,33 +158,35 @@ export class NotFoundError extends ClusterError {}
 export class PortError extends ClusterError {
   readonly port: number;
   /** The way to choose another port, when that is not `--port`. The message has it too. */
-  readonly remedy: string | undefined;
+  readonly hint: string | undefined;
 
-  constructor(port: number, message: string, remedy?: string) {
+  constructor(port: number, message: string, hint?: string) {
     super(message);
     this.port = port;
-    this.remedy = remedy;
+    this.hint = hint;
   }
 }
 
-const NODE_FILES: OwnFiles = [
+const NODE_FILES: FilePatterns = [
   [/^data$/, DATA_DIR_FILES],
   [/^(node\.log(\.older)?|(server\.properties|process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
 ];
 
 /** Tells a node's directory from a user's copy of one, such as `node-1` copied to `node-100`. */
-function ownNodeTest(fileSystem: FileSystem, directory: string): (name: string) => boolean {
+function nodeDirectoryFilter(fileSystem: FileSystem, directory: string): (name: string) => boolean {
   const textOf = (...path: string[]): string =>
     attempt(() => fileSystem.readFile(join(directory, ...path)).toString()) ?? '';
-  const listed = attempt(() => (JSON.parse(textOf('cluster.json')) as ClusterSpec).nodes.map(({ id }) => `node-${id}`));
+  const specNodes = attempt(() =>
+    (JSON.parse(textOf('cluster.json')) as ClusterSpec).nodes.map(({ id }) => `node-${id}`),
+  );
   return (name) =>
-    listed?.includes(name) === true ||
+    specNodes?.includes(name) === true ||
     `node-${/^node\.id=(\d+)$/m.exec(textOf(name, 'server.properties'))?.[1]}` === name;
 }
 
 /** The files of a cluster's directory. cluster.json is removed last, so that an interrupted removal can be repeated. */
-const CLUSTER_FILES: OwnFiles = [
-  [/^node-\d+$/, NODE_FILES, ownNodeTest],
+const CLUSTER_FILES: FilePatterns = [
+  [/^node-\d+$/, NODE_FILES, nodeDirectoryFilter],
   ...SECURITY_FILES,
   ...SEEDS_FILES,
   [/^control-consent\.json(\.tmp)?$/],
@@ -214,7 +219,7 @@ export class ClusterLayout {
   }
 
   /** The file in which `ottla compose` keeps its own data about a project. */
-  get composeNotesPath(): string {
+  get composeStatePath(): string {
     return join(this.directory, 'compose.json');
   }
 
@@ -274,7 +279,9 @@ export class ClusterLayout {
   nodeIds(): number[] {
     if (!this.fileSystem.isDirectory(this.directory)) return [];
     const names = this.fileSystem.list(this.directory).filter((name) => /^node-\d+$/.test(name));
-    return names.filter(ownNodeTest(this.fileSystem, this.directory)).map((name) => Number(name.slice('node-'.length)));
+    return names
+      .filter(nodeDirectoryFilter(this.fileSystem, this.directory))
+      .map((name) => Number(name.slice('node-'.length)));
   }
 
   /** Reads cluster.json. Throws ClusterError when there is no cluster, or when another version of ottla wrote the file. */
@@ -285,13 +292,13 @@ export class ClusterLayout {
       value = JSON.parse(this.fileSystem.readFile(this.specPath).toString());
     } catch {
       // The parser's error is left out, because it may quote a password.
-      this.checkIsOwn();
+      this.checkIsOttlaCluster();
       throw new ClusterError(
         `${this.specPath} is not valid JSON; ottla cluster purge removes the cluster, given its --name or --data-dir`,
       );
     }
-    if (isClusterSpec(value)) return upgraded(value);
-    this.checkIsOwn();
+    if (isClusterSpec(value)) return migrateSpec(value);
+    this.checkIsOttlaCluster();
     throw new ClusterError(
       `${this.specPath} was not written by this version of ottla; ottla cluster purge removes the cluster, given its --name or --data-dir`,
     );
@@ -301,7 +308,7 @@ export class ClusterLayout {
    * Throws ClusterError when another program wrote cluster.json. An unreadable cluster.json is ottla's when directories of nodes
    * lie beside it.
    */
-  checkIsOwn(): void {
+  checkIsOttlaCluster(): void {
     this.checkExists();
     if (this.nodeIds().some((id) => this.fileSystem.exists(this.propertiesPath(id)))) return;
     try {
@@ -330,8 +337,8 @@ export class ClusterLayout {
 
   /** Removes the cluster's files, and also the directory when it is empty then. Returns the files that are kept. */
   remove(): string[] {
-    const notes: OwnFiles = this.hasComposeNotes() ? [[/^compose\.json$/]] : [];
-    return removeOwnFiles(this.fileSystem, this.directory, [...notes, ...CLUSTER_FILES]);
+    const composeFiles: FilePatterns = this.hasComposeState() ? [[/^compose\.json$/]] : [];
+    return removeOwnFiles(this.fileSystem, this.directory, [...composeFiles, ...CLUSTER_FILES]);
   }
 
   /** Like {@link remove}, but throws ClusterError when a process outside this cluster uses the data. */
@@ -342,8 +349,9 @@ export class ClusterLayout {
 
   /** Removes the network partitions and fault rules of a stopped cluster. */
   removeFaults(): void {
-    const cuts = this.nodeIds().flatMap((id) => [this.faultsPath(id), `${this.faultsPath(id)}.applied`]);
-    for (const path of [...cuts, this.faultRulesPath]) if (this.fileSystem.exists(path)) this.fileSystem.remove(path);
+    const partitionFiles = this.nodeIds().flatMap((id) => [this.faultsPath(id), `${this.faultsPath(id)}.applied`]);
+    for (const path of [...partitionFiles, this.faultRulesPath])
+      if (this.fileSystem.exists(path)) this.fileSystem.remove(path);
   }
 
   /** True when a node has a metadata log. */
@@ -356,15 +364,15 @@ export class ClusterLayout {
   }
 
   /** True when compose.json was written by `ottla compose`; it may also be a compose file of the user's. */
-  hasComposeNotes(): boolean {
-    const path = this.composeNotesPath;
+  hasComposeState(): boolean {
+    const path = this.composeStatePath;
     return this.fileSystem.exists(path) && /^\{"keepsData":/.test(this.fileSystem.readFile(path).toString());
   }
 
   /** The content of compose.json; undefined for a cluster that belongs to no project. */
-  readComposeNotes(): JsonObject | undefined {
-    if (!this.hasComposeNotes()) return undefined;
-    return parseObject(this.fileSystem.readFile(this.composeNotesPath).toString()) ?? {};
+  readComposeState(): JsonObject | undefined {
+    if (!this.hasComposeState()) return undefined;
+    return parseObject(this.fileSystem.readFile(this.composeStatePath).toString()) ?? {};
   }
 
   writeSpec(spec: ClusterSpec): void {
@@ -376,7 +384,7 @@ export class ClusterLayout {
 }
 
 /** Release 0.3.0 stored `--like-kafka` in a field of its own. */
-function upgraded({ isLikeKafka, ...spec }: ClusterSpec & { readonly isLikeKafka?: boolean }): ClusterSpec {
+function migrateSpec({ isLikeKafka, ...spec }: ClusterSpec & { readonly isLikeKafka?: boolean }): ClusterSpec {
   return isLikeKafka === true ? { ...spec, nodeFlags: { '--like-kafka': true } } : spec;
 }
 

@@ -49,20 +49,20 @@ export interface NodeControl {
   heal(): Promise<void>;
 }
 
-export type NodeVerb = 'kill' | 'stop' | 'start' | 'restart' | 'pause' | 'resume';
+export type NodeAction = 'kill' | 'stop' | 'start' | 'restart' | 'pause' | 'resume';
 
 export class ClusterNodes implements NodeControl {
   protected readonly cluster: Cluster;
-  readonly #endsWithUs: boolean;
+  readonly #stopsWithParent: boolean;
   /** The functions that stop the watchdogs of paused nodes, by node id. */
-  readonly #guards = new Map<number, () => void>();
+  readonly #watchdogs = new Map<number, () => void>();
 
   /**
    * @param stopsWithParent true when the nodes stop with this process; a paused one then needs a watchdog that ends it
    */
-  constructor(cluster: Cluster, endsWithUs: boolean) {
+  constructor(cluster: Cluster, stopsWithParent: boolean) {
     this.cluster = cluster;
-    this.#endsWithUs = endsWithUs;
+    this.#stopsWithParent = stopsWithParent;
   }
 
   get nodes(): readonly ClusterNode[] {
@@ -85,12 +85,12 @@ export class ClusterNodes implements NodeControl {
   }
 
   async kill(id: number): Promise<void> {
-    this.#endGuard(id);
+    this.#stopWatchdog(id);
     await this.cluster.process(id).kill();
   }
 
   async stop(id: number): Promise<void> {
-    this.#endGuard(id);
+    this.#stopWatchdog(id);
     await this.cluster.stopNode(id);
   }
 
@@ -99,7 +99,7 @@ export class ClusterNodes implements NodeControl {
   }
 
   async restart(id: number): Promise<void> {
-    this.#endGuard(id);
+    this.#stopWatchdog(id);
     await this.cluster.restartNode(id);
   }
 
@@ -107,18 +107,18 @@ export class ClusterNodes implements NodeControl {
     const process = this.cluster.process(id);
     process.pause();
     const identity = process.identity();
-    if (this.#endsWithUs && identity !== undefined && !this.#guards.has(id))
-      this.#guards.set(id, guardFrozenProcess(identity));
+    if (this.#stopsWithParent && identity !== undefined && !this.#watchdogs.has(id))
+      this.#watchdogs.set(id, guardFrozenProcess(identity));
   }
 
   async resume(id: number): Promise<void> {
-    this.#endGuard(id);
+    this.#stopWatchdog(id);
     this.cluster.process(id).resume();
   }
 
-  #endGuard(id: number): void {
-    this.#guards.get(id)?.();
-    this.#guards.delete(id);
+  #stopWatchdog(id: number): void {
+    this.#watchdogs.get(id)?.();
+    this.#watchdogs.delete(id);
   }
 
   async partition(groups: readonly (readonly number[])[]): Promise<void> {
@@ -135,7 +135,7 @@ export class ClusterNodes implements NodeControl {
   }
 
   /** Stops the watchdogs of all paused nodes, before the cluster is stopped. */
-  protected endGuards(): void {
-    for (const id of [...this.#guards.keys()]) this.#endGuard(id);
+  protected stopWatchdogs(): void {
+    for (const id of [...this.#watchdogs.keys()]) this.#stopWatchdog(id);
   }
 }

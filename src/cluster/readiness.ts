@@ -4,9 +4,9 @@ import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeFeatures } from '../client/admin/cluster/features.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { ifAnswered } from '../client/results.ts';
+import { ignoreKafkaError } from '../client/results.ts';
 import type { Cluster } from './cluster.ts';
-import { clientOf } from './cluster-client.ts';
+import { nodeAdminClient } from './cluster-client.ts';
 import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from './layout.ts';
 import type { Launch } from './processes/launch.ts';
@@ -15,7 +15,7 @@ import { livenessOf } from './processes/liveness.ts';
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;
 /** Checking that a node is still running reads several files. */
-const END_CHECK_MS = 50;
+const EXIT_CHECK_INTERVAL_MS = 50;
 const EVENT_POLL_MS = 1;
 
 /**
@@ -32,28 +32,28 @@ export async function waitUntilReady(
 ): Promise<void> {
   const { clock } = cluster;
   let starting = [...launches].flatMap(([id, { identity }]) => (ids.includes(id) || identity === undefined ? id : []));
-  const isAlone = cluster.nodes.length === 1 && starting.length === 1;
+  const isSingleNode = cluster.nodes.length === 1 && starting.length === 1;
   let missing = ids;
   let nextCheckMs = 0;
-  let nextQuestionMs = 0;
-  const polling = { clock, timeoutMs: START_TIMEOUT_MS, pauseMs: isAlone ? EVENT_POLL_MS : POLL_MS / 3 };
+  let nextProbeMs = 0;
+  const polling = { clock, timeoutMs: START_TIMEOUT_MS, pauseMs: isSingleNode ? EVENT_POLL_MS : POLL_MS / 3 };
   const areReady = await pollUntil(polling, () => {
     const nowMs = clock.monotonicMs();
     starting = starting.filter((id) => launches.get(id)?.announcement === undefined);
     for (const id of starting) throwIfFailed(cluster, id, launches.get(id));
-    const isDone = starting.length === 0 && (isAlone || missing.length === 0);
+    const isDone = starting.length === 0 && (isSingleNode || missing.length === 0);
     if (isCancelled()) throw new ClusterError('interrupted');
     if (isDone || nowMs >= nextCheckMs) {
-      for (const id of ids) if (!starting.includes(id)) throwIfEnded(cluster, id);
-      nextCheckMs = nowMs + END_CHECK_MS;
+      for (const id of ids) if (!starting.includes(id)) throwIfExited(cluster, id);
+      nextCheckMs = nowMs + EXIT_CHECK_INTERVAL_MS;
     }
     if (isDone) return true;
     // A probe may take seconds. It is not awaited, so that the loop still detects a node that exits.
-    if (starting.length === 0 && nowMs >= nextQuestionMs) {
-      nextQuestionMs = Number.POSITIVE_INFINITY;
+    if (starting.length === 0 && nowMs >= nextProbeMs) {
+      nextProbeMs = Number.POSITIVE_INFINITY;
       void unreadyNodes(cluster, ids).then((found) => {
         missing = found;
-        if (found.length > 0) nextQuestionMs = clock.monotonicMs() + POLL_MS;
+        if (found.length > 0) nextProbeMs = clock.monotonicMs() + POLL_MS;
       });
     }
     return false;
@@ -62,7 +62,7 @@ export async function waitUntilReady(
 }
 
 /** Tells whether a node is running. Throws ClusterError when it is paused or hung, because a start would leave it so. */
-export async function isWorking(cluster: Cluster, id: number): Promise<boolean> {
+export async function isNodeResponsive(cluster: Cluster, id: number): Promise<boolean> {
   const process = cluster.process(id);
   const state = process.state();
   if (state === 'stopped') return false;
@@ -104,7 +104,7 @@ export async function waitForMetadata(cluster: Cluster): Promise<void> {
   for (const node of reachableBrokers(cluster)) {
     const hasNewest = await pollUntil({ clock, timeoutMs: START_TIMEOUT_MS, pauseMs: POLL_MS }, async () => {
       if ((await metadataOffset(cluster, node)) >= newest) return true;
-      throwIfEnded(cluster, node.id);
+      throwIfExited(cluster, node.id);
       return false;
     });
     if (!hasNewest)
@@ -117,37 +117,37 @@ export async function waitForMetadata(cluster: Cluster): Promise<void> {
  * respond.
  */
 async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number> {
-  const client = await clientOf(cluster, node);
-  const features = await ifAnswered(describeFeatures(client)).finally(() => client.close());
+  const client = await nodeAdminClient(cluster, node);
+  const features = await ignoreKafkaError(describeFeatures(client)).finally(() => client.close());
   return features?.finalizedFeaturesEpoch ?? -1;
 }
 
-function endedError(cluster: Cluster, id: number, cause: string): ClusterError {
+function exitedError(cluster: Cluster, id: number, cause: string): ClusterError {
   return new ClusterError(`node ${id} ended: ${cause}\n(its log: ${cluster.layout.logPath(id)})`);
 }
 
 function throwIfFailed(cluster: Cluster, id: number, launch: Launch | undefined): void {
-  if (launch?.ending === undefined) return;
+  if (launch?.exitDescription === undefined) return;
   const { message = `it ${launch.crashReport()}`, hint } = launch.failure ?? {};
-  throw endedError(cluster, id, hint === undefined ? message : `${message}. ${hint}`);
+  throw exitedError(cluster, id, hint === undefined ? message : `${message}. ${hint}`);
 }
 
-function throwIfEnded(cluster: Cluster, id: number): void {
+function throwIfExited(cluster: Cluster, id: number): void {
   const process = cluster.process(id);
-  if (process.state() === 'stopped') throw endedError(cluster, id, process.lastWords());
+  if (process.state() === 'stopped') throw exitedError(cluster, id, process.exitReason());
 }
 
 /** Returns the nodes among `ids` that are not ready. A broker is ready when it sees all brokers among `ids` unfenced. */
 export async function unreadyNodes(cluster: Cluster, ids: readonly number[]): Promise<number[]> {
   const nodes = ids.map((id) => cluster.node(id));
   const brokerIds = nodes.filter((node) => node.port !== undefined).map((node) => node.id);
-  const answers = await Promise.all(nodes.map((node) => isReady(cluster, node, brokerIds)));
-  return ids.filter((_, i) => answers[i] === false);
+  const results = await Promise.all(nodes.map((node) => isReady(cluster, node, brokerIds)));
+  return ids.filter((_, i) => results[i] === false);
 }
 
 // The cluster id is compared, because a node of another cluster may be listening on the port.
 async function isReady(cluster: Cluster, node: NodeSpec, brokerIds: readonly number[]): Promise<boolean> {
-  const client = await clientOf(cluster, node);
+  const client = await nodeAdminClient(cluster, node);
   try {
     const { clusterId, nodes } = await describeCluster(client);
     if (clusterId !== cluster.spec.clusterId) return false;

@@ -1,6 +1,6 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { counted } from '../base/text/counts.ts';
+import { pluralize } from '../base/text/counts.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
@@ -11,7 +11,7 @@ import { ClusterError } from './layout.ts';
 
 const POLL_MS = 100;
 
-interface Move {
+interface Reassignment {
   readonly topic: string;
   readonly partition: number;
   readonly replicas: readonly number[];
@@ -25,11 +25,11 @@ export function checkRemovable(cluster: Cluster, id: number): void {
       `node ${id} is a controller and cannot be removed; only brokers without the controller role can`,
     );
   }
-  const rest = cluster.nodes.filter((node) => node.port !== undefined && node.id !== id).length;
+  const remainingBrokers = cluster.nodes.filter((node) => node.port !== undefined && node.id !== id).length;
   const { replicationFactor } = cluster.spec;
-  if (rest < Math.max(1, replicationFactor)) {
+  if (remainingBrokers < Math.max(1, replicationFactor)) {
     throw new ClusterError(
-      `new topics have ${replicationFactor} replicas, and only ${counted(rest, 'broker')} would be left; see start --rf`,
+      `new topics have ${replicationFactor} replicas, and only ${pluralize(remainingBrokers, 'broker')} would be left; see start --rf`,
     );
   }
 }
@@ -41,13 +41,13 @@ export async function moveReplicasAway(
   id: number,
   isCancelled: () => boolean,
 ): Promise<void> {
-  const moves = await movesFrom(client, id);
-  if (moves.length === 0) return;
-  const results = await alterPartitionReassignments(client, moves, { allowReplicationFactorChange: true });
+  const reassignments = await planReassignments(client, id);
+  if (reassignments.length === 0) return;
+  const results = await alterPartitionReassignments(client, reassignments, { allowReplicationFactorChange: true });
   for (const [partition, result] of results) {
     if (result instanceof KafkaError) throw new ClusterError(`${partition} cannot be moved: ${result.message}`);
   }
-  while ((await listPartitionReassignments(client, moves)).length > 0) {
+  while ((await listPartitionReassignments(client, reassignments)).length > 0) {
     if (isCancelled())
       throw new ClusterError(`interrupted; node ${id} is not removed, and its partitions continue to move`);
     await sleep(cluster.clock, POLL_MS);
@@ -55,11 +55,11 @@ export async function moveReplicasAway(
 }
 
 // Each replica goes to the broker with the fewest replicas, among those that have no replica of this partition.
-async function movesFrom(client: KafkaClient, id: number): Promise<Move[]> {
+async function planReassignments(client: KafkaClient, id: number): Promise<Reassignment[]> {
   const counts = new Map<number, number>();
   for (const node of (await describeCluster(client)).nodes) if (node.id !== id) counts.set(node.id, 0);
   const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
-  const partitions: Move[] = [];
+  const partitions: Reassignment[] = [];
   for (const [topic, description] of await describeTopics(client, names)) {
     if (description instanceof KafkaError) continue;
     for (const { partition, replicas } of description.partitions) {
@@ -71,8 +71,8 @@ async function movesFrom(client: KafkaClient, id: number): Promise<Move[]> {
   return partitions
     .filter(({ replicas }) => replicas.includes(id))
     .map(({ topic, partition, replicas }) => {
-      const free = [...counts].filter(([other]) => !replicas.includes(other)).sort(([, a], [, b]) => a - b);
-      const next = free[0]?.[0];
+      const candidates = [...counts].filter(([other]) => !replicas.includes(other)).sort(([, a], [, b]) => a - b);
+      const next = candidates[0]?.[0];
       if (next !== undefined) counts.set(next, (counts.get(next) ?? 0) + 1);
       return { topic, partition, replicas: replicas.flatMap((replica) => (replica === id ? (next ?? []) : replica)) };
     });

@@ -4,13 +4,13 @@ import { systemRandom } from '../base/random.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { abandonedDirectories, makeTemporaryDirectory } from '../base/system/files/temporary-directory.ts';
 import { blockUntilReleased, killProcess } from '../base/system/processes/signals.ts';
-import { firstLook } from '../inspect/silent-brokers.ts';
-import { planCreation } from '../operations/create-topics.ts';
-import type { Access } from '../security/setup/client-settings.ts';
+import { readInitialMetadata } from '../inspect/silent-brokers.ts';
+import { planTopicCreation } from '../operations/create-topics.ts';
+import type { ListenerSecurity } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
-import { clientOfAll } from './cluster-client.ts';
+import { clusterAdminClient } from './cluster-client.ts';
 import { type ContainerAddresses, containerAddressesOf } from './container-addresses.ts';
-import type { FirstRule } from './faults/first-rules.ts';
+import type { InitialFault } from './faults/first-rules.ts';
 import { ClusterError } from './layout.ts';
 import { ClusterNodes, type NodeControl } from './node-control.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
@@ -35,7 +35,7 @@ interface LaunchOptions {
   readonly ephemeral?: boolean;
   readonly allowControl?: boolean;
   readonly topics?: readonly ClusterTopic[];
-  readonly faults?: readonly FirstRule[];
+  readonly faults?: readonly InitialFault[];
   readonly environment?: Partial<ClusterEnvironment>;
   readonly isCancelled?: () => boolean;
 }
@@ -70,7 +70,7 @@ export async function launchCluster(
     clock: systemClock,
     random: systemRandom,
     command: ottlaCommand(),
-    endsWithUs: true,
+    stopsWithParent: true,
     ...options.environment,
   };
   const isEphemeral = options.ephemeral ?? options.dataDir === undefined;
@@ -83,8 +83,8 @@ export async function launchCluster(
     if (options.dataDir === undefined) nodeFileSystem.removeDirectory(dataDir);
     throw error;
   }
-  cluster.allowsControl = isEphemeral || options.allowControl === true;
-  cluster.firstRules.push(...(options.faults ?? []));
+  cluster.allowsTestApi = isEphemeral || options.allowControl === true;
+  cluster.initialFaults.push(...(options.faults ?? []));
   const running = new OwnedCluster(cluster, isEphemeral);
   try {
     await cluster.start(options.isCancelled);
@@ -108,31 +108,31 @@ async function makeClusterDirectory(environment: ClusterEnvironment): Promise<st
 }
 
 async function openOrCreate(dataDir: string, plan: ClusterPlan, environment: ClusterEnvironment): Promise<Cluster> {
-  const found = Cluster.find(dataDir, environment);
-  if (found === undefined) return Cluster.create(dataDir, plan, environment);
-  if (found.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);
-  const brokerCount = found.nodes.filter((node) => node.port !== undefined).length;
+  const existing = Cluster.find(dataDir, environment);
+  if (existing === undefined) return Cluster.create(dataDir, plan, environment);
+  if (existing.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);
+  const brokerCount = existing.nodes.filter((node) => node.port !== undefined).length;
   const checkCount = (name: string, count: number, requested = count): void => {
     if (count !== requested)
       throw new ClusterError(`the cluster in ${dataDir} has ${name} ${count}, asked for ${requested}`);
   };
   checkCount('brokers', brokerCount, plan.brokers);
-  checkCount('controllers', found.nodes.length - brokerCount, plan.controllers);
-  await found.change(plan);
-  return found;
+  checkCount('controllers', existing.nodes.length - brokerCount, plan.controllers);
+  await existing.change(plan);
+  return existing;
 }
 
 /** Creates the topics that the cluster lacks. Resolves when every broker knows them. Throws ClusterError. */
 async function createMissingTopics(cluster: Cluster, topics: readonly ClusterTopic[]): Promise<void> {
   if (topics.length === 0) return;
-  const client = await clientOfAll(cluster);
+  const client = await clusterAdminClient(cluster);
   try {
-    const wanted = topics.map(({ name, partitions: numPartitions, replicationFactor, configs = {} }) => {
+    const newTopics = topics.map(({ name, partitions: numPartitions, replicationFactor, configs = {} }) => {
       return { name, numPartitions, replicationFactor, configs: new Map(Object.entries(configs)) };
     });
-    const plan = await planCreation({ client, look: await firstLook(client) }, wanted, {
+    const plan = await planTopicCreation({ client, initialMetadata: await readInitialMetadata(client) }, newTopics, {
       ifNotExists: true,
-      isEachAlone: true,
+      skipValidation: true,
     });
     for (const { name, failure } of await plan.apply()) {
       if (failure === undefined) continue;
@@ -143,7 +143,7 @@ async function createMissingTopics(cluster: Cluster, topics: readonly ClusterTop
     await waitForTopics(
       cluster,
       client,
-      wanted.map(({ name }) => name),
+      newTopics.map(({ name }) => name),
     );
   } finally {
     client.close();
@@ -170,7 +170,7 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
     return this.cluster.bootstrapServers;
   }
 
-  get access(): Access {
+  get access(): ListenerSecurity {
     return userAccess(this.cluster);
   }
 
@@ -200,7 +200,7 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
   }
 
   async #close(): Promise<void> {
-    this.endGuards();
+    this.stopWatchdogs();
     if (this.#isEphemeral) await this.cluster.purge();
     else await this.cluster.stop();
   }

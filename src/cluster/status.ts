@@ -3,25 +3,25 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { isSecretProperty } from '../base/text/secret-names.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
-import { describeLogDirsOver } from '../client/admin/cluster/log-dirs.ts';
+import { describeLogDirsOnConnection } from '../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { diskProblem, logDirFacts } from '../inspect/problems/facts.ts';
+import { diskProblem, toLogDirInfo } from '../inspect/problems/facts.ts';
 import type { Cluster } from './cluster.ts';
-import { clientOf } from './cluster-client.ts';
+import { nodeAdminClient } from './cluster-client.ts';
 import { countControllers } from './faults/unavailable-nodes.ts';
 import type { NodeSpec } from './layout.ts';
 import type { NodeState } from './processes/node-process.ts';
 
 /** The wait for an active controller: a quorum takes this long to notice a lost leader and to elect another. */
-const PATIENCE_MS = 5000;
+const CONTROLLER_TIMEOUT_MS = 5000;
 /** The extra time that the other brokers get to respond after the first successful response. */
 const GRACE_MS = 1000;
 
 /** The status `problem` when DescribeQuorum times out: brokers hold the request while they know no quorum leader. */
-export const NO_ANSWER = 'there was no response in time';
+export const NO_RESPONSE = 'there was no response in time';
 
 /** A node as `ottla cluster status` shows it. */
 export interface NodeStatus {
@@ -67,7 +67,7 @@ interface ReplicaCounts {
 }
 
 /** One broker's view of the quorum and the unfenced brokers. */
-interface Answer {
+interface BrokerView {
   readonly node: NodeSpec;
   readonly unfenced: ReadonlySet<number> | undefined;
   readonly quorum: QuorumInfo | undefined;
@@ -76,13 +76,13 @@ interface Answer {
   readonly problem: string | undefined;
 }
 
-async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
+async function queryBroker(client: KafkaClient, node: NodeSpec): Promise<BrokerView> {
   let unfenced: ReadonlySet<number> | undefined;
-  let disk: Pick<Answer, 'diskTrouble'> = {};
+  let disk: Pick<BrokerView, 'diskTrouble'> = {};
   try {
     // The client knows only this node so far.
-    const dirs = await client.call({ name: 'describeLogDirs', node: 'any', attempt: describeLogDirsOver });
-    disk = { diskTrouble: diskProblem(dirs.map((dir) => logDirFacts(node.id, dir))) };
+    const dirs = await client.call({ name: 'describeLogDirs', node: 'any', attempt: describeLogDirsOnConnection });
+    disk = { diskTrouble: diskProblem(dirs.map((dir) => toLogDirInfo(node.id, dir))) };
     unfenced = new Set((await describeCluster(client)).nodes.map(({ id }) => id));
     return { node, ...disk, unfenced, quorum: await describeMetadataQuorum(client), problem: undefined };
   } catch (error) {
@@ -94,32 +94,34 @@ async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
  * Queries all nodes in parallel. After the first response that names an active controller, the others get GRACE_MS
  * more.
  */
-async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: number): Promise<Answer[]> {
-  const answers = nodes.map((node): Answer => ({ node, unfenced: undefined, quorum: undefined, problem: 'no answer' }));
+async function queryBrokers(cluster: Cluster, nodes: readonly NodeSpec[], timeoutMs: number): Promise<BrokerView[]> {
+  const views = nodes.map(
+    (node): BrokerView => ({ node, unfenced: undefined, quorum: undefined, problem: 'no answer' }),
+  );
   const clients: KafkaClient[] = [];
   let grace: Timer | undefined;
   await new Promise<void>((resolve) => {
     let waiting = nodes.length;
-    const collectAnswer = async (node: NodeSpec, at: number): Promise<void> => {
-      const client = await clientOf(cluster, node, patienceMs);
+    const collectView = async (node: NodeSpec, index: number): Promise<void> => {
+      const client = await nodeAdminClient(cluster, node, timeoutMs);
       clients.push(client);
-      const answer = await askNode(client, node);
-      answers[at] = answer;
+      const view = await queryBroker(client, node);
+      views[index] = view;
       waiting--;
       if (waiting === 0) resolve();
-      else if (answer.quorum !== undefined) grace ??= cluster.clock.schedule(GRACE_MS, resolve);
+      else if (view.quorum !== undefined) grace ??= cluster.clock.schedule(GRACE_MS, resolve);
     };
-    nodes.forEach((node, at) => void collectAnswer(node, at));
+    nodes.forEach((node, index) => void collectView(node, index));
     if (waiting === 0) resolve();
   });
   grace?.cancel();
   for (const client of clients) client.close();
   // A copy, because late responses are still written into the original array.
-  return [...answers];
+  return [...views];
 }
 
 function problemOf(error: unknown): string {
-  if (error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') return NO_ANSWER;
+  if (error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') return NO_RESPONSE;
   return messageOf(error);
 }
 
@@ -127,7 +129,7 @@ function problemOf(error: unknown): string {
  * Sorts the most recent view first. An isolated broker has a stale view: no active controller, or the previous one,
  * which may not know yet that it was replaced.
  */
-function byKnowledge(a: Answer, b: Answer): number {
+function byFreshness(a: BrokerView, b: BrokerView): number {
   return (
     (b.quorum?.leaderEpoch ?? -1) - (a.quorum?.leaderEpoch ?? -1) ||
     (b.quorum?.highWatermark ?? -1) - (a.quorum?.highWatermark ?? -1) ||
@@ -135,51 +137,55 @@ function byKnowledge(a: Answer, b: Answer): number {
   );
 }
 
-interface Replicas {
+interface ReplicaStats {
   readonly counts: Map<number, ReplicaCounts>;
   readonly totals: { topics: number; partitions: number; underReplicated: number; withoutLeader: number };
 }
 
-function noReplicas(): Replicas {
+function emptyReplicaStats(): ReplicaStats {
   return { counts: new Map(), totals: { topics: 0, partitions: 0, underReplicated: 0, withoutLeader: 0 } };
 }
 
-async function replicasFrom(cluster: Cluster, { node, unfenced }: Answer, timeoutMs: number): Promise<Replicas> {
-  const replicas = noReplicas();
+async function fetchReplicaStats(
+  cluster: Cluster,
+  { node, unfenced }: BrokerView,
+  timeoutMs: number,
+): Promise<ReplicaStats> {
+  const replicas = emptyReplicaStats();
   if (unfenced === undefined) return replicas;
-  const client = await clientOf(cluster, node, timeoutMs);
+  const client = await nodeAdminClient(cluster, node, timeoutMs);
   await countReplicas(client, replicas).finally(() => client.close());
   return replicas;
 }
 
-interface Knowledge extends Replicas {
-  readonly answers: readonly Answer[];
-  readonly best: Answer | undefined;
+interface ClusterView extends ReplicaStats {
+  readonly views: readonly BrokerView[];
+  readonly best: BrokerView | undefined;
   readonly problem: string | undefined;
   readonly unaware: readonly number[];
 }
 
-async function askBrokers(cluster: Cluster, alive: readonly NodeSpec[], patienceMs: number): Promise<Knowledge> {
-  const answers = (await askAll(cluster, alive, patienceMs)).sort(byKnowledge);
-  const newestEpoch = answers[0]?.quorum?.leaderEpoch ?? -1;
-  const others = answers.filter(({ quorum }) => quorum === undefined || quorum.leaderEpoch < newestEpoch);
-  const known = { answers, best: answers[0], unaware: others.map(({ node }) => node.id).sort((a, b) => a - b) };
-  let problem = answers.length === 0 ? 'no broker is running' : undefined;
-  for (const answer of answers) {
+async function fetchClusterView(cluster: Cluster, alive: readonly NodeSpec[], timeoutMs: number): Promise<ClusterView> {
+  const views = (await queryBrokers(cluster, alive, timeoutMs)).sort(byFreshness);
+  const newestEpoch = views[0]?.quorum?.leaderEpoch ?? -1;
+  const staleViews = views.filter(({ quorum }) => quorum === undefined || quorum.leaderEpoch < newestEpoch);
+  const summary = { views, best: views[0], unaware: staleViews.map(({ node }) => node.id).sort((a, b) => a - b) };
+  let problem = views.length === 0 ? 'no broker is running' : undefined;
+  for (const view of views) {
     try {
-      return { ...known, best: answer, ...(await replicasFrom(cluster, answer, patienceMs)), problem: answer.problem };
+      return { ...summary, best: view, ...(await fetchReplicaStats(cluster, view, timeoutMs)), problem: view.problem };
     } catch (error) {
       problem ??= problemOf(error);
     }
   }
-  return { ...known, ...noReplicas(), problem };
+  return { ...summary, ...emptyReplicaStats(), problem };
 }
 
 /**
  * Describes the cluster from its processes and its brokers' responses. A node that is down causes no error. When no
  * broker knows an active controller, waits up to `timeoutMs` for an election.
  */
-export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS): Promise<ClusterStatus> {
+export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIMEOUT_MS): Promise<ClusterStatus> {
   const alive = cluster.nodes.filter(
     (node) => node.port !== undefined && cluster.process(node.id).state() === 'running',
   );
@@ -187,27 +193,27 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
     cluster.nodes.map(({ id, roles }) => ({ roles, ...processStatus(cluster, id) })),
   );
   // Without a majority there is no election to wait for.
-  const limitMs = 2 * present > all ? patienceMs : Math.min(patienceMs, GRACE_MS);
-  const { answers, best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, limitMs);
+  const effectiveTimeoutMs = 2 * present > all ? timeoutMs : Math.min(timeoutMs, GRACE_MS);
+  const { views, best, counts, totals, problem, unaware } = await fetchClusterView(cluster, alive, effectiveTimeoutMs);
   const { unfenced, quorum } = best ?? { unfenced: undefined, quorum: undefined };
-  const ends = new Map(
+  const logEndOffsets = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),
   );
-  const leaderEnd = ends.get(quorum?.leaderId ?? -1);
+  const leaderEnd = logEndOffsets.get(quorum?.leaderId ?? -1);
   const nodes = cluster.nodes.map((node): NodeStatus => {
     const found = counts.get(node.id);
-    const end = ends.get(node.id);
+    const end = logEndOffsets.get(node.id);
     return {
       node: withoutSecrets(node),
       ...processStatus(cluster, node.id),
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
-      diskTrouble: answers.find((answer) => answer.node.id === node.id)?.diskTrouble,
+      diskTrouble: views.find((view) => view.node.id === node.id)?.diskTrouble,
       isActiveController: quorum?.leaderId === node.id,
       partitionsLed: found?.led ?? 0,
       partitionsFollowed: found?.followed ?? 0,
       partitionsOutOfSync: found?.outOfSync ?? 0,
       metadataLag: end === undefined || leaderEnd === undefined ? undefined : Math.max(0, leaderEnd - end),
-      cutOffFrom: cluster.cutOffFrom(node.id),
+      cutOffFrom: cluster.isolatedFrom(node.id),
     };
   });
   const controllerEpoch = quorum?.leaderEpoch ?? -1;
@@ -234,12 +240,12 @@ export function withProcesses(status: ClusterStatus, cluster: Cluster): ClusterS
   const present = status.nodes.filter(({ node }) => cluster.nodes.some(({ id }) => id === node.id));
   const nodes = present.map((nodeStatus): NodeStatus => {
     const { id } = nodeStatus.node;
-    return { ...nodeStatus, ...processStatus(cluster, id), cutOffFrom: cluster.cutOffFrom(id) };
+    return { ...nodeStatus, ...processStatus(cluster, id), cutOffFrom: cluster.isolatedFrom(id) };
   });
   return { ...status, nodes };
 }
 
-export async function countReplicas(client: KafkaClient, { counts, totals }: Replicas): Promise<void> {
+export async function countReplicas(client: KafkaClient, { counts, totals }: ReplicaStats): Promise<void> {
   const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
   totals.topics = names.length;
   for (const description of (await describeTopics(client, names)).values()) {

@@ -96,8 +96,8 @@ export function configTable(...parts: (readonly ConfigDefinition[])[]): ConfigTa
 }
 
 /** Creates an INVALID_CONFIG error with Kafka's text: `Invalid value x for configuration name: reason`. */
-export function invalidConfig(name: string, shownValue: string, why: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', `Invalid value ${shownValue} for configuration ${name}: ${why}`);
+export function invalidConfig(name: string, displayValue: string, reason: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', `Invalid value ${displayValue} for configuration ${name}: ${reason}`);
 }
 
 const INTEGER = /^[+-]?\d+$/;
@@ -156,24 +156,24 @@ function parseInteger(name: string, text: string, trimmed: string, type: 'INT' |
 
 /** Parses and checks a value; null and undefined mean the default. Throws KafkaError INVALID_CONFIG. */
 export function readConfig(definition: ConfigDefinition, text: string | null | undefined): ConfigValue | null {
-  const given = text ?? definition.defaultValue;
-  if (given === undefined) {
+  const rawValue = text ?? definition.defaultValue;
+  if (rawValue === undefined) {
     throw new KafkaError(
       'INVALID_CONFIG',
       `Missing required configuration "${definition.name}" which has no default value.`,
     );
   }
   // Defaults need no check, and some name Java classes.
-  if (given === null) return null;
+  if (rawValue === null) return null;
   const isDefault = text === undefined || text === null;
-  if (isDefault && definition.type === 'CLASS') return given;
-  const value = parseConfig(definition.name, given, definition.type);
+  if (isDefault && definition.type === 'CLASS') return rawValue;
+  const value = parseConfig(definition.name, rawValue, definition.type);
   if (!isDefault) definition.check?.(definition.name, value, definition.type);
   return value;
 }
 
 /** Formats a value as Java prints it in messages. */
-export function shownValue(value: ConfigValue | null, type: ConfigType): string {
+export function formatConfigValue(value: ConfigValue | null, type: ConfigType): string {
   if (value === null) return 'null';
   if (typeof value === 'boolean' || typeof value === 'string') return String(value);
   if (typeof value !== 'number') return `[${value.join(', ')}]`;
@@ -185,14 +185,14 @@ export function shownValue(value: ConfigValue | null, type: ConfigType): string 
 
 /**
  * Formats a value like Kafka's ConfigDef.convertToString; DescribeConfigs returns this text.
- * @param written the text that was parsed. A LONG takes its digits from there, because a number above 2^53 has lost some.
+ * @param rawText the text that was parsed. A LONG takes its digits from there, because a number above 2^53 has lost some.
  */
-export function configText(value: ConfigValue | null, type: ConfigType, written?: string | null): string | null {
+export function configText(value: ConfigValue | null, type: ConfigType, rawText?: string | null): string | null {
   if (value === null) return null;
-  if (type === 'LONG' && typeof written === 'string') return BigInt(written.trim()).toString();
+  if (type === 'LONG' && typeof rawText === 'string') return BigInt(rawText.trim()).toString();
   if (typeof value === 'object') return value.join(',');
   if (type === 'PASSWORD') return '[hidden]';
-  return shownValue(value, type);
+  return formatConfigValue(value, type);
 }
 
 /** Checks that a text is one of the given values, with the message of Kafka's ValidString. */

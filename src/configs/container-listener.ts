@@ -10,12 +10,12 @@ export const CONTAINER_HOST = 'host.docker.internal';
 /** Podman has a second name, which clients may use for their first connection. */
 export const CONTAINER_HOSTS: readonly string[] = [CONTAINER_HOST, 'host.containers.internal'];
 
-const PORT_DISTANCE = 20_000;
+const PORT_OFFSET = 20_000;
 
 /** The default container port for a broker's port: 29092 for 9092, and an ephemeral port for 0. */
-export function usualContainerPort(port: number): number {
+export function defaultContainerPort(port: number): number {
   if (port === 0) return 0;
-  return port + PORT_DISTANCE <= 65_535 ? port + PORT_DISTANCE : port - PORT_DISTANCE;
+  return port + PORT_OFFSET <= 65_535 ? port + PORT_OFFSET : port - PORT_OFFSET;
 }
 
 const nameOf = (entry: string): string => entry.replace(/(?<!\s)\s*:.*/s, '').toUpperCase();
@@ -39,25 +39,27 @@ export function brokerListenersOf(properties: ReadonlyMap<string, string>): Name
  * `template` listener, and replaces it when both have the same port.
  */
 export function withContainerListener(
-  given: ReadonlyMap<string, string>,
+  baseProperties: ReadonlyMap<string, string>,
   port: number,
-  model: NamedPort,
+  template: NamedPort,
 ): Map<string, string> {
-  const properties = new Map(given);
-  const isReplaced = port !== 0 && port === model.port;
+  const properties = new Map(baseProperties);
+  const isReplaced = port !== 0 && port === template.port;
   const append = (name: string, entry: string): void => {
-    const kept = listOf(given.get(name)).filter((other) => !isReplaced || nameOf(other) !== model.name);
-    properties.set(name, [...kept, entry].join(','));
+    const otherEntries = listOf(baseProperties.get(name)).filter(
+      (other) => !isReplaced || nameOf(other) !== template.name,
+    );
+    properties.set(name, [...otherEntries, entry].join(','));
   };
-  const protocols = listOf(given.get('listener.security.protocol.map'));
-  const protocol = lastPartOf(protocols.findLast((entry) => nameOf(entry) === model.name) ?? model.name);
+  const protocols = listOf(baseProperties.get('listener.security.protocol.map'));
+  const protocol = lastPartOf(protocols.findLast((entry) => nameOf(entry) === template.name) ?? template.name);
   append('listeners', `${CONTAINER_LISTENER}://localhost:${port}`);
   append('advertised.listeners', `${CONTAINER_LISTENER}://${CONTAINER_HOST}:${port}`);
   append('listener.security.protocol.map', `${CONTAINER_LISTENER}:${protocol}`);
   const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
-  for (const [name, value] of given) {
-    if (!name.startsWith(prefixOf(model.name))) continue;
-    properties.set(prefixOf(CONTAINER_LISTENER) + name.slice(prefixOf(model.name).length), value);
+  for (const [name, value] of baseProperties) {
+    if (!name.startsWith(prefixOf(template.name))) continue;
+    properties.set(prefixOf(CONTAINER_LISTENER) + name.slice(prefixOf(template.name).length), value);
     if (isReplaced) properties.delete(name);
   }
   return properties;

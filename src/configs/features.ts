@@ -55,7 +55,7 @@ export function featureRanges(
 }
 
 /** Lists the finalised levels outside `ranges` as texts for users; empty when there are none. */
-export function levelsOutside(
+export function unsupportedFeatureLevels(
   ranges: ReadonlyMap<string, VersionRange>,
   finalised: ReadonlyMap<string, number>,
 ): string[] {
@@ -129,9 +129,9 @@ export function isScramSupported(metadataVersion: number): boolean {
  * Finds the metadata.version level of a release (`3.9`, `4.0-IV2`). A release without `-IV` means its last level.
  * Throws RangeError with Kafka's text.
  */
-export function metadataVersionOf(release: string, unstableToo: boolean): number {
+export function metadataVersionOf(release: string, includeUnstable: boolean): number {
   const count = LATEST_METADATA_VERSION - MIN_METADATA_VERSION + 1;
-  const names = unstableToo ? METADATA_VERSION_NAMES : METADATA_VERSION_NAMES.slice(0, count);
+  const names = includeUnstable ? METADATA_VERSION_NAMES : METADATA_VERSION_NAMES.slice(0, count);
   const index = names.findLastIndex((name) => name === release || name.replace(/-IV\d+$/, '') === release);
   if (index >= 0) return index + MIN_METADATA_VERSION;
   throw new RangeError(`Unknown metadata.version '${release}'. Supported metadata.version are: ${names.join(', ')}`);
@@ -150,7 +150,7 @@ export function dependenciesOf(feature: Feature, level: number): Readonly<Record
 }
 
 /** Tells a user how to enable the features that clients need and that are at level 0; undefined when there are none. */
-export function disabledFeaturesAdvice(finalised: ReadonlyMap<string, number>): string | undefined {
+export function disabledFeaturesHint(finalised: ReadonlyMap<string, number>): string | undefined {
   const metadataVersion = finalised.get(METADATA_VERSION) ?? 0;
   const disabled = FEATURES.filter(({ name }) => name !== KRAFT_VERSION && name !== ELR_VERSION).filter(
     (feature) => (finalised.get(feature.name) ?? 0) === 0 && defaultLevel(feature, metadataVersion) > 0,

@@ -119,7 +119,7 @@ export function lenienciesOf(isLikeKafka = false): Leniencies {
 }
 
 /** Removes the defaults that belong to leniencies which are off, so that Kafka's defaults apply. */
-export function defaultsWith(
+export function applicableDefaults(
   leniencies: Leniencies,
   defaults: Iterable<readonly [string, string]>,
 ): Map<string, string> {

@@ -33,22 +33,22 @@ export function metaPropertiesIn(directory: string): Properties | undefined {
  * @param containNodeData whether the split directories contain this node's data. By default only the first is checked,
  *   which has the metadata log.
  */
-export function directoriesAt(
+export function resolveLogDirs(
   path: string,
   cwd: string,
-  holdData = ([first = '']: readonly string[]): boolean => metaPropertiesIn(first) !== undefined,
+  containNodeData = ([first = '']: readonly string[]): boolean => metaPropertiesIn(first) !== undefined,
 ): string[] {
   if (!path.includes(',') || metaPropertiesIn(resolve(cwd, path)) !== undefined) return [path];
   const parts = listOf(path).map((entry) => resolve(cwd, entry));
-  return holdData(parts) ? parts : [path];
+  return containNodeData(parts) ? parts : [path];
 }
 
 /** Does the same for a path that the user has given, which may also be a list such as `/disk1,/disk2`. */
-export function directoriesOfOption(given: string, cwd: string): string[] {
-  const [first, ...others] = listOf(given);
+export function resolveLogDirsOption(optionValue: string, cwd: string): string[] {
+  const [first, ...others] = listOf(optionValue);
   // The name of a directory may also end with a comma.
   const isList = others.length > 0 && others.every(isAbsolute) && !existsSync(resolve(cwd, `${first},`));
-  return isList ? listOf(given).map((entry) => resolve(cwd, entry)) : directoriesAt(given, cwd);
+  return isList ? listOf(optionValue).map((entry) => resolve(cwd, entry)) : resolveLogDirs(optionValue, cwd);
 }
 
 /** False for the directory of a node that has never reached its quorum, or has lost its metadata log. */

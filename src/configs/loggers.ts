@@ -9,7 +9,7 @@ export const LOG_LEVELS: readonly string[] = ['TRACE', 'DEBUG', 'INFO', 'WARN', 
 export const ROOT_LOGGER = 'root';
 
 /** The logger name of each component, as in Apache Kafka. */
-const NAME_BY_PART = {
+const LOGGER_BY_COMPONENT = {
   node: 'kafka.server.BrokerServer',
   listeners: 'kafka.network.SocketServer',
   requests: 'kafka.request.logger',
@@ -24,10 +24,10 @@ const NAME_BY_PART = {
   transactions: 'kafka.coordinator.transaction',
 } as const;
 
-export type LoggingPart = keyof typeof NAME_BY_PART;
+export type LogComponent = keyof typeof LOGGER_BY_COMPONENT;
 
 /** Kafka has a logger for each class. The well-known ones are aliases for their component's logger. */
-const CLASSES_BY_PART: Readonly<Partial<Record<LoggingPart, readonly string[]>>> = {
+const CLASSES_BY_COMPONENT: Readonly<Partial<Record<LogComponent, readonly string[]>>> = {
   node: [
     'kafka.server.ControllerServer',
     'kafka.server.KafkaRaftServer',
@@ -67,31 +67,31 @@ const CLASSES_BY_PART: Readonly<Partial<Record<LoggingPart, readonly string[]>>>
   ),
 };
 
-function classesOf(part: LoggingPart, ...names: string[]): string[] {
-  return names.map((name) => `${NAME_BY_PART[part]}.${name}`);
+function classesOf(component: LogComponent, ...names: string[]): string[] {
+  return names.map((name) => `${LOGGER_BY_COMPONENT[component]}.${name}`);
 }
 
-const PART_NAME_BY_CLASS: ReadonlyMap<string, string> = new Map(
-  Object.entries(CLASSES_BY_PART).flatMap(([part, names]) =>
-    names.map((name) => [name, NAME_BY_PART[part as LoggingPart]]),
+const LOGGER_BY_CLASS: ReadonlyMap<string, string> = new Map(
+  Object.entries(CLASSES_BY_COMPONENT).flatMap(([component, names]) =>
+    names.map((name) => [name, LOGGER_BY_COMPONENT[component as LogComponent]]),
   ),
 );
 
 /** The packages that Kafka's own log4j2.yaml does not name, so that they are no loggers there. */
-const OWN_PACKAGES: readonly string[] = (['logs', 'raft', 'groups', 'shareState', 'transactions'] as const).map(
-  (part) => NAME_BY_PART[part],
+const OTTLA_ONLY_LOGGERS: readonly string[] = (['logs', 'raft', 'groups', 'shareState', 'transactions'] as const).map(
+  (component) => LOGGER_BY_COMPONENT[component],
 );
 
 const LOGGER_NAMES: readonly string[] = [
   ROOT_LOGGER,
   'kafka',
   'org.apache.kafka',
-  ...Object.values(NAME_BY_PART),
-  ...PART_NAME_BY_CLASS.keys(),
+  ...Object.values(LOGGER_BY_COMPONENT),
+  ...LOGGER_BY_CLASS.keys(),
 ];
 
 /** Filters a component's messages by level, and escapes them to prevent log injection. */
-class PartLogger implements Logger {
+class ComponentLogger implements Logger {
   debug: Logger['debug'];
   readonly #output: Logger;
   #levels: readonly string[] = [];
@@ -128,22 +128,22 @@ export class Loggers {
   readonly names: readonly string[];
   readonly #output: Logger;
   readonly #levels: Map<string, string>;
-  readonly #loggers = new Map<string, PartLogger>();
+  readonly #loggers = new Map<string, ComponentLogger>();
 
   /** @param hasPackages the leniency `package-loggers` */
   constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG', hasPackages = true) {
-    this.names = hasPackages ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !OWN_PACKAGES.includes(name));
+    this.names = hasPackages ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !OTTLA_ONLY_LOGGERS.includes(name));
     this.#output = output;
     this.#levels = new Map([[ROOT_LOGGER, rootLevel]]);
   }
 
-  of(part: LoggingPart): Logger {
-    const name = NAME_BY_PART[part];
-    return getOrInsert(this.#loggers, name, () => new PartLogger(this.#output, this.levelOf(name)));
+  of(component: LogComponent): Logger {
+    const name = LOGGER_BY_COMPONENT[component];
+    return getOrInsert(this.#loggers, name, () => new ComponentLogger(this.#output, this.levelOf(name)));
   }
 
-  showInfoOf(parts: readonly LoggingPart[]): void {
-    for (const part of parts) this.setLevel(NAME_BY_PART[part], 'INFO');
+  enableInfo(components: readonly LogComponent[]): void {
+    for (const component of components) this.setLevel(LOGGER_BY_COMPONENT[component], 'INFO');
   }
 
   /** The levels that are set, by the name of the logger. */
@@ -151,16 +151,16 @@ export class Loggers {
     return this.#levels;
   }
 
-  levelOf(anyName: string): string {
-    const name = PART_NAME_BY_CLASS.get(anyName) ?? anyName;
+  levelOf(nameOrAlias: string): string {
+    const name = LOGGER_BY_CLASS.get(nameOrAlias) ?? nameOrAlias;
     return (
       this.#levels.get(name) ?? this.levelOf(name.includes('.') ? name.slice(0, name.lastIndexOf('.')) : ROOT_LOGGER)
     );
   }
 
   /** Sets a level until the node stops. Null removes a logger's own level; the root must keep one. */
-  setLevel(anyName: string, level: string | null): void {
-    const name = PART_NAME_BY_CLASS.get(anyName) ?? anyName;
+  setLevel(nameOrAlias: string, level: string | null): void {
+    const name = LOGGER_BY_CLASS.get(nameOrAlias) ?? nameOrAlias;
     if (level === null) this.#levels.delete(name);
     else this.#levels.set(name, level);
     for (const [other, logger] of this.#loggers) logger.setLevel(this.levelOf(other));

@@ -11,9 +11,9 @@ const NOT_ASCII = /\P{ASCII}/u;
 const BLANK = /[ \t\f]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
 /** A line that looks empty or like a comment, although it begins with an invisible character. */
-const LOOKS_LIKE_NOTHING = /^[\s\p{Cf}\p{Cc}]*(?:[#!]|$)/u;
+const BLANK_OR_COMMENT = /^[\s\p{Cf}\p{Cc}]*(?:[#!]|$)/u;
 /** Characters that turn a name into another one without being seen: other spaces, and the wide forms of `:` and `=`. */
-const HIDDEN_IN_A_NAME = /(?![ \t\f])[\p{Z}\p{Cf}\p{Cc}\uff1a\uff1d]/u;
+const CONFUSABLE_CHARACTER = /(?![ \t\f])[\p{Z}\p{Cf}\p{Cc}\uff1a\uff1d]/u;
 
 /** An entry as it is written, with its escapes. */
 interface Entry {
@@ -66,8 +66,8 @@ function propertiesOf(entries: readonly Entry[], file: string): Properties {
     text.replace(/\\(?:u([0-9a-fA-F]{4})|([\s\S]))/g, (_, hex: string | undefined, char = '') => {
       if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
       if (char !== 'u') return ESCAPES[char] ?? char;
-      const remedy = 'write each backslash of a path or a password twice';
-      throw new TextError(file, 'malformed', `has a malformed \\uxxxx encoding in line ${line}; ${remedy}`);
+      const hint = 'write each backslash of a path or a password twice';
+      throw new TextError(file, 'malformed', `has a malformed \\uxxxx encoding in line ${line}; ${hint}`);
     });
   return new Map(entries.map(({ name, value, line }) => [unescaped(name, line), unescaped(value, line)]));
 }
@@ -86,15 +86,15 @@ export function parseProperties(text: string, file = 'The properties file'): Pro
 function visibleEntries(text: string, file: string): Entry[] {
   // Plain ASCII hides nothing, and the patterns below take long to compile.
   if (!/[^\n\r -~]/.test(text) && !text.includes('\\')) return entriesOf(text);
-  const mark = text.indexOf('\ufeff');
-  if (mark >= 0) {
-    const line = text.slice(0, mark).split(/\r\n|\n|\r/).length;
+  const bomIndex = text.indexOf('\ufeff');
+  if (bomIndex >= 0) {
+    const line = text.slice(0, bomIndex).split(/\r\n|\n|\r/).length;
     const reason = `has a byte order mark inside line ${line}; two files were joined there without a line break`;
     throw new TextError(file, 'malformed', reason);
   }
-  const entries = entriesOf(text).filter(({ name, value }) => !LOOKS_LIKE_NOTHING.test(name + value) || name === '');
+  const entries = entriesOf(text).filter(({ name, value }) => !BLANK_OR_COMMENT.test(name + value) || name === '');
   for (const { name, line } of entries) {
-    const hidden = HIDDEN_IN_A_NAME.exec(name)?.[0];
+    const hidden = CONFUSABLE_CHARACTER.exec(name)?.[0];
     if (hidden === undefined) continue;
     throw new TextError(file, 'malformed', `has ${characterName(hidden)} in the name in line ${line}; type it again`);
   }
@@ -102,7 +102,7 @@ function visibleEntries(text: string, file: string): Entry[] {
 }
 
 /** Says how Apache Kafka, which reads the bytes as ISO 8859-1, would misread a file; undefined when it would not. */
-function misreading(bytes: Buffer, decoded: DecodedText, properties: Properties): string | undefined {
+function encodingWarning(bytes: Buffer, decoded: DecodedText, properties: Properties): string | undefined {
   if (decoded.encoding.startsWith('UTF-16')) return 'is in UTF-16, which Apache Kafka cannot read; save it as UTF-8';
   const text = bytes.toString('latin1');
   if (text === decoded.text) return undefined;
@@ -114,12 +114,12 @@ function misreading(bytes: Buffer, decoded: DecodedText, properties: Properties)
   }
   const misread = [...properties].filter(([name, value]) => inKafka.get(name) !== value);
   const notAscii = misread.find(([name, value]) => NOT_ASCII.test(name + value));
-  const marked = misread.find(
-    ([name, value]) => decoded.hadMark && (!inKafka.has(name) || !NOT_ASCII.test(name + value)),
+  const bomAffected = misread.find(
+    ([name, value]) => decoded.hadBom && (!inKafka.has(name) || !NOT_ASCII.test(name + value)),
   );
-  const texts: string[] = [];
-  if (marked !== undefined) {
-    texts.push(`has a byte order mark, so Apache Kafka would not find ${marked[0]}; save it without the mark`);
+  const warnings: string[] = [];
+  if (bomAffected !== undefined) {
+    warnings.push(`has a byte order mark, so Apache Kafka would not find ${bomAffected[0]}; save it without the mark`);
   }
   if (notAscii !== undefined) {
     const [name, value] = notAscii;
@@ -127,9 +127,9 @@ function misreading(bytes: Buffer, decoded: DecodedText, properties: Properties)
     const character = isSecret ? 'ä' : (NOT_ASCII.exec(name + value)?.[0] ?? '');
     const [read, written] = [Buffer.from(character).toString('latin1'), character.replace(/./gs, unicodeEscape)];
     const example = `${isSecret ? 'for example ' : ''}${character} as ${read}; write ${written}`;
-    texts.push(`has UTF-8 in ${name}. Apache Kafka reads this file as ISO 8859-1, and so ${example}`);
+    warnings.push(`has UTF-8 in ${name}. Apache Kafka reads this file as ISO 8859-1, and so ${example}`);
   }
-  return texts.length === 0 ? undefined : texts.join('. It also ');
+  return warnings.length === 0 ? undefined : warnings.join('. It also ');
 }
 
 export interface PropertiesOptions {
@@ -145,7 +145,7 @@ export interface PropertiesOptions {
 export function decodeProperties(bytes: Buffer, file: string, { warn }: PropertiesOptions = {}): Properties {
   const decoded = decodeTextWithEncoding(bytes, { name: file, invalidUtf8: 'latin1' });
   const properties = propertiesOf(visibleEntries(decoded.text, file), file);
-  const warning = warn && misreading(bytes, decoded, properties);
+  const warning = warn && encodingWarning(bytes, decoded, properties);
   if (warning !== undefined) warn?.(safeLine(`${file} ${warning}`));
   return properties;
 }
@@ -163,9 +163,9 @@ export function readPropertiesFile(path: string, cwd: string, options: Propertie
  * Parses `key=value` options such as `--command-property`. The first `=` separates key and value. Without `=` the value
  * is empty. A later option replaces an earlier one.
  */
-export function parseKeyValues(texts: readonly string[]): Properties {
+export function parseKeyValues(warnings: readonly string[]): Properties {
   const properties: Properties = new Map();
-  for (const text of texts) {
+  for (const text of warnings) {
     const at = text.indexOf('=');
     properties.set(at < 0 ? text : text.slice(0, at), at < 0 ? '' : text.slice(at + 1));
   }

@@ -114,13 +114,13 @@ export const DEFAULT_LOG_CONFIG = Object.fromEntries(
 ) as LogConfig;
 
 /** Compares a requested value with the normalized form that a broker returns. */
-export function isSameTopicConfig(name: string, wanted: string, found: string | null | undefined): boolean {
+export function isSameTopicConfig(name: string, expected: string, actual: string | null | undefined): boolean {
   const type = TOPIC_TABLE.get(name)?.type;
-  if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
+  if (expected === actual || type === undefined || actual === null || actual === undefined) return expected === actual;
   // Kafka drops the repeats in a list.
   const textOf = (text: string): string => String([...new Set([parseConfig(name, text, type)].flat())]);
   try {
-    return textOf(wanted) === textOf(found);
+    return textOf(expected) === textOf(actual);
   } catch {
     return false;
   }

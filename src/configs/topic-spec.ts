@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { splitConfigPairs } from '../base/text/lists.ts';
-import { configProblem, configRemarks, plainValue } from '../base/text/plain-value.ts';
+import { explainConfigValue, normalizeConfigValue, validateConfigValue } from '../base/text/plain-value.ts';
 
 /** A topic to create before the broker is ready. */
 export interface TopicSpec {
@@ -18,19 +18,19 @@ export interface TopicSpec {
  * invalid part and its value.
  * @param label names the input in error messages
  */
-export function parseTopicSpec(text: string, what = '--topic'): TopicSpec {
+export function parseTopicSpec(text: string, label = '--topic'): TopicSpec {
   const [name = '', partitions = '', replicationFactor = '', ...rest] = text.split(':');
   if (name === '')
-    throw new RangeError(`${what} needs a name in front of the first colon, received ${JSON.stringify(text)}`);
+    throw new RangeError(`${label} needs a name in front of the first colon, received ${JSON.stringify(text)}`);
   return {
     name,
-    ...(partitions === '' ? {} : { partitions: count('PARTITIONS', partitions, `${what} ${text}`) }),
-    ...(replicationFactor === '' ? {} : { replicationFactor: count('RF', replicationFactor, `${what} ${text}`) }),
-    configs: parseConfigs(rest.join(':'), `${what} ${text}`),
+    ...(partitions === '' ? {} : { partitions: parseCount('PARTITIONS', partitions, `${label} ${text}`) }),
+    ...(replicationFactor === '' ? {} : { replicationFactor: parseCount('RF', replicationFactor, `${label} ${text}`) }),
+    configs: parseConfigs(rest.join(':'), `${label} ${text}`),
   };
 }
 
-function count(part: string, value: string, text: string): number {
+function parseCount(part: string, value: string, text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(value)) {
     throw new RangeError(`${part} of ${text} must be a whole number from 1, received ${JSON.stringify(value)}`);
   }
@@ -58,14 +58,14 @@ function parseConfigs(text: string, spec: string): Record<string, string> {
 }
 
 /** Converts values with units, such as `retention.ms=7d`, to Kafka's raw values. Throws KafkaError INVALID_CONFIG. */
-export function plainConfigs(configs: object, warn: (warning: string) => void): Record<string, string> {
-  const plain = Object.entries(configs).map(([name, value]) => {
+export function normalizeConfigs(configs: object, warn: (warning: string) => void): Record<string, string> {
+  const entries = Object.entries(configs).map(([name, value]) => {
     const text = String(value);
-    const problem = configProblem(name, text);
+    const problem = validateConfigValue(name, text);
     if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `Invalid value ${safeLine(text)}: ${problem}`);
-    const { warning } = configRemarks(name, text);
+    const { warning } = explainConfigValue(name, text);
     if (warning !== undefined) warn(warning);
-    return [name, plainValue(name, text)];
+    return [name, normalizeConfigValue(name, text)];
   });
-  return Object.fromEntries(plain);
+  return Object.fromEntries(entries);
 }

@@ -2,7 +2,7 @@
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { parseIsoDuration } from '../base/text/durations.ts';
-import { type ConfigCheck, type ConfigValue, invalidConfig, oneOf, shownValue } from './config-definition.ts';
+import { type ConfigCheck, type ConfigValue, formatConfigValue, invalidConfig, oneOf } from './config-definition.ts';
 
 function number(name: string, value: ConfigValue | null): number {
   if (typeof value === 'number') return value;
@@ -11,7 +11,8 @@ function number(name: string, value: ConfigValue | null): number {
 
 export function atLeast(min: number): ConfigCheck {
   return (name, value, type) => {
-    if (number(name, value) < min) throw invalidConfig(name, shownValue(value, type), `Value must be at least ${min}`);
+    if (number(name, value) < min)
+      throw invalidConfig(name, formatConfigValue(value, type), `Value must be at least ${min}`);
   };
 }
 
@@ -20,7 +21,7 @@ export function between(min: number, max: number): ConfigCheck {
   return (name, value, type) => {
     checkMin(name, value, type);
     if (number(name, value) > max) {
-      throw invalidConfig(name, shownValue(value, type), `Value must be no more than ${max}`);
+      throw invalidConfig(name, formatConfigValue(value, type), `Value must be no more than ${max}`);
     }
   };
 }
@@ -29,7 +30,7 @@ export function between(min: number, max: number): ConfigCheck {
 export const gzipLevel: ConfigCheck = (name, value, type) => {
   const level = number(name, value);
   if (level !== -1 && (level < 1 || level > 9)) {
-    throw invalidConfig(name, shownValue(value, type), 'Value must be between 1 and 9 or equal to -1');
+    throw invalidConfig(name, formatConfigValue(value, type), 'Value must be between 1 and 9 or equal to -1');
   }
 };
 
@@ -43,7 +44,8 @@ export function oneOfIgnoringCase(...valid: string[]): ConfigCheck {
 
 function checkList(name: string, value: ConfigValue | null, valid: readonly string[], isEmptyAllowed: boolean): void {
   if (value === null || typeof value !== 'object') return;
-  const configError = (why: string): KafkaError => new KafkaError('INVALID_CONFIG', `Configuration '${name}' ${why}`);
+  const configError = (reason: string): KafkaError =>
+    new KafkaError('INVALID_CONFIG', `Configuration '${name}' ${reason}`);
   if (!isEmptyAllowed && value.length === 0) {
     const allowed = valid.length === 0 ? 'any non-empty value' : `[${valid.join(', ')}]`;
     throw configError(`must not be empty. Valid values include: ${allowed}`);
@@ -105,7 +107,7 @@ export const throttledReplicas: ConfigCheck = (name, value, type) => {
   if (pairs.join('') === '*' || pairs.every((pair) => THROTTLED_REPLICA.test(pair))) return;
   throw invalidConfig(
     name,
-    shownValue(value, type),
+    formatConfigValue(value, type),
     `${name} must be the literal '*' or a list of replicas in the following format: ` +
       '[partitionId]:[brokerId],[partitionId]:[brokerId],...',
   );

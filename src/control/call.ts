@@ -6,7 +6,7 @@ import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
 import { objectOf } from './fields.ts';
-import { shown, unknownOption } from './options.ts';
+import { formatInput, unknownOption } from './options.ts';
 import type { Session } from './session.ts';
 
 /** The fields of a call, by name. */
@@ -26,7 +26,7 @@ export interface Call<F extends Fields = Fields, Output = unknown> {
    * True when the call destroys data or disrupts clients. Over HTTP, a persistent broker rejects it unless it was
    * enabled at startup.
    */
-  readonly disturbs: boolean;
+  readonly isDisruptive: boolean;
   readonly fields: F;
   /** The schema of the result, for openapi.json. The result is a JSON-serializable object. */
   readonly output: v.GenericSchema<unknown, Output>;
@@ -36,7 +36,7 @@ export interface Call<F extends Fields = Fields, Output = unknown> {
    */
   readonly exactFields?: (body: string) => Readonly<Record<string, unknown>>;
   /** Widens the body in openapi.json by the forms that `exactFields` accepts. */
-  readonly bodySchema?: (ofFields: JsonSchema) => JsonSchema;
+  readonly bodySchema?: (fieldsSchema: JsonSchema) => JsonSchema;
   /** Throws KafkaError. */
   run(session: Session, input: InputOf<F>): Promise<Output>;
 }
@@ -50,27 +50,32 @@ export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Cal
  * Validates user input. Throws KafkaError INVALID_REQUEST, naming the first invalid field. A schema's message must
  * complete "FIELD must be"; `fields.ts` has such schemas.
  */
-export function checkFields<F extends Fields>(what: string, fields: F, input: unknown, show = shown): InputOf<F> {
+export function checkFields<F extends Fields>(
+  callName: string,
+  fields: F,
+  input: unknown,
+  formatValue = formatInput,
+): InputOf<F> {
   const { issues, output } = v.safeParse(objectOf(fields), input);
   if (issues === undefined) return output;
   // A misspelled field is reported as both unknown and missing; unknown gives the better hint.
   const issue: v.GenericIssue =
     issues.find(({ type, expected }) => type === 'strict_object' && expected === 'never') ?? issues[0];
-  throw new KafkaError('INVALID_REQUEST', issueText(what, fields, issue, show));
+  throw new KafkaError('INVALID_REQUEST', issueText(callName, fields, issue, formatValue));
 }
 
 function issueText(
-  what: string,
+  callName: string,
   fields: Fields,
   { path, message, expected, input }: v.GenericIssue,
-  show: typeof shown,
+  formatValue: typeof formatInput,
 ): string {
   const keys = (path ?? []).map(({ key }) => key);
   const nameOf = (parts: readonly unknown[]): string =>
     parts.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${key}`)).join('');
-  const owner = nameOf(keys.slice(0, -1)) || what;
+  const owner = nameOf(keys.slice(0, -1)) || callName;
   if (path?.at(-1)?.origin !== 'key')
-    return `${nameOf(keys) || `the argument of ${what}`} must be ${message}, received ${show(input)}`;
+    return `${nameOf(keys) || `the argument of ${callName}`} must be ${message}, received ${formatValue(input)}`;
   if (expected !== 'never') return `${owner} needs the field ${keys.at(-1)}`;
   const known = Object.keys(entriesAt({ entries: fields }, keys.slice(0, -1)));
   return unknownOption(owner, { [String(keys.at(-1))]: true }, known) ?? '';

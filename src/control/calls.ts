@@ -7,16 +7,16 @@ import { NODE_CALLS } from './nodes.ts';
 import { RECORD_CALLS } from './records/calls.ts';
 import { SEED_CALLS } from './seeds/calls.ts';
 import type { Session } from './session.ts';
-import { STATE_CALLS } from './state-calls.ts';
-import { RETURN_CALLS } from './states/calls.ts';
+import { BROKER_CALLS } from './state-calls.ts';
+import { SNAPSHOT_CALLS } from './states/calls.ts';
 import { TOPIC_CALLS } from './topics.ts';
 
 export const CALLS = {
   ...TOPIC_CALLS,
   ...RECORD_CALLS,
   ...SEED_CALLS,
-  ...STATE_CALLS,
-  ...RETURN_CALLS,
+  ...BROKER_CALLS,
+  ...SNAPSHOT_CALLS,
   ...FAULT_CALLS,
   ...NODE_CALLS,
   ...FORCE_CALLS,

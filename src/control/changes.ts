@@ -5,18 +5,18 @@ import { causesOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { addPartitions, type ConfigChanges, type PartitionCounts, setConfigs } from '../operations/alter-steps.ts';
-import { planDeletionOfGroups } from '../operations/delete-groups.ts';
-import { planDeletionOf } from '../operations/delete-topics.ts';
-import { topicsAt } from '../operations/facts.ts';
-import { type ChangeFailure, type Ending, reportOf, throwUnlessDone } from '../operations/outcome.ts';
+import { planCheckedGroupDeletion } from '../operations/delete-groups.ts';
+import { planCheckedTopicDeletion } from '../operations/delete-topics.ts';
+import { fetchTopics } from '../operations/facts.ts';
+import { type ChangeFailure, type ItemResult, resourceReport, throwUnlessDone } from '../operations/outcome.ts';
 import type { Session } from './session.ts';
 
 /**
  * Runs a call that changes one topic, and adds an `outcome` to its error. An error without one was thrown by
  * validation.
  */
-export function withOutcome<T>(session: Session, work: (client: KafkaClient) => Promise<T>): Promise<T> {
-  return session.withClient(work).catch((error: unknown) => {
+export function withOutcome<T>(session: Session, action: (client: KafkaClient) => Promise<T>): Promise<T> {
+  return session.withClient(action).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
     const [outcome] = causesOf(error).flatMap((cause) =>
       cause instanceof KafkaError && 'outcome' in cause ? cause.outcome : [],
@@ -30,38 +30,38 @@ export type TopicIds = ReadonlyMap<string, string>;
 
 /** The ids of the named topics that exist. Also refreshes the client's metadata for them. */
 export async function topicIdsOf(client: KafkaClient, names: readonly string[]): Promise<TopicIds> {
-  return new Map(Array.from(await topicsAt(client, names), ([name, { id }]) => [name, id]));
+  return new Map(Array.from(await fetchTopics(client, names), ([name, { id }]) => [name, id]));
 }
 
 /** Ignores topics that do not exist. */
-export async function deleteEverywhere(client: KafkaClient, names: readonly string[]): Promise<void> {
-  await deleteByIds(client, await topicIdsOf(client, names));
+export async function deleteTopicsAndWait(client: KafkaClient, names: readonly string[]): Promise<void> {
+  await deleteTopicsById(client, await topicIdsOf(client, names));
 }
 
 /** Deletes by id, because a topic can be recreated under the same name at any time, for example by auto-creation. */
-export async function deleteByIds(client: KafkaClient, topics: TopicIds): Promise<void> {
+export async function deleteTopicsById(client: KafkaClient, topics: TopicIds): Promise<void> {
   const items = Array.from(topics, ([name, id]) => ({ name, id }));
-  throwUnlessDone(await planDeletionOf({ client }, items, true).apply());
+  throwUnlessDone(await planCheckedTopicDeletion({ client }, items, true).apply());
 }
 
 function throwUnlessChanged(
   client: KafkaClient,
-  endings: ReadonlyMap<string, Ending>,
+  results: ReadonlyMap<string, ItemResult>,
   isAccepted?: (failure: ChangeFailure) => boolean,
 ): void {
   throwUnlessDone(
-    Array.from(endings, ([name, ending]) => reportOf({ client }, 'topic', name, 'changed', ending)),
+    Array.from(results, ([name, result]) => resourceReport({ client }, 'topic', name, 'changed', result)),
     isAccepted,
   );
 }
 
 /** Ignores topics that no longer exist. */
-export async function alterEverywhere(client: KafkaClient, changes: ConfigChanges): Promise<void> {
+export async function alterConfigsAndWait(client: KafkaClient, changes: ConfigChanges): Promise<void> {
   const isGone = ({ errorName }: ChangeFailure): boolean => errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
   throwUnlessChanged(client, await setConfigs({ client }, changes), isGone);
 }
 
-export async function growEverywhere(client: KafkaClient, counts: PartitionCounts): Promise<void> {
+export async function addPartitionsAndWait(client: KafkaClient, counts: PartitionCounts): Promise<void> {
   throwUnlessChanged(client, await addPartitions({ client }, counts));
 }
 
@@ -69,7 +69,7 @@ export async function growEverywhere(client: KafkaClient, counts: PartitionCount
 export async function deleteEmptyGroups(client: KafkaClient, ids: readonly string[]): Promise<void> {
   const items = ids.map((name) => ({ name }));
   throwUnlessDone(
-    await planDeletionOfGroups({ client }, items, true).apply(),
+    await planCheckedGroupDeletion({ client }, items, true).apply(),
     ({ errorName }) => errorName === 'NON_EMPTY_GROUP',
   );
 }

@@ -4,18 +4,18 @@ import { listGroups } from '../client/admin/groups/list-groups.ts';
 import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
-import { deleteEmptyGroups, deleteEverywhere } from './changes.ts';
-import { checkOptions, shown } from './options.ts';
-import { FullDiskError, fullDisks, makeRoom } from './records/full-disks.ts';
-import { removeOwnRecords, removeRecords } from './records/removal.ts';
-import { dropPending } from './seeds/keeping/pending.ts';
+import { deleteEmptyGroups, deleteTopicsAndWait } from './changes.ts';
+import { checkOptions, formatInput } from './options.ts';
+import { FullDiskError, findFullDisks, freeDiskSpace } from './records/full-disks.ts';
+import { removeOwnedRecords, removeRecords } from './records/removal.ts';
+import { removePendingMarker } from './seeds/keeping/pending.ts';
 import type { Session } from './session.ts';
-import { inTurn } from './turns.ts';
-import { abortOwnTransactions, clearOwnGroups } from './use/own-groups.ts';
-import { notWithRealKafka } from './use/refusal.ts';
+import { withClusterLock } from './turns.ts';
+import { abortOwnedTransactions, clearOwnedGroups } from './use/own-groups.ts';
+import { needsOttlaBrokerError } from './use/refusal.ts';
 
 /** A cluster needs up to 9 s to notice a killed broker, and then its partitions and groups move. */
-const PATIENTLY = { timeoutMs: 30_000 };
+const FAILOVER_TIMEOUT = { timeoutMs: 30_000 };
 
 /** Options of `clear`. */
 export interface ClearOptions {
@@ -29,14 +29,14 @@ export interface ClearOptions {
 }
 
 /** Throws KafkaError INVALID_REQUEST for wrong arguments of `clear`. */
-export function checkClear(options: ClearOptions): void {
+export function checkClearOptions(options: ClearOptions): void {
   if (typeof options !== 'object') {
     const problem = `clear affects all topics and takes only { schemas, reseed }, received ${JSON.stringify(options)}`;
     throw new KafkaError('INVALID_REQUEST', problem);
   }
   checkOptions('clear', options, ['schemas', 'reseed']);
   if (typeof (options.reseed ?? false) !== 'boolean')
-    throw new KafkaError('INVALID_REQUEST', `reseed must be true or false, received ${shown(options.reseed)}`);
+    throw new KafkaError('INVALID_REQUEST', `reseed must be true or false, received ${formatInput(options.reseed)}`);
 }
 
 /**
@@ -46,20 +46,20 @@ export function checkClear(options: ClearOptions): void {
  */
 export async function clear(session: Session, options: ClearOptions): Promise<void> {
   session.checkOpen();
-  const { use } = session.target;
-  if (use !== undefined && options.schemas) throw notWithRealKafka(use, 'clearing the schemas');
-  await inTurn(session, async () => {
+  const { external } = session.target;
+  if (external !== undefined && options.schemas) throw needsOttlaBrokerError(external, 'clearing the schemas');
+  await withClusterLock(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
     // Keeps the doctor from reporting the deleted records or the seeded offsets against a test.
-    if (use === undefined) await forgetEverywhere(session);
+    if (external === undefined) await clearFaultsAndDiagnostics(session);
     // A restart must not resume the pending seeds of an earlier call.
-    dropPending(session.target);
+    removePendingMarker(session.target);
   });
 }
 
 /** A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any. */
-async function forgetEverywhere({ target }: Session): Promise<void> {
+async function clearFaultsAndDiagnostics({ target }: Session): Promise<void> {
   await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
 }
 
@@ -70,21 +70,21 @@ export async function clearWith(
   { schemas, keepsFaults = false }: ClearOptions & { readonly keepsFaults?: boolean },
 ): Promise<void> {
   const { target } = session;
-  if (target.use !== undefined) {
-    await abortOwnTransactions(client, target, target.use);
-    await Promise.all([removeOwnRecords(session), clearOwnGroups(client, target, target.use)]);
+  if (target.external !== undefined) {
+    await abortOwnedTransactions(client, target, target.external);
+    await Promise.all([removeOwnedRecords(session), clearOwnedGroups(client, target, target.external)]);
     return;
   }
-  const [disks] = await Promise.all([fullDisks(session), keepsFaults || forgetEverywhere(session)]);
-  await makeRoom(session, disks);
+  const [disks] = await Promise.all([findFullDisks(session), keepsFaults || clearFaultsAndDiagnostics(session)]);
+  await freeDiskSpace(session, disks);
   try {
     // This queries every broker, so it also waits until the cluster has detected a killed one.
     await abortTransactions(client);
     // The Schema Registry detects that its topic was recreated, and resets.
-    const clearSchemas = deleteEverywhere(client, schemas ? [SCHEMAS_TOPIC] : []);
+    const clearSchemas = deleteTopicsAndWait(client, schemas ? [SCHEMAS_TOPIC] : []);
     await Promise.all([removeRecords(session, client), clearGroups(client), clearSchemas]);
   } catch (error) {
-    const stillFull = await fullDisks(session, disks);
+    const stillFull = await findFullDisks(session, disks);
     if (!(error instanceof KafkaError) || stillFull.length === 0) throw error;
     throw new FullDiskError('not everything is cleared', stillFull, error);
   }
@@ -92,13 +92,13 @@ export async function clearWith(
 
 /** A transaction that a test has left open would hide all records of the next test from read_committed consumers. Returns the ids. */
 export async function abortTransactions(client: KafkaClient): Promise<string[]> {
-  const ids = await transactionalIds(client, { states: ['Ongoing'], ...PATIENTLY });
+  const ids = await transactionalIds(client, { states: ['Ongoing'], ...FAILOVER_TIMEOUT });
   if (ids.length > 0) throwFirst([...(await fenceProducers(client, ids)).values()]);
   return ids;
 }
 
 async function clearGroups(client: KafkaClient): Promise<void> {
-  const { groups, errors } = await listGroups(client, { states: ['Empty'], ...PATIENTLY });
+  const { groups, errors } = await listGroups(client, { states: ['Empty'], ...FAILOVER_TIMEOUT });
   throwFirst(errors);
   await deleteEmptyGroups(
     client,

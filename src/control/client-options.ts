@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { KafkaError } from '../base/kafka-error.ts';
 import { clientProperties, librdkafkaProperties } from '../security/setup/client-settings.ts';
-import type { Target } from './target.ts';
+import type { TestCluster } from './target.ts';
 
 /** The bootstrap servers, credentials and CA certificate, in the forms that clients take. */
 export interface ClientOptions {
@@ -21,8 +21,8 @@ export interface ClientOptions {
 }
 
 /** Throws KafkaError INVALID_REQUEST for an unknown user. */
-export function clientOptionsOf(target: Target, userName?: string): ClientOptions {
-  const { bootstrapServers, access } = target.forClients();
+export function clientOptionsOf(target: TestCluster, userName?: string): ClientOptions {
+  const { bootstrapServers, access } = target.connectionInfo();
   const user = userName === undefined ? access.users[0] : access.users.find(({ name }) => name === userName);
   if (userName !== undefined && user === undefined) {
     const known = access.users.map(({ name }) => name).join(', ') || 'none';
@@ -31,12 +31,12 @@ export function clientOptionsOf(target: Target, userName?: string): ClientOption
       `there is no user ${JSON.stringify(userName)}; the option users has ${known}`,
     );
   }
-  const own = { ...access, users: user === undefined ? [] : [user] };
+  const userOnlyAccess = { ...access, users: user === undefined ? [] : [user] };
   const { caFile, tls } = access;
   const ca = caFile === undefined ? undefined : readFileSync(caFile, 'utf8');
   // An external cluster may support only the configured mechanism.
-  const given = target.use?.properties;
-  const mechanism = given?.get('sasl.mechanism');
+  const externalProperties = target.external?.properties;
+  const mechanism = externalProperties?.get('sasl.mechanism');
   const kafkajsMechanism = (mechanism?.toLowerCase() ?? 'scram-sha-512') as 'scram-sha-512';
   return {
     kafkajs: {
@@ -46,10 +46,12 @@ export function clientOptionsOf(target: Target, userName?: string): ClientOption
     },
     librdkafka: {
       'bootstrap.servers': bootstrapServers,
-      ...librdkafkaProperties(own),
+      ...librdkafkaProperties(userOnlyAccess),
       ...(user && mechanism && { 'sasl.mechanisms': mechanism }),
     },
-    properties: given ? Object.fromEntries(given) : { 'bootstrap.servers': bootstrapServers, ...clientProperties(own) },
+    properties: externalProperties
+      ? Object.fromEntries(externalProperties)
+      : { 'bootstrap.servers': bootstrapServers, ...clientProperties(userOnlyAccess) },
     ca,
     caFile,
   };

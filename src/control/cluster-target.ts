@@ -1,15 +1,15 @@
 import { KafkaClient } from '../client/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { readPermission } from '../cluster/control-permission.ts';
+import { readTestApiPermission } from '../cluster/control-permission.ts';
 import type { ClusterNode, NodeControl } from '../cluster/node-control.ts';
 import { userAccess } from '../cluster/security/access.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import { clientProperties } from '../security/setup/client-settings.ts';
 import { remoteBroker } from './remote.ts';
-import type { Target } from './target.ts';
+import type { TestCluster } from './target.ts';
 
 /** The TestCluster for the process that owns the cluster's nodes. It authenticates as the first user. */
-export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
+export function launchedTestCluster(cluster: Cluster, nodes: NodeControl): TestCluster {
   const running = (): ClusterNode[] =>
     nodes.nodes.filter(({ port, state }) => port !== undefined && state === 'running');
   const properties = (): [string, string][] => [
@@ -30,19 +30,19 @@ export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
   return {
     kind: 'cluster',
     nodes,
-    cuts: cluster.cuts,
+    networkPartitions: cluster.networkPartitions,
     idleSinceMs: cluster.idleSinceMs,
-    forClients: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
+    connectionInfo: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
     clientProperties: properties,
-    folder: () => cluster.layout.directory,
+    directory: () => cluster.layout.directory,
     brokers() {
-      const { key } = readPermission(cluster.layout) ?? {};
+      const { key } = readTestApiPermission(cluster.layout) ?? {};
       return running().map(({ id, host, port = 0 }) => {
-        const reach = async () => {
+        const resolveEndpoint = async () => {
           route ??= findRoute();
           return { address: { host, port }, route: await route, clock: cluster.clock };
         };
-        return remoteBroker(id, reach, key);
+        return remoteBroker(id, resolveEndpoint, key);
       });
     },
   };

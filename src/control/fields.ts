@@ -10,59 +10,65 @@ const MAX_NAME_LENGTH = 32_767;
 const MAX_INT32 = 0x7fffffff;
 
 /** A name that is not empty. */
-export function name(meaning: string): v.GenericSchema<string> {
+export function name(description: string): v.GenericSchema<string> {
   const message = `a string of 1 to ${MAX_NAME_LENGTH} characters`;
   return v.pipe(
     v.string('a string'),
     v.minLength(1, message),
     v.maxLength(MAX_NAME_LENGTH, message),
-    v.description(meaning),
+    v.description(description),
   );
 }
 
-export function wholeNumber(meaning: string, min = 0, max = MAX_INT32): v.GenericSchema<number> {
+export function integerField(description: string, min = 0, max = MAX_INT32): v.GenericSchema<number> {
   const kind = `a whole number, ${min} or more`;
   const range = v.maxValue<number, number, string>(max, `a whole number from ${min} to ${max}`);
-  return v.pipe(v.number(kind), v.integer(kind), v.minValue(min, kind), range, v.description(meaning));
+  return v.pipe(v.number(kind), v.integer(kind), v.minValue(min, kind), range, v.description(description));
 }
 
-export function flag(meaning: string): v.GenericSchema<boolean> {
-  return v.pipe(v.boolean('true or false'), v.description(meaning));
+export function flag(description: string): v.GenericSchema<boolean> {
+  return v.pipe(v.boolean('true or false'), v.description(description));
 }
 
-export function oneOf<const Word extends string>(meaning: string, words: readonly Word[]): v.GenericSchema<Word> {
-  return v.pipe(v.picklist(words, `one of ${words.join(', ')}`), v.description(meaning));
+export function oneOf<const Choice extends string>(
+  description: string,
+  choices: readonly Choice[],
+): v.GenericSchema<Choice> {
+  return v.pipe(v.picklist(choices, `one of ${choices.join(', ')}`), v.description(description));
 }
 
 export function listOf<Input, Output>(
-  meaning: string,
+  description: string,
   item: v.GenericSchema<Input, Output>,
 ): v.GenericSchema<Input[], Output[]> {
-  return v.pipe(v.array(item, 'a list'), v.description(meaning));
+  return v.pipe(v.array(item, 'a list'), v.description(description));
 }
 
 /** valibot accepts an array as an object. */
-function refusingLists<Schema extends v.GenericSchema & { readonly message: string }>(schema: Schema): Schema {
-  const refusal = v.never(schema.message);
+function rejectingArrays<Schema extends v.GenericSchema & { readonly message: string }>(schema: Schema): Schema {
+  const neverSchema = v.never(schema.message);
   const run: v.GenericSchema['~run'] = (dataset, config) =>
-    (Array.isArray(dataset.value) ? refusal : schema)['~run'](dataset, config);
+    (Array.isArray(dataset.value) ? neverSchema : schema)['~run'](dataset, config);
   return { ...schema, '~run': run };
 }
 
 /** An object with exactly these fields. */
 export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSchema<F, string> {
-  return refusingLists(v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`));
+  return rejectingArrays(v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`));
 }
 
 /** An object with arbitrary keys. */
-export function mapOf<Value>(meaning: string, value: v.GenericSchema<Value>): v.GenericSchema<Record<string, Value>> {
-  return v.pipe(refusingLists(v.record(v.string(), value, 'an object')), v.description(meaning));
+export function mapOf<Value>(
+  description: string,
+  value: v.GenericSchema<Value>,
+): v.GenericSchema<Record<string, Value>> {
+  return v.pipe(rejectingArrays(v.record(v.string(), value, 'an object')), v.description(description));
 }
 
-export const timeoutMs = v.optional(wholeNumber('The timeout of the wait.'), DEFAULT_TIMEOUT_MS);
+export const timeoutMs = v.optional(integerField('The timeout of the wait.'), DEFAULT_TIMEOUT_MS);
 
 /** The result of a call that only has an effect. */
-export const nothing = v.object({});
+export const emptyResult = v.object({});
 
 /** A result field that is present only when the input was ambiguous. */
 export const WARNINGS = v.optional(

@@ -4,9 +4,9 @@ import type { Finding } from '../doctor/types.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
 import type { Session } from './session.ts';
 
-const PATIENCE_MS = 10_000;
+const FINDINGS_TIMEOUT_MS = 10_000;
 /** The problems of clients that are rejections. The doctor's rules have the same names. */
-const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
+const REJECTION_KINDS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'tls-client',
   'missing-login',
   'needless-login',
@@ -16,7 +16,7 @@ const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
 ]);
 
 /** Replaces the findings of a broker that does not respond in time. */
-export const SILENT_DOCTOR: Finding = {
+export const DOCTOR_TIMEOUT_FINDING: Finding = {
   rule: 'not-examined',
   severity: 'note',
   about: {},
@@ -26,18 +26,19 @@ export const SILENT_DOCTOR: Finding = {
 };
 
 /** The doctor findings of all running brokers, deduplicated. */
-export async function findings(session: Session, patienceMs = PATIENCE_MS): Promise<Finding[]> {
+export async function findings(session: Session, timeoutMs = FINDINGS_TIMEOUT_MS): Promise<Finding[]> {
   const { target, clock } = session;
-  let giveUp = (): void => {};
-  const none = new Promise<readonly Finding[]>((resolve) => {
-    giveUp = () => resolve([SILENT_DOCTOR]);
+  let abort = (): void => {};
+  const timedOut = new Promise<readonly Finding[]>((resolve) => {
+    abort = () => resolve([DOCTOR_TIMEOUT_FINDING]);
   });
-  const doctors = target.examine === undefined ? target.brokers() : [{ findings: target.examine }];
-  const timer = clock.schedule(patienceMs, giveUp);
-  const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => [SILENT_DOCTOR]), none])));
-  const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
+  const doctors = target.diagnose === undefined ? target.brokers() : [{ findings: target.diagnose }];
+  const timer = clock.schedule(timeoutMs, abort);
+  const queryAll = () =>
+    Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => [DOCTOR_TIMEOUT_FINDING]), timedOut])));
+  const found = await session.using({ close: abort }, queryAll).finally(() => timer.cancel());
   // Every broker reports the status of every group, at slightly different times, so the messages can differ.
-  const keyOf = (it: Finding): string => (isVerdict(it) ? `${it.rule} ${it.about.group}` : it.sentence);
+  const keyOf = (it: Finding): string => (isGroupStatusFinding(it) ? `${it.rule} ${it.about.group}` : it.sentence);
   return [...new Map(found.flat().map((finding) => [keyOf(finding), finding])).values()];
 }
 
@@ -46,24 +47,24 @@ export function isAboutMissedRecords({ rule }: Finding): boolean {
   return ['records-skipped', 'records-deleted-unread', 'records-dropped', 'shared-client-id'].includes(rule);
 }
 
-export function isVerdict({ rule, about }: Finding): boolean {
+export function isGroupStatusFinding({ rule, about }: Finding): boolean {
   return STATUS_RULE_NAMES.has(rule) && about.group !== undefined;
 }
 
-export function isRefusal({ rule }: Finding): boolean {
-  return REFUSALS.has(rule);
+export function isRejectionFinding({ rule }: Finding): boolean {
+  return REJECTION_KINDS.has(rule);
 }
 
 /**
  * One message per rejected client, newest last. A single broker reports those since `clear`; for a cluster they come
  * from the findings.
  */
-export async function refusalsAmong({ target }: Session, found: readonly Finding[]): Promise<string[]> {
-  if (target.kind === 'cluster') return found.filter(isRefusal).map(({ sentence }) => sentence);
+export async function rejectionMessages({ target }: Session, found: readonly Finding[]): Promise<string[]> {
+  if (target.kind === 'cluster') return found.filter(isRejectionFinding).map(({ sentence }) => sentence);
   const problems = await Promise.all(target.brokers().map(({ operations }) => operations.clientProblems()));
-  return problems.flat().flatMap(({ kind, sentence }) => (REFUSALS.has(kind) ? sentence : []));
+  return problems.flat().flatMap(({ kind, sentence }) => (REJECTION_KINDS.has(kind) ? sentence : []));
 }
 
-export async function refusals(session: Session): Promise<string[]> {
-  return refusalsAmong(session, session.target.kind === 'cluster' ? await findings(session) : []);
+export async function listRejections(session: Session): Promise<string[]> {
+  return rejectionMessages(session, session.target.kind === 'cluster' ? await findings(session) : []);
 }

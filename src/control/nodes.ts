@@ -1,12 +1,12 @@
 /** The test API calls that list, stop, start and partition the nodes of a local cluster. */
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
-import type { NodeControl, NodeVerb } from '../cluster/node-control.ts';
+import type { NodeAction, NodeControl } from '../cluster/node-control.ts';
 import { defineCall } from './call.ts';
-import { listOf, oneOf, wholeNumber } from './fields.ts';
+import { integerField, listOf, oneOf } from './fields.ts';
 import type { Session } from './session.ts';
 
-const nodeId = wholeNumber('The id of a node.');
+const nodeId = integerField('The id of a node.');
 
 const output = v.object({
   nodes: v.array(
@@ -15,10 +15,10 @@ const output = v.object({
       roles: v.array(oneOf('A role of the node.', ['broker', 'controller'])),
       state: oneOf('The state of its process.', ['running', 'paused', 'stopped']),
       host: v.string(),
-      port: v.optional(wholeNumber('The port for clients; none on a node that is only a controller.')),
-      controllerPort: v.optional(wholeNumber('None on a node that is only a broker.')),
+      port: v.optional(integerField('The port for clients; none on a node that is only a controller.')),
+      controllerPort: v.optional(integerField('None on a node that is only a broker.')),
       rack: v.optional(v.string()),
-      pid: v.optional(wholeNumber('None when the node is stopped.')),
+      pid: v.optional(integerField('None when the node is stopped.')),
       dataDir: v.string(),
       logFile: v.string(),
     }),
@@ -26,7 +26,7 @@ const output = v.object({
 });
 
 /** Applies a change, and returns the resulting node states. */
-async function changing(
+async function applyAndListNodes(
   { target }: Session,
   change: (control: NodeControl) => unknown,
 ): Promise<v.InferOutput<typeof output>> {
@@ -43,15 +43,15 @@ async function changing(
   return { nodes: target.nodes.nodes.map((node) => ({ ...node, roles: [...node.roles] })) };
 }
 
-function nodeCall(verb: NodeVerb, summary: string) {
+function nodeCall(action: NodeAction, summary: string) {
   return defineCall({
     summary,
     method: 'POST',
-    path: `/nodes/:node/${verb}`,
-    disturbs: true,
+    path: `/nodes/:node/${action}`,
+    isDisruptive: true,
     fields: { node: nodeId },
     output,
-    run: (session, { node }) => changing(session, (control) => control[verb](node)),
+    run: (session, { node }) => applyAndListNodes(session, (control) => control[action](node)),
   });
 }
 
@@ -60,10 +60,10 @@ export const NODE_CALLS = {
     summary: 'Lists the nodes of a local cluster.',
     method: 'GET',
     path: '/nodes',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output,
-    run: (session) => changing(session, () => {}),
+    run: (session) => applyAndListNodes(session, () => {}),
   }),
   kill: nodeCall('kill', 'Kills a node, like a crash.'),
   stop: nodeCall('stop', 'Stops a node cleanly; it hands over its partitions first.'),
@@ -75,18 +75,18 @@ export const NODE_CALLS = {
     summary: 'Creates a network partition between groups of nodes. Clients still reach all nodes.',
     method: 'POST',
     path: '/nodes/partition',
-    disturbs: true,
+    isDisruptive: true,
     fields: { groups: listOf('Groups of nodes, such as [[1], [2, 3]].', listOf('A group.', nodeId)) },
     output,
-    run: (session, { groups }) => changing(session, (control) => control.partition(groups)),
+    run: (session, { groups }) => applyAndListNodes(session, (control) => control.partition(groups)),
   }),
   heal: defineCall({
     summary: 'Heals all network partitions.',
     method: 'POST',
     path: '/nodes/heal',
-    disturbs: true,
+    isDisruptive: true,
     fields: {},
     output,
-    run: (session) => changing(session, (control) => control.heal()),
+    run: (session) => applyAndListNodes(session, (control) => control.heal()),
   }),
 };

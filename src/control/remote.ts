@@ -8,7 +8,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerOperations } from '../broker/operations.ts';
 import type { Diagnosis } from '../doctor/types.ts';
 import { getJson, type HttpTarget, sendRequest } from '../http/client.ts';
-import type { AccountSource } from '../inspect/accounts.ts';
+import type { DiagnosticsSource } from '../inspect/accounts.ts';
 import { hasReason } from '../network/errors.ts';
 import type { AsyncOperations, BrokerHandle } from './target.ts';
 
@@ -20,7 +20,7 @@ export const BROKER_HANDLE = Symbol('ottla.broker-handle');
 const OPERATION_TIMEOUT_MS = 60_000;
 const DOCTOR_TIMEOUT_MS = 10_000;
 /** Short, because a group's status can be computed without the diagnostics of a paused broker. */
-const ACCOUNT_TIMEOUT_MS = 2000;
+const DIAGNOSTICS_TIMEOUT_MS = 2000;
 
 /**
  * All broker operations, by wire name; BrokerOperations documents them. Those that disrupt clients or expose secrets
@@ -59,29 +59,31 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
 };
 
 /** Builds a proxy that passes each operation's name and input to `send`. */
-export function operationsBy(send: (name: keyof BrokerOperations, input: never) => Promise<unknown>): AsyncOperations {
+export function createOperationsProxy(
+  send: (name: keyof BrokerOperations, input: never) => Promise<unknown>,
+): AsyncOperations {
   const names = Object.keys(OPERATIONS) as (keyof BrokerOperations)[];
   return Object.fromEntries(names.map((name) => [name, (input: never) => send(name, input)])) as AsyncOperations;
 }
 
 /** Gives a broker in this process the same asynchronous methods. */
 export function localOperations(operations: BrokerOperations): AsyncOperations {
-  return operationsBy(async (operation, input) =>
+  return createOperationsProxy(async (operation, input) =>
     Reflect.apply(operations[operation as keyof BrokerOperations], operations, [input]),
   );
 }
 
 /** Queries brokers for their diagnostics. Skips a broker that is down, too old, or denies access. */
-export function accountsOf(
+export function diagnosticsSourceOf(
   brokers: readonly Pick<BrokerHandle, 'operations'>[],
   onMissing: (error: unknown) => [] = () => [],
-): AccountSource {
-  return async (question) =>
-    (await Promise.all(brokers.map(({ operations }) => operations.account(question).catch(onMissing)))).flat();
+): DiagnosticsSource {
+  return async (query) =>
+    (await Promise.all(brokers.map(({ operations }) => operations.account(query).catch(onMissing)))).flat();
 }
 
 /** Parses the error response of `/ottla/v1` or of an operation. */
-export function errorIn(body: string): KafkaError {
+export function parseErrorResponse(body: string): KafkaError {
   const { errorName = 'UNKNOWN_SERVER_ERROR', message, error, outcome } = parseObject(body) ?? {};
   const failure = new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
   return outcome === undefined ? failure : Object.assign(failure, { outcome });
@@ -102,27 +104,27 @@ export async function sendOperation(receiver: Receiver, path: string, input: unk
   const body = Buffer.from(JSON.stringify({ input }));
   const call = { method: 'POST', path: OPERATIONS_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
   // The open operations only read.
-  const isReading = OPERATIONS[path as keyof BrokerOperations] === 'open';
-  const response = await sendRequest(target, { ...call, isReading }).catch((error) => {
+  const isReadOnly = OPERATIONS[path as keyof BrokerOperations] === 'open';
+  const response = await sendRequest(target, { ...call, isReadOnly }).catch((error) => {
     if (hasReason(error, 'read-only')) throw error;
     const failure = new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not respond over HTTP: ${messageOf(error)}`);
     throw Object.assign(failure, { cause: error });
   });
-  if (response.status !== 200) throw errorIn(response.body);
+  if (response.status !== 200) throw parseErrorResponse(response.body);
   return parseObject(response.body)?.['output'];
 }
 
 /** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
-export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key = ''): BrokerHandle {
+export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
   const send = async (operation: string, input: unknown): Promise<unknown> => {
-    const timeoutMs = operation === 'account' ? ACCOUNT_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
-    return sendOperation({ name: `broker ${id}`, target: await reach(), key, timeoutMs }, operation, input);
+    const timeoutMs = operation === 'account' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
+    return sendOperation({ name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs }, operation, input);
   };
   return {
     id,
-    operations: operationsBy(send),
+    operations: createOperationsProxy(send),
     async findings() {
-      const { json } = await getJson(await reach(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
+      const { json } = await getJson(await resolveEndpoint(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
       if (json === undefined)
         throw new KafkaError('BROKER_NOT_AVAILABLE', `the doctor of broker ${id} does not respond`);
       return (json as Diagnosis).findings;

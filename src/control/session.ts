@@ -1,19 +1,19 @@
 import { type Clock, systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { CONTROL_CLIENT_ID, withClientId } from '../base/own-clients.ts';
+import { TEST_API_CLIENT_ID, withClientId } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
-import { withOwnDefaults } from '../client/own-defaults.ts';
+import { withClientDefaults } from '../client/own-defaults.ts';
 import { countControllers } from '../cluster/faults/unavailable-nodes.ts';
 import { withCause } from '../inspect/cause.ts';
-import type { Target } from './target.ts';
+import type { TestCluster } from './target.ts';
 
 const API_TIMEOUT_MS = 10_000;
 /** Short, so that a request to a paused broker soon fails over to another. */
 const REQUEST_TIMEOUT_MS = 2500;
 /** An external cluster may be remote or busy, so it gets Kafka's default, or the user's `request.timeout.ms`. */
-const REAL_KAFKA_TIMEOUT_MS = 30_000;
+const EXTERNAL_TIMEOUT_MS = 30_000;
 
-const FAILOVER = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
+const FAILOVER_HINT = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
 /** The errors that already list the nodes that are down. */
 const explained = new WeakSet<KafkaError>();
 
@@ -23,33 +23,33 @@ export interface Closable {
 }
 
 /** The cause of a timeout is often a node that the test itself has broken. */
-function withAbsentNodes(error: unknown, { nodes }: Target): unknown {
+function withDownNodes(error: unknown, { nodes }: TestCluster): unknown {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || explained.has(error)) return error;
-  const absent = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
-  if (absent.length === 0) return error;
-  const named = new KafkaError(
+  const downNodes = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
+  if (downNodes.length === 0) return error;
+  const annotated = new KafkaError(
     error.errorName,
-    `${error.message}\nThese nodes are not running: ${absent.join(', ')}. ${FAILOVER}`,
+    `${error.message}\nThese nodes are not running: ${downNodes.join(', ')}. ${FAILOVER_HINT}`,
     {
       cause: error,
     },
   );
-  explained.add(named);
-  return named;
+  explained.add(annotated);
+  return annotated;
 }
 
 /**
  * Creates the Kafka clients of test API calls, and closes them all when the broker closes or the caller disconnects.
  */
 export class Session {
-  readonly target: Target;
+  readonly target: TestCluster;
   readonly clock: Clock;
   readonly clientEnvironment: Partial<ClientEnvironment>;
   /** The clients of the calls that are not finished. */
   readonly #clients = new Set<Closable>();
   #isEnded = false;
 
-  constructor(target: Target) {
+  constructor(target: TestCluster) {
     this.target = target;
     const localControllers = async () => target.nodes && countControllers(target.nodes.nodes);
     this.clientEnvironment = { localControllers, ...target.clientEnvironment };
@@ -73,39 +73,39 @@ export class Session {
 
   get clientProperties(): Map<string, string> {
     this.checkOpen();
-    const given = new Map(this.target.clientProperties());
-    const realMs = Number(given.get('request.timeout.ms')) || REAL_KAFKA_TIMEOUT_MS;
-    const isReal = this.target.use !== undefined;
+    const configured = new Map(this.target.clientProperties());
+    const externalTimeoutMs = Number(configured.get('request.timeout.ms')) || EXTERNAL_TIMEOUT_MS;
+    const isExternal = this.target.external !== undefined;
     const timeouts = {
-      'request.timeout.ms': String(isReal ? realMs : REQUEST_TIMEOUT_MS),
-      'default.api.timeout.ms': String(isReal ? 2 * realMs : API_TIMEOUT_MS),
+      'request.timeout.ms': String(isExternal ? externalTimeoutMs : REQUEST_TIMEOUT_MS),
+      'default.api.timeout.ms': String(isExternal ? 2 * externalTimeoutMs : API_TIMEOUT_MS),
     };
-    return withClientId(withOwnDefaults(Object.entries(timeouts), given), CONTROL_CLIENT_ID);
+    return withClientId(withClientDefaults(Object.entries(timeouts), configured), TEST_API_CLIENT_ID);
   }
 
   /** Runs an action that uses a client. {@link end} closes the client, which makes the action fail. */
-  async using<T>(client: Closable, work: () => Promise<T>): Promise<T> {
+  async using<T>(client: Closable, action: () => Promise<T>): Promise<T> {
     this.#clients.add(client);
     try {
       this.checkOpen();
-      return await work();
+      return await action();
     } catch (error) {
       this.checkOpen();
-      throw withAbsentNodes(await withCause(error), this.target);
+      throw withDownNodes(await withCause(error), this.target);
     } finally {
       this.#clients.delete(client);
     }
   }
 
   /** Like {@link using}, for a streamed result. Closes the client when the caller stops iterating. */
-  async *streaming<T>(client: Closable, pieces: AsyncIterable<T>): AsyncGenerator<T, void> {
+  async *streaming<T>(client: Closable, chunks: AsyncIterable<T>): AsyncGenerator<T, void> {
     this.#clients.add(client);
     try {
       this.checkOpen();
-      yield* pieces;
+      yield* chunks;
     } catch (error) {
       this.checkOpen();
-      throw withAbsentNodes(await withCause(error), this.target);
+      throw withDownNodes(await withCause(error), this.target);
     } finally {
       this.#clients.delete(client);
       client.close();
@@ -114,13 +114,13 @@ export class Session {
 
   /** Runs an action with a new admin client. */
   async withClient<T>(
-    work: (client: KafkaClient) => Promise<T>,
+    action: (client: KafkaClient) => Promise<T>,
     settings: readonly [string, string][] = [],
   ): Promise<T> {
     const properties = new Map([...this.clientProperties, ...settings]);
     const client = await KafkaClient.create('admin', properties, this.clientEnvironment);
     try {
-      return await this.using(client, () => work(client));
+      return await this.using(client, () => action(client));
     } finally {
       client.close();
     }

@@ -9,9 +9,9 @@ import { SKIP_CAUSES } from '../inspect/account/kinds.ts';
 import { defineCall } from './call.ts';
 import { clear } from './clear.ts';
 import { clientOptionsOf } from './client-options.ts';
-import { flag, name, nothing, oneOf, timeoutMs, wholeNumber } from './fields.ts';
-import { findings, refusals } from './findings.ts';
-import { answerOf } from './groups/status.ts';
+import { emptyResult, flag, integerField, name, oneOf, timeoutMs } from './fields.ts';
+import { findings, listRejections } from './findings.ts';
+import { toGroupWaitJson } from './groups/status.ts';
 import { waitForGroup } from './groups/wait.ts';
 
 const finding = v.object({
@@ -29,24 +29,28 @@ const finding = v.object({
 const skippedRecords = v.object({
   topic: v.string(),
   partition: v.number(),
-  offset: wholeNumber('The first skipped offset.', 0, Number.MAX_SAFE_INTEGER),
-  count: wholeNumber('The number of records.', 1, Number.MAX_SAFE_INTEGER),
+  offset: integerField('The first skipped offset.', 0, Number.MAX_SAFE_INTEGER),
+  count: integerField('The number of records.', 1, Number.MAX_SAFE_INTEGER),
   cause: oneOf('The cause: auto.offset.reset, a reset of the offsets, a seek, or a seed.', SKIP_CAUSES),
 });
 
-const settings = (meaning: string) => v.pipe(v.record(v.string(), v.string()), v.description(meaning));
+const settings = (description: string) => v.pipe(v.record(v.string(), v.string()), v.description(description));
 
-export const STATE_CALLS = {
+export const BROKER_CALLS = {
   describe: defineCall({
     summary: 'Returns the address of the brokers and the id of their cluster.',
     method: 'GET',
     path: '',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: v.object({ version: v.string(), clusterId: v.nullable(v.string()), bootstrapServers: v.string() }),
     async run(session) {
       const { clusterId } = await session.withClient(describeCluster);
-      return { version: packageVersion(), clusterId, bootstrapServers: session.target.forClients().bootstrapServers };
+      return {
+        version: packageVersion(),
+        clusterId,
+        bootstrapServers: session.target.connectionInfo().bootstrapServers,
+      };
     },
   }),
 
@@ -54,7 +58,7 @@ export const STATE_CALLS = {
     summary: 'Returns the settings with which Kafka clients connect as the user of this request.',
     method: 'GET',
     path: '/client-options',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: v.object({
       kafkajs: v.pipe(v.unknown(), v.description('The argument of new Kafka(…).')),
@@ -70,16 +74,18 @@ export const STATE_CALLS = {
     summary: 'Waits until a consumer, share or streams group has its members, or has read its records.',
     method: 'GET',
     path: '/groups/:group',
-    disturbs: false,
+    isDisruptive: false,
     fields: {
       group: name('The id of the group.'),
-      members: v.optional(wholeNumber('The exact number of members. The default is one or more; any number with lag.')),
-      lag: v.optional(wholeNumber('The maximum consumer lag.', 0, Number.MAX_SAFE_INTEGER)),
+      members: v.optional(
+        integerField('The exact number of members. The default is one or more; any number with lag.'),
+      ),
+      lag: v.optional(integerField('The maximum consumer lag.', 0, Number.MAX_SAFE_INTEGER)),
       timeoutMs,
     },
     output: v.object({
       state: name("The state by Kafka's name."),
-      members: wholeNumber('The number of members.'),
+      members: integerField('The number of members.'),
       skipped: v.optional(
         v.pipe(
           v.array(skippedRecords),
@@ -91,7 +97,7 @@ export const STATE_CALLS = {
     }),
     async run(session, { group, members, lag, timeoutMs }) {
       const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
-      return answerOf(await waitForGroup(session, group, expected, timeoutMs));
+      return toGroupWaitJson(await waitForGroup(session, group, expected, timeoutMs));
     },
   }),
 
@@ -99,12 +105,12 @@ export const STATE_CALLS = {
     summary: 'Removes all records, faults and groups without members, and aborts open transactions. Topics stay.',
     method: 'POST',
     path: '/clear',
-    disturbs: true,
+    isDisruptive: true,
     fields: {
       schemas: v.optional(flag('Also removes the schemas of the registry.'), false),
       reseed: v.optional(flag('Writes the remembered seeds again afterwards.'), false),
     },
-    output: nothing,
+    output: emptyResult,
     run: (session, options) => clear(session, options).then(() => ({})),
   }),
 
@@ -112,17 +118,17 @@ export const STATE_CALLS = {
     summary: 'Returns a message for each client that failed authentication, the TLS handshake or authorization.',
     method: 'GET',
     path: '/refusals',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: v.object({ refusals: v.array(v.string()) }),
-    run: async (session) => ({ refusals: await refusals(session) }),
+    run: async (session) => ({ refusals: await listRejections(session) }),
   }),
 
   doctor: defineCall({
     summary: 'Returns the findings of the doctor, which explain why a client or group is stalled.',
     method: 'GET',
     path: '/doctor',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: v.object({ findings: v.array(finding) }),
     run: async (session) => ({

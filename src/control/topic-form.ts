@@ -2,7 +2,7 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { parseTopicSpec, type TopicSpec } from '../configs/topic-spec.ts';
 
-interface Named {
+interface TopicInput {
   readonly name: string;
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
@@ -10,7 +10,7 @@ interface Named {
 }
 
 /** Reads a name in the form of `--topic`, such as `orders:3`. No topic has a colon in its name. Throws KafkaError INVALID_REQUEST. */
-export function withShortForm<Topic extends Named>(topic: Topic): Topic {
+export function expandTopicShorthand<Topic extends TopicInput>(topic: Topic): Topic {
   if (typeof topic.name !== 'string' || !topic.name.includes(':')) return topic;
   let spec: TopicSpec;
   try {
@@ -19,9 +19,12 @@ export function withShortForm<Topic extends Named>(topic: Topic): Topic {
     throw new KafkaError('INVALID_REQUEST', messageOf(error));
   }
   for (const field of ['partitions', 'replicationFactor'] as const) {
-    const given = topic[field] ?? -1;
-    if (given !== -1 && given !== (spec[field] ?? given))
-      throw new KafkaError('INVALID_REQUEST', `the topic ${topic.name} also has ${field} ${given}; give one of them`);
+    const explicit = topic[field] ?? -1;
+    if (explicit !== -1 && explicit !== (spec[field] ?? explicit))
+      throw new KafkaError(
+        'INVALID_REQUEST',
+        `the topic ${topic.name} also has ${field} ${explicit}; give one of them`,
+      );
   }
   return { ...topic, ...spec, configs: { ...spec.configs, ...topic.configs } };
 }

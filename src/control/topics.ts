@@ -6,17 +6,17 @@ import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { allSucceeded } from '../client/results.ts';
+import { unwrapResults } from '../client/results.ts';
 import { isSameTopicConfig } from '../configs/topic-configs.ts';
-import { plainConfigs } from '../configs/topic-spec.ts';
-import { isExisting } from '../operations/create-topics.ts';
+import { normalizeConfigs } from '../configs/topic-spec.ts';
+import { isTopicExistsError } from '../operations/create-topics.ts';
 import { throwUnlessDone } from '../operations/outcome.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { withOutcome } from './changes.ts';
-import { flag, mapOf, name, WARNINGS, wholeNumber } from './fields.ts';
-import type { Target } from './target.ts';
-import { withShortForm } from './topic-form.ts';
-import { claimTopics, createOwnTopics, deleteOwnTopics, ownTopics } from './use/ownership.ts';
+import { flag, integerField, mapOf, name, WARNINGS } from './fields.ts';
+import type { TestCluster } from './target.ts';
+import { expandTopicShorthand } from './topic-form.ts';
+import { claimTopics, createOwnedTopics, deleteOwnedTopics, listOwnedTopics } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** JSON cannot represent a larger integer exactly. */
@@ -29,9 +29,9 @@ const configValue = v.pipe(
 
 export const TOPIC_FIELDS = {
   name: name('The name of the topic.'),
-  partitions: v.optional(wholeNumber("The number of partitions; -1 or none for the broker's default.", -1)),
+  partitions: v.optional(integerField("The number of partitions; -1 or none for the broker's default.", -1)),
   replicationFactor: v.optional(
-    wholeNumber("The number of replicas; -1 or none for the broker's default.", -1, MAX_REPLICAS),
+    integerField("The number of replicas; -1 or none for the broker's default.", -1, MAX_REPLICAS),
   ),
   configs: v.optional(mapOf("Topic configs by Kafka's names.", configValue)),
 };
@@ -42,13 +42,13 @@ type Topic = InputOf<typeof TOPIC_FIELDS> & { readonly configs: Readonly<Record<
  * Creates a topic, and waits until every broker knows it. Returns false when it already exists as described. Throws
  * KafkaError TOPIC_ALREADY_EXISTS when it exists with other settings.
  */
-async function createTopic(client: KafkaClient, target: Target, topic: Topic): Promise<boolean> {
+async function createTopic(client: KafkaClient, target: TestCluster, topic: Topic): Promise<boolean> {
   const { partitions: numPartitions, replicationFactor } = topic;
   const configs = new Map(Object.entries(topic.configs));
   await claimTopics(client, target, [topic.name]);
-  const wanted = { name: topic.name, numPartitions, replicationFactor, configs };
-  const reports = await createOwnTopics(client, target, [wanted]);
-  throwUnlessDone(reports, isExisting);
+  const newTopic = { name: topic.name, numPartitions, replicationFactor, configs };
+  const reports = await createOwnedTopics(client, target, [newTopic]);
+  throwUnlessDone(reports, isTopicExistsError);
   if (reports[0]?.outcome === 'done') return true;
   await waitUntilTopicsKnown(client, [topic.name]);
   // Another client may have created it first.
@@ -59,33 +59,33 @@ async function createTopic(client: KafkaClient, target: Target, topic: Topic): P
 }
 
 async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyMap<string, string>): Promise<string[]> {
-  const { partitions = [] } = allSucceeded(await describeTopics(client, [topic.name])).get(topic.name) ?? {};
+  const { partitions = [] } = unwrapResults(await describeTopics(client, [topic.name])).get(topic.name) ?? {};
   const [described] = await describeConfigs(client, [{ type: ConfigResourceType.TOPIC, name: topic.name }]);
   if (described?.error) throw described.error;
-  const present = (config: string) => described?.entries.find((entry) => entry.name === config)?.value;
+  const currentValue = (config: string) => described?.entries.find((entry) => entry.name === config)?.value;
   const compared = [
     ['partitions', partitions.length, topic.partitions ?? -1],
     ['replicationFactor', partitions[0]?.replicas.length, topic.replicationFactor ?? -1],
-    ...Array.from(configs, ([config, value]) => [config, present(config), value] as const),
+    ...Array.from(configs, ([config, value]) => [config, currentValue(config), value] as const),
   ] as const;
-  return compared.flatMap(([what, found, wanted]) =>
-    wanted === -1 || isSameTopicConfig(what, String(wanted), found?.toString())
+  return compared.flatMap(([setting, actual, expected]) =>
+    expected === -1 || isSameTopicConfig(setting, String(expected), actual?.toString())
       ? []
-      : `${what} ${found ?? 'not set'}, asked for ${wanted}`,
+      : `${setting} ${actual ?? 'not set'}, asked for ${expected}`,
   );
 }
 
 /** The topics that belong to the tests. On an external cluster (OTTLA_USE), only those that this run owns. */
-async function topicsOfTests(client: KafkaClient, target: Target): Promise<string[]> {
-  const own = await ownTopics(client, target);
+async function listTestTopics(client: KafkaClient, target: TestCluster): Promise<string[]> {
+  const owned = await listOwnedTopics(client, target);
   const names = (await listTopics(client)).map((topic) => topic.name);
-  return names.filter((topic) => own?.has(topic) ?? topic !== SCHEMAS_TOPIC).sort();
+  return names.filter((topic) => owned?.has(topic) ?? topic !== SCHEMAS_TOPIC).sort();
 }
 
 /** Returns false when the topic does not exist. Throws KafkaError INVALID_REQUEST for one that does not belong to the tests. */
-async function deleteTopic(client: KafkaClient, target: Target, topic: string): Promise<boolean> {
-  if ((await topicsOfTests(client, target)).includes(topic))
-    return deleteOwnTopics(client, target, [topic]).then(() => true);
+async function deleteTopic(client: KafkaClient, target: TestCluster, topic: string): Promise<boolean> {
+  if ((await listTestTopics(client, target)).includes(topic))
+    return deleteOwnedTopics(client, target, [topic]).then(() => true);
   if ((await listTopics(client, { listInternal: true })).every((found) => found.name !== topic)) return false;
   throw new KafkaError('INVALID_REQUEST', `no test has created the topic ${topic}, so it is left alone`);
 }
@@ -98,17 +98,17 @@ export const TOPIC_CALLS = {
       'Creates a topic, and responds when every broker knows it. An existing topic with the same settings is not an error.',
     method: 'POST',
     path: '/topics',
-    disturbs: false,
+    isDisruptive: false,
     fields: {
       ...TOPIC_FIELDS,
       name: name('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
     },
     output: v.object({ created: flag('False when the topic existed.'), outcome: DONE, warnings: WARNINGS }),
-    async run(session, given) {
+    async run(session, input) {
       const warnings: string[] = [];
-      const topic = withShortForm(given);
+      const topic = expandTopicShorthand(input);
       const created = await withOutcome(session, (client) => {
-        const configs = plainConfigs(topic.configs ?? {}, (warning) => warnings.push(warning));
+        const configs = normalizeConfigs(topic.configs ?? {}, (warning) => warnings.push(warning));
         return createTopic(client, session.target, { ...topic, configs });
       });
       return { created, outcome: 'done' as const, ...(warnings.length > 0 && { warnings }) };
@@ -119,17 +119,17 @@ export const TOPIC_CALLS = {
     summary: "Returns the names of the topics, without Kafka's internal topics and the schemas topic.",
     method: 'GET',
     path: '/topics',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: v.object({ topics: v.array(v.string()) }),
-    run: (session) => session.withClient(async (client) => ({ topics: await topicsOfTests(client, session.target) })),
+    run: (session) => session.withClient(async (client) => ({ topics: await listTestTopics(client, session.target) })),
   }),
 
   deleteTopic: defineCall({
     summary: 'Deletes a topic, and responds when no broker knows it. A topic that does not exist is not an error.',
     method: 'DELETE',
     path: '/topics/:topic',
-    disturbs: true,
+    isDisruptive: true,
     fields: { topic: TOPIC_FIELDS.name },
     output: v.object({ deleted: flag('False when the topic did not exist.'), outcome: DONE }),
     run: (session, { topic }) =>

@@ -1,17 +1,17 @@
 import type { Session } from './session.ts';
 
 /** The tail of the queue of each broker or cluster. */
-const lines = new Map<string, Promise<unknown>>();
+const queues = new Map<string, Promise<unknown>>();
 
 /**
  * An in-process mutex for the calls that clear or seed a cluster. Concurrent ones would delete or duplicate each
  * other's seeds.
  */
-export function inTurn<T>({ target }: Session, work: () => Promise<T>): Promise<T> {
-  const key = target.folder?.() ?? target.forClients().bootstrapServers;
-  const result = (lines.get(key) ?? Promise.resolve()).then(work);
-  const end = (): unknown => lines.get(key) === last && lines.delete(key);
-  const last: Promise<unknown> = result.then(end, end);
-  lines.set(key, last);
+export function withClusterLock<T>({ target }: Session, action: () => Promise<T>): Promise<T> {
+  const key = target.directory?.() ?? target.connectionInfo().bootstrapServers;
+  const result = (queues.get(key) ?? Promise.resolve()).then(action);
+  const release = (): unknown => queues.get(key) === tail && queues.delete(key);
+  const tail: Promise<unknown> = result.then(release, release);
+  queues.set(key, tail);
   return result;
 }

@@ -6,12 +6,19 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { similarName } from '../base/text/closest.ts';
-import { counted } from '../base/text/counts.ts';
+import { pluralize } from '../base/text/counts.ts';
 import { safeLine } from '../base/text/escape.ts';
-import { pollUntil, WITHOUT_PAUSE, within } from '../base/waiting/deadline.ts';
+import { pollUntil, WITHOUT_PAUSE, withTimeout } from '../base/waiting/deadline.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
-import { findings, isAboutMissedRecords, isRefusal, isVerdict, refusalsAmong, SILENT_DOCTOR } from './findings.ts';
+import {
+  DOCTOR_TIMEOUT_FINDING,
+  findings,
+  isAboutMissedRecords,
+  isGroupStatusFinding,
+  isRejectionFinding,
+  rejectionMessages,
+} from './findings.ts';
 import type { Closable, Session } from './session.ts';
 
 /** The timeout of a wait. */
@@ -29,8 +36,8 @@ const MIN_DOCTOR_MS = 400;
 const MAX_DOCTOR_MS = 3000;
 const OUTAGES: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION', 'BROKER_NOT_AVAILABLE']);
 const OUTAGE_PAUSE_MS = 50;
-const SHOWN_REFUSALS = 10;
-const SHOWN_FINDINGS = 6;
+const MAX_SHOWN_REJECTIONS = 10;
+const MAX_SHOWN_FINDINGS = 6;
 
 /**
  * Throws KafkaError INVALID_REQUEST for a non-numeric value. Numeric strings, as from an environment variable, are
@@ -48,13 +55,13 @@ export interface Wait<T> {
   /** The subject of the wait. The doctor's findings about it come first. */
   readonly about: Pick<Finding['about'], 'topic' | 'group'>;
   /** Polls once. Without a result, it backs off and returns undefined. */
-  attempt(leftMs: number): Promise<T | undefined>;
+  attempt(remainingMs: number): Promise<T | undefined>;
   /** Says what was missing at the last attempt. */
-  missing(): string;
+  timeoutMessage(): string;
   /** A fallback result on timeout, if the last attempt was good enough. */
-  atTheLimit?(): T | undefined;
+  resultOnTimeout?(): T | undefined;
   /** Describes the status of the awaited group. */
-  verdict?(): Promise<string | undefined>;
+  describeGroupStatus?(): Promise<string | undefined>;
 }
 
 /** Repeats the attempt until it has a result. Throws KafkaError REQUEST_TIMED_OUT. */
@@ -71,66 +78,70 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
   };
   try {
     const polling = { clock, timeoutMs: wait.timeoutMs, ...WITHOUT_PAUSE };
-    const result = await pollUntil(polling, (leftMs) => wait.attempt(leftMs).catch(afterOutage));
+    const result = await pollUntil(polling, (remainingMs) => wait.attempt(remainingMs).catch(afterOutage));
     if (result !== undefined) return result;
   } catch (error) {
     if (!isLate() || session.isEnded) throw error;
   } finally {
     timer.cancel();
   }
-  const result = wait.atTheLimit?.();
+  const result = wait.resultOnTimeout?.();
   if (result !== undefined) return result;
-  throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.missing()) + (await explanation(session, wait)));
+  throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.timeoutMessage()) + (await explanation(session, wait)));
 }
 
-async function explanation(session: Session, { timeoutMs, about, verdict }: Wait<unknown>): Promise<string> {
-  const leftMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
-  const patienceMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs));
+async function explanation(
+  session: Session,
+  { timeoutMs, about, describeGroupStatus }: Wait<unknown>,
+): Promise<string> {
+  const remainingMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
+  const doctorTimeoutMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, remainingMs));
   // An external cluster has no built-in doctor.
-  const hasDoctor = session.target.use === undefined;
-  const [all, judged] = await Promise.all([
-    hasDoctor ? findings(session, patienceMs) : [],
-    verdict && within(session.clock, patienceMs, verdict()).catch(() => undefined),
+  const hasDoctor = session.target.external === undefined;
+  const [all, groupStatus] = await Promise.all([
+    hasDoctor ? findings(session, doctorTimeoutMs) : [],
+    describeGroupStatus && withTimeout(session.clock, doctorTimeoutMs, describeGroupStatus()).catch(() => undefined),
   ]);
-  const own = judged === undefined ? [] : [judged];
-  if (!hasDoctor) return listed('\nThe doctor finds:', own);
+  const statusLines = groupStatus === undefined ? [] : [groupStatus];
+  if (!hasDoctor) return formatSection('\nThe doctor finds:', statusLines);
   // A wait for a group reports that group's status; those of other groups do not explain it.
-  const found = all.filter((it) => judged === undefined || !isVerdict(it));
-  const refusals = await refusalsAmong(session, found).catch(() => []);
+  const found = all.filter((it) => groupStatus === undefined || !isGroupStatusFinding(it));
+  const rejections = await rejectionMessages(session, found).catch(() => []);
   const isAbout = ({ about: { topic, group } }: Finding): boolean =>
     (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);
   const others = found.filter(
     (finding) => !isAbout(finding) && (finding.severity !== 'note' || isAboutMissedRecords(finding)),
   );
-  const sentencesOf = (some: readonly Finding[]): string[] => some.flatMap((it) => (isRefusal(it) ? [] : it.sentence));
+  const messagesOf = (subset: readonly Finding[]): string[] =>
+    subset.flatMap((it) => (isRejectionFinding(it) ? [] : it.sentence));
   // Findings about healthy groups go last, so that they do not crowd out problems.
-  const isHarmless = (finding: Finding): boolean => isVerdict(finding) && finding.severity === 'note';
-  const near = found.filter(isAbout);
-  const sentences = [
-    ...sentencesOf(near.filter((it) => !isHarmless(it))),
-    ...own,
-    ...sentencesOf([...others, ...near.filter(isHarmless)]),
+  const isHarmless = (finding: Finding): boolean => isGroupStatusFinding(finding) && finding.severity === 'note';
+  const related = found.filter(isAbout);
+  const messages = [
+    ...messagesOf(related.filter((it) => !isHarmless(it))),
+    ...statusLines,
+    ...messagesOf([...others, ...related.filter(isHarmless)]),
   ];
-  const silence = all.flatMap(({ sentence }) => (sentence === SILENT_DOCTOR.sentence ? sentence : []));
+  const doctorTimeouts = all.flatMap(({ sentence }) => (sentence === DOCTOR_TIMEOUT_FINDING.sentence ? sentence : []));
   return (
-    listed(
+    formatSection(
       `; the ${session.target.kind} has rejected clients:`,
-      withCount(refusals.slice(-SHOWN_REFUSALS), refusals, 'earlier rejection'),
+      withCount(rejections.slice(-MAX_SHOWN_REJECTIONS), rejections, 'earlier rejection'),
     ) +
-    listed('\nThe doctor finds:', [
-      ...withCount(sentences.slice(0, SHOWN_FINDINGS), sentences, 'more finding'),
-      ...silence,
+    formatSection('\nThe doctor finds:', [
+      ...withCount(messages.slice(0, MAX_SHOWN_FINDINGS), messages, 'more finding'),
+      ...doctorTimeouts,
     ])
   );
 }
 
 /** Appends the number of omitted messages. */
 function withCount(shown: readonly string[], all: readonly string[], noun: string): readonly string[] {
-  return all.length === shown.length ? shown : [...shown, `and ${counted(all.length - shown.length, noun)}`];
+  return all.length === shown.length ? shown : [...shown, `and ${pluralize(all.length - shown.length, noun)}`];
 }
 
-function listed(heading: string, sentences: readonly string[]): string {
-  return sentences.length === 0 ? '' : [heading, ...sentences].join('\n  ');
+function formatSection(heading: string, messages: readonly string[]): string {
+  return messages.length === 0 ? '' : [heading, ...messages].join('\n  ');
 }
 
 /** Throws the error of a wait that has seen nothing in a topic, with the name that the test or its application may have misspelled. */

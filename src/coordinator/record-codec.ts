@@ -8,13 +8,13 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../proto
 import { Writer } from '../protocol/writer.ts';
 import type { CoordinatorRecord } from './types.ts';
 
-const USUAL_BYTES = 96;
+const INITIAL_CAPACITY_BYTES = 96;
 
 function encode<F extends Fields>(schema: MessageSchema<F>, prefix: number, version: number, body: InputFields<F>) {
-  const writer = new Writer(USUAL_BYTES);
+  const writer = new Writer(INITIAL_CAPACITY_BYTES);
   writer.int16(prefix);
   schema.encode(writer, version, body);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 export function encodeKey<F extends Fields>(schema: MessageSchema<F>, key: InputFields<F>): Buffer {

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
-import type { AppendRecords, CoordinatorRecord, CoordinatorWrite, Done } from './types.ts';
+import type { AppendRecords, CommitCallback, CoordinatorRecord, CoordinatorWrite } from './types.ts';
 
 /** A request that waits until a write is committed. */
 interface Waiter {
-  readonly done: Done;
+  readonly done: CommitCallback;
   readonly timer: Timer;
 }
 
@@ -49,9 +49,9 @@ export class RecordWriter {
    * not committed in time (REQUEST_TIMED_OUT; they may still be committed later), or when this broker lost the
    * partition (NOT_COORDINATOR).
    */
-  write(decision: CoordinatorWrite, done?: Done): void {
-    const finish: Done = (error) => {
-      decision.onWritten?.(error);
+  write(result: CoordinatorWrite, done?: CommitCallback): void {
+    const finish: CommitCallback = (error) => {
+      result.onWritten?.(error);
       done?.(error);
     };
     if (this.#isClosed) {
@@ -62,22 +62,22 @@ export class RecordWriter {
     const write: PendingWrite = { waiters: undefined, onCommitted: [], earlyOutcome: null, isApplied: false };
     let baseOffset: number;
     try {
-      baseOffset = append(partition, decision.records, (error) => this.#onOutcome(write, error), decision.transaction);
+      baseOffset = append(partition, result.records, (error) => this.#onOutcome(write, error), result.transaction);
     } catch (error) {
       finish(this.#appendError(error));
       return;
     }
     if (write.earlyOutcome === null) this.#pending.add(write);
     this.#last = write;
-    if (decision.applyRecords ?? true) {
-      const producerId = decision.transaction?.producerId ?? -1;
-      decision.records.forEach((record, i) => {
+    if (result.applyRecords ?? true) {
+      const producerId = result.transaction?.producerId ?? -1;
+      result.records.forEach((record, i) => {
         const onCommitted = apply(record, baseOffset + i, producerId);
         if (onCommitted !== undefined) write.onCommitted.push(onCommitted);
       });
     }
     write.isApplied = true;
-    decision.onApplied?.();
+    result.onApplied?.();
     if (write.earlyOutcome === null) this.#wait(write, finish);
     else {
       this.#settle(write, write.earlyOutcome.error);
@@ -86,7 +86,7 @@ export class RecordWriter {
   }
 
   /** Calls `done` when all writes up to now are committed (immediately when none is pending), or with REQUEST_TIMED_OUT. */
-  afterPending(done: Done): void {
+  afterPending(done: CommitCallback): void {
     const last = this.#last;
     if (last === null) done(undefined);
     else this.#wait(last, done);
@@ -98,7 +98,7 @@ export class RecordWriter {
     const pending = [...this.#pending];
     this.#pending.clear();
     this.#last = null;
-    for (const write of pending) this.#answer(write, new KafkaError('NOT_COORDINATOR'));
+    for (const write of pending) this.#notifyWaiters(write, new KafkaError('NOT_COORDINATOR'));
   }
 
   #appendError(error: unknown): KafkaError {
@@ -120,10 +120,10 @@ export class RecordWriter {
     if (write.earlyOutcome === null && !this.#pending.delete(write)) return;
     if (this.#last === write) this.#last = null;
     if (error === undefined) for (const onCommitted of write.onCommitted) onCommitted();
-    this.#answer(write, error);
+    this.#notifyWaiters(write, error);
   }
 
-  #answer(write: PendingWrite, error: KafkaError | undefined): void {
+  #notifyWaiters(write: PendingWrite, error: KafkaError | undefined): void {
     if (write.waiters === undefined) return;
     for (const { timer, done } of write.waiters) {
       timer.cancel();
@@ -132,7 +132,7 @@ export class RecordWriter {
     write.waiters.clear();
   }
 
-  #wait(write: PendingWrite, done: Done): void {
+  #wait(write: PendingWrite, done: CommitCallback): void {
     const { clock, commitTimeoutMs, run } = this.#options;
     const timer = clock.schedule(commitTimeoutMs, () => {
       write.waiters?.delete(waiter);

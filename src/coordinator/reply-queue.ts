@@ -9,7 +9,7 @@ export class ReplyQueue {
   readonly #logger: Logger;
   #depth = 0;
   #waitingReplies: (() => void)[] = [];
-  readonly #laterOperations: (() => void)[] = [];
+  readonly #deferredOperations: (() => void)[] = [];
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -28,7 +28,7 @@ export class ReplyQueue {
 
   /** Runs an operation in this event loop iteration, but after the current operation's responses have been sent. */
   runAfterReplies(operation: () => void): void {
-    this.#laterOperations.push(() => this.run(operation));
+    this.#deferredOperations.push(() => this.run(operation));
     if (this.#depth === 0) this.#flush();
   }
 
@@ -44,8 +44,8 @@ export class ReplyQueue {
   }
 
   #flush(): void {
-    while (this.#waitingReplies.length + this.#laterOperations.length > 0) {
-      const replies = this.#waitingReplies.length > 0 ? this.#waitingReplies : this.#laterOperations.splice(0);
+    while (this.#waitingReplies.length + this.#deferredOperations.length > 0) {
+      const replies = this.#waitingReplies.length > 0 ? this.#waitingReplies : this.#deferredOperations.splice(0);
       this.#waitingReplies = [];
       for (const reply of replies) {
         try {

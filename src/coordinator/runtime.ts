@@ -121,32 +121,32 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
    * Runs an operation on the state of a partition. Responses are sent after it ends, because a response can start the
    * connection's next request. If the operation throws, `fail` builds the response.
    */
-  onPartition<R>(
+  runOnPartition<R>(
     partition: number,
     reply: Reply<R>,
     fail: (errorCode: number, message: string | null) => NoInfer<R>,
-    operation: (state: S, answer: Reply<R>) => void,
+    operation: (state: S, respond: Reply<R>) => void,
   ): void {
-    const answer = this.#replies.wrap(reply);
+    const respond = this.#replies.wrap(reply);
     this.#replies.run(() => {
       try {
-        operation(this.#stateOf(partition), answer);
+        operation(this.#stateOf(partition), respond);
       } catch (error) {
         if (!(error instanceof KafkaError)) {
           this.#options.logger.error(`a request to the coordinator on ${this.#options.topic} failed`, error);
         }
-        answer(fail(errorCodeOf(error), error instanceof KafkaError ? error.detail : null));
+        respond(fail(errorCodeOf(error), error instanceof KafkaError ? error.detail : null));
       }
     });
   }
 
-  /** Runs an operation on the partition of the key; see {@link onPartition}. */
-  onKey<R>(
+  /** Runs an operation on the partition of the key; see {@link runOnPartition}. */
+  runForKey<R>(
     key: string,
     reply: Reply<R>,
     fail: (errorCode: number, message: string | null) => NoInfer<R>,
-    operation: (state: S, answer: Reply<R>) => void,
+    operation: (state: S, respond: Reply<R>) => void,
   ): void {
-    this.onPartition(this.partitionFor(key), reply, fail, operation);
+    this.runOnPartition(this.partitionFor(key), reply, fail, operation);
   }
 }

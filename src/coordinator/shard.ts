@@ -7,8 +7,8 @@ import { RecordCursor } from '../records/record-cursor.ts';
 import { BATCH_OVERHEAD_BYTES, maxRecordBytes } from './batch.ts';
 import { RecordWriter } from './record-writer.ts';
 import type { ReplyQueue } from './reply-queue.ts';
-import { TimerStarter } from './timer-slot.ts';
-import type { AppendRecords, CoordinatorRecord, CoordinatorState, Decision, Done } from './types.ts';
+import { CoordinatorTimer } from './timer-slot.ts';
+import type { AppendRecords, CommitCallback, CoordinatorRecord, CoordinatorResult, CoordinatorState } from './types.ts';
 
 /** Called for a stored record that cannot be decoded. */
 export type SkipListener = (offset: number, message: string) => void;
@@ -19,20 +19,20 @@ const MAX_BATCH_BYTES = 512 * 1024;
 /** The services that a shard offers to its state. */
 export interface ShardServices {
   readonly partition: number;
-  readonly timers: TimerStarter;
+  readonly timers: CoordinatorTimer;
   /**
    * Writes and applies an operation's records. Calls `done` when they are committed or have failed. Without records, it
    * waits for all earlier writes, because the response may reflect their state.
    */
-  perform(decision: Decision, done?: Done): void;
+  write(result: CoordinatorResult, done?: CommitCallback): void;
   /**
    * Writes records that need not be in the same batch, such as offsets and tombstones. They are split, because one
    * batch with all of them may be too large for the log. Calls `done` when all are committed or rejected, with the
    * first error.
    */
-  performInParts(records: readonly CoordinatorRecord[], done?: Done): void;
+  writeNonAtomic(records: readonly CoordinatorRecord[], done?: CommitCallback): void;
   /** Calls `done` when all writes up to now are committed, or with REQUEST_TIMED_OUT. */
-  afterPendingWrites(done: Done): void;
+  afterPendingWrites(done: CommitCallback): void;
   /** See {@link ReplyQueue.runAfterReplies}. */
   runAfterReplies(operation: () => void): void;
 }
@@ -54,7 +54,7 @@ type ShardStatus = 'loading' | 'active' | 'closed';
 /** One partition of a coordinator's topic while this broker leads it: its state and its records. */
 export class CoordinatorShard<S extends CoordinatorState> implements ShardServices {
   readonly partition: number;
-  readonly timers: TimerStarter;
+  readonly timers: CoordinatorTimer;
   readonly state: S;
   readonly #options: ShardOptions<S>;
   readonly #writer: RecordWriter;
@@ -69,7 +69,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     this.#options = options;
     this.#replies = replies;
     const run = (operation: () => void): void => replies.run(operation);
-    this.timers = new TimerStarter(clock, logger, run);
+    this.timers = new CoordinatorTimer(clock, logger, run);
     this.#writer = new RecordWriter({ ...options, partition, run, apply: (...record) => this.#apply(...record) });
     this.state = options.createState(this);
   }
@@ -82,14 +82,14 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     return this.#status === 'active';
   }
 
-  perform(decision: Decision, done?: Done): void {
+  write(result: CoordinatorResult, done?: CommitCallback): void {
     this.#replies.run(() => {
-      if (decision !== null && decision.records.length > 0) {
-        this.#writer.write(decision, done);
+      if (result !== null && result.records.length > 0) {
+        this.#writer.write(result, done);
         return;
       }
-      decision?.onApplied?.();
-      decision?.onWritten?.(undefined);
+      result?.onApplied?.();
+      result?.onWritten?.(undefined);
       if (done !== undefined) this.#writer.afterPending(done);
     });
   }
@@ -98,39 +98,39 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     this.#replies.runAfterReplies(operation);
   }
 
-  afterPendingWrites(done: Done): void {
+  afterPendingWrites(done: CommitCallback): void {
     this.#writer.afterPending(done);
   }
 
-  performInParts(records: readonly CoordinatorRecord[], done: Done = () => {}): void {
-    const parts = this.#splitIntoParts(records);
-    let unsettled = parts.length;
+  writeNonAtomic(records: readonly CoordinatorRecord[], done: CommitCallback = () => {}): void {
+    const chunks = this.#splitIntoBatches(records);
+    let pendingCount = chunks.length;
     let firstError: KafkaError | undefined;
-    for (const part of parts) {
-      this.perform({ records: part }, (error) => {
+    for (const chunk of chunks) {
+      this.write({ records: chunk }, (error) => {
         firstError ??= error;
-        if (--unsettled === 0) done(firstError);
+        if (--pendingCount === 0) done(firstError);
       });
     }
   }
 
   /** Returns at least one list of records, which may be empty. */
-  #splitIntoParts(records: readonly CoordinatorRecord[]): CoordinatorRecord[][] {
+  #splitIntoBatches(records: readonly CoordinatorRecord[]): CoordinatorRecord[][] {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#options.messageMaxBytes()) - BATCH_OVERHEAD_BYTES;
-    let part: CoordinatorRecord[] = [];
-    const parts = [part];
+    let chunk: CoordinatorRecord[] = [];
+    const chunks = [chunk];
     let sizeBytes = 0;
     for (const record of records) {
       const recordBytes = maxRecordBytes(record);
-      if (sizeBytes + recordBytes > maxBytes && part.length > 0) {
-        part = [];
-        parts.push(part);
+      if (sizeBytes + recordBytes > maxBytes && chunk.length > 0) {
+        chunk = [];
+        chunks.push(chunk);
         sizeBytes = 0;
       }
-      part.push(record);
+      chunk.push(record);
       sizeBytes += recordBytes;
     }
-    return parts;
+    return chunks;
   }
 
   /** Replays whole batches of the partition's log. */
@@ -191,7 +191,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
   /** Starts to serve requests, after the whole log was applied. */
   activate(): void {
     this.#status = 'active';
-    this.#replies.run(() => this.state.loaded());
+    this.#replies.run(() => this.state.onLoaded());
   }
 
   /** Ends this shard, because the partition moved away. All waiting requests get an error. */
@@ -199,7 +199,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     if (this.#status === 'closed') return;
     this.#status = 'closed';
     this.#replies.run(() => {
-      this.state.unloaded();
+      this.state.onUnloaded();
       this.#writer.close();
     });
   }

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 
 /** Starts the timers of a shard. An error inside a timer is only logged. */
-export class TimerStarter {
+export class CoordinatorTimer {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #run: (operation: () => void) => void;
@@ -33,9 +33,9 @@ export class TimerSlot {
     return this.#timer !== null;
   }
 
-  set(starter: TimerStarter, delayMs: number, operation: () => void): void {
+  set(timers: CoordinatorTimer, delayMs: number, operation: () => void): void {
     this.#timer?.cancel();
-    this.#timer = starter.start(delayMs, () => {
+    this.#timer = timers.start(delayMs, () => {
       this.#timer = null;
       operation();
     });

@@ -21,7 +21,7 @@ export interface VerifiedProducer extends TransactionProducer {
 export type Reply<R> = (response: R) => void;
 
 /** Reports that records are committed, or the error if they are not. */
-export type Done = (error: KafkaError | undefined) => void;
+export type CommitCallback = (error: KafkaError | undefined) => void;
 
 /**
  * Appends records as one batch to a partition of the coordinator's topic that this broker leads. Returns the base offset
@@ -52,7 +52,7 @@ export interface CoordinatorWrite {
 }
 
 /** The result of an operation: records to write, or null when there is nothing to write. */
-export type Decision = CoordinatorWrite | null;
+export type CoordinatorResult = CoordinatorWrite | null;
 
 /** The state that a partition's records build. The rest (loading, writing and replication) is done by the runtime. */
 export interface CoordinatorState {
@@ -65,7 +65,7 @@ export interface CoordinatorState {
   /** Ends a transaction that wrote records to the partition. */
   endTransaction(producerId: number, isCommit: boolean): void;
   /** Starts timers. Called after all records of the log are applied, before the first request. */
-  loaded(): void;
+  onLoaded(): void;
   /** Stops timers and fails pending requests. Called when the partition moves away or the broker stops. */
-  unloaded(): void;
+  onUnloaded(): void;
 }

@@ -5,24 +5,24 @@ import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
 import { PROBE_ID } from '../base/own-clients.ts';
-import { within } from '../base/waiting/deadline.ts';
+import { withTimeout } from '../base/waiting/deadline.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { isLoopback } from '../http/addresses.ts';
 import { findingOf } from './rule.ts';
-import { withoutFailed } from './rules/index.ts';
+import { withoutFailedChecks } from './rules/index.ts';
 import type { Diagnosis, Finding } from './types.ts';
 
 export const PROBE_TIMEOUT_MS = 1000;
 /** A client that stays connected but idle for this long is not just starting slowly. */
-const SILENCE_MS = 10_000;
+const IDLE_MS = 10_000;
 const LOOP_COUNT = 3;
 
 type Address = { readonly host: string; readonly port: number };
 
 /** `unknown`: the lookup of the name has not ended in time. `elsewhere`: none of its addresses may be tried. */
-type Reach = { readonly at: string } | 'unknown-name' | 'unreachable' | 'unknown' | 'elsewhere';
+type Reachability = { readonly at: string } | 'unknown-name' | 'unreachable' | 'unknown' | 'elsewhere';
 
-interface Probe {
+interface ProbeOptions {
   readonly timeoutMs?: number;
   /** True to connect to no other machine. */
   readonly isLocalOnly?: boolean;
@@ -33,31 +33,31 @@ const textOf = ({ host, port }: Address): string => `${host}:${port}`;
 /** @param unknownHost the host of the address, when it does not resolve */
 export function unreachableFinding(node: number, address: string, unknownHost: string | undefined): Finding {
   const why = unknownHost === undefined ? 'is unreachable from here' : 'does not resolve here';
-  const sentence = `Broker ${node} advertises ${address}, which ${why}. Clients on this machine cannot produce or consume. Change advertised.listeners, or add a listener for them.`;
-  return findingOf('advertised-address-unreachable', { severity: 'problem', about: { node }, sentence });
+  const message = `Broker ${node} advertises ${address}, which ${why}. Clients on this machine cannot produce or consume. Change advertised.listeners, or add a listener for them.`;
+  return findingOf('advertised-address-unreachable', { severity: 'problem', about: { node }, sentence: message });
 }
 
 /** Such an address is right behind a proxy, or for a port that a container publishes. */
-function elsewhereFinding(node: number, address: string): Finding {
-  const sentence = `Broker ${node} advertises ${address}, which is another machine. Unless that address is forwarded to this broker, change advertised.listeners.`;
-  return findingOf('advertised-address-unreachable', { severity: 'warning', about: { node }, sentence });
+function remoteAddressFinding(node: number, address: string): Finding {
+  const message = `Broker ${node} advertises ${address}, which is another machine. Unless that address is forwarded to this broker, change advertised.listeners.`;
+  return findingOf('advertised-address-unreachable', { severity: 'warning', about: { node }, sentence: message });
 }
 
 export function otherClusterFinding(addresses: string, clusterIds: string[], advertised: string[]): Finding {
-  const sentence = `Clients that bootstrap from ${addresses} are sent to another cluster. A broker advertises an address of that cluster, or the bootstrap servers belong to several. Change advertised.listeners. For a tunnel, add --connect-to.`;
+  const message = `Clients that bootstrap from ${addresses} are sent to another cluster. A broker advertises an address of that cluster, or the bootstrap servers belong to several. Change advertised.listeners. For a tunnel, add --connect-to.`;
   const evidence = [`cluster ids: ${clusterIds.join(', ')}`, `advertised: ${advertised.join(', ')}`];
-  return findingOf('other-cluster', { severity: 'problem', sentence, evidence });
+  return findingOf('other-cluster', { severity: 'problem', sentence: message, evidence });
 }
 
 function isOfThisMachine(ip: string): boolean {
   if (isLoopback(ip) || ip === '0.0.0.0' || ip === '::') return true;
-  return Object.values(networkInterfaces()).some((own = []) => own.some(({ address }) => address === ip));
+  return Object.values(networkInterfaces()).some((addresses = []) => addresses.some(({ address }) => address === ip));
 }
 
-async function reachOf({ host, port }: Address, clock: Clock, probe: Probe): Promise<Reach> {
+async function probeAddress({ host, port }: Address, clock: Clock, probe: ProbeOptions): Promise<Reachability> {
   const { timeoutMs = PROBE_TIMEOUT_MS, isLocalOnly } = probe;
   const lookUp = dns.lookup(host, { all: true }).catch(() => []);
-  const found = await within(clock, timeoutMs, lookUp, true);
+  const found = await withTimeout(clock, timeoutMs, lookUp, true);
   if (found === undefined) return 'unknown';
   if (found.length === 0) return 'unknown-name';
   const ips = found.map(({ address }) => address).filter((ip) => !isLocalOnly || isOfThisMachine(ip));
@@ -67,7 +67,7 @@ async function reachOf({ host, port }: Address, clock: Clock, probe: Probe): Pro
     const isAccepted = new Promise<boolean>((resolve) => {
       socket.once('connect', () => resolve(true)).on('error', () => resolve(false));
     });
-    return within(clock, timeoutMs, isAccepted, true).finally(() => socket.destroy());
+    return withTimeout(clock, timeoutMs, isAccepted, true).finally(() => socket.destroy());
   });
   const ip = ips[(await Promise.all(attempts)).indexOf(true)];
   return ip === undefined ? 'unreachable' : { at: textOf({ host: ip.includes(':') ? `[${ip}]` : ip, port }) };
@@ -78,8 +78,8 @@ async function clusterIdAt(address: string, clock: Clock, timeoutMs = PROBE_TIME
   const { KafkaClient } = await import('../client/index.ts');
   const properties = new Map(Object.entries({ 'bootstrap.servers': address, 'client.id': PROBE_ID }));
   const client = await KafkaClient.create('admin', properties, { clock, logger: silentLogger, isInBackground: true });
-  const answer = client.fetchMetadata([], clock.nowMs() + timeoutMs).finally(() => client.close());
-  return (await answer).clusterId ?? undefined;
+  const response = client.fetchMetadata([], clock.nowMs() + timeoutMs).finally(() => client.close());
+  return (await response).clusterId ?? undefined;
 }
 
 /** Knows whether clients can reach the addresses that one broker advertises. */
@@ -94,7 +94,7 @@ export class AddressCheck {
   }
 
   /** The finding about the first listener, which is the one for clients on this machine. The address that it is bound to needs no probe. */
-  async finding(probe: Probe = {}): Promise<Finding | undefined> {
+  async finding(probe: ProbeOptions = {}): Promise<Finding | undefined> {
     const { firstListener, node, clusterId } = this.#broker;
     const { name, type, advertised, boundHost, securityProtocol } = firstListener;
     if (type !== 'broker' || !advertised?.host) return undefined;
@@ -103,29 +103,38 @@ export class AddressCheck {
     const isOnLoopback = ['', '0.0.0.0', '::', 'localhost', '127.0.0.1'].includes(boundHost);
     const isBound = address.host === boundHost || (isOnLoopback && ['localhost', '127.0.0.1'].includes(address.host));
     if (isBound && address.port === ownPort) return undefined;
-    const reach = await reachOf(address, this.#clock, probe);
-    if (reach === 'elsewhere') return elsewhereFinding(node.nodeId, textOf(address));
-    if (reach === 'unknown-name' || reach === 'unreachable')
-      return unreachableFinding(node.nodeId, textOf(address), reach === 'unknown-name' ? address.host : undefined);
-    if (reach === 'unknown' || securityProtocol !== 'PLAINTEXT') return undefined;
-    const otherId = await clusterIdAt(reach.at, this.#clock, probe.timeoutMs).catch(() => undefined);
+    const reachability = await probeAddress(address, this.#clock, probe);
+    if (reachability === 'elsewhere') return remoteAddressFinding(node.nodeId, textOf(address));
+    if (reachability === 'unknown-name' || reachability === 'unreachable')
+      return unreachableFinding(
+        node.nodeId,
+        textOf(address),
+        reachability === 'unknown-name' ? address.host : undefined,
+      );
+    if (reachability === 'unknown' || securityProtocol !== 'PLAINTEXT') return undefined;
+    const otherId = await clusterIdAt(reachability.at, this.#clock, probe.timeoutMs).catch(() => undefined);
     if (otherId === undefined || otherId === clusterId) return undefined;
-    const own = textOf({ host: isOnLoopback || isLoopback(boundHost) ? 'localhost' : boundHost, port: ownPort });
-    return otherClusterFinding(own, [clusterId, otherId], [textOf(address)]);
+    const boundAddress = textOf({
+      host: isOnLoopback || isLoopback(boundHost) ? 'localhost' : boundHost,
+      port: ownPort,
+    });
+    return otherClusterFinding(boundAddress, [clusterId, otherId], [textOf(address)]);
   }
 
   /** Probes the addresses, then examines the rest, and adds its own finding. */
-  async diagnose(examine: () => Promise<Diagnosis>, probe: Probe = {}): Promise<Diagnosis> {
-    const told = this.#broker.clientProblems().flatMap(({ subject }) => subject.toldOnThisMachine ?? []);
-    const tries = [...new Map(told.map((address) => [textOf(address), address]))].map(async ([text, address]) => {
-      const reach = await reachOf(address, this.#clock, probe);
-      return reach === 'unknown-name' || reach === 'unreachable' ? text : [];
-    });
-    const [finding, ...unreachable] = await Promise.all([this.finding(probe), ...tries]);
+  async diagnose(examine: () => Promise<Diagnosis>, probe: ProbeOptions = {}): Promise<Diagnosis> {
+    const advertised = this.#broker.clientProblems().flatMap(({ subject }) => subject.advertisedToLocalClient ?? []);
+    const probes = [...new Map(advertised.map((address) => [textOf(address), address]))].map(
+      async ([text, address]) => {
+        const reachability = await probeAddress(address, this.#clock, probe);
+        return reachability === 'unknown-name' || reachability === 'unreachable' ? text : [];
+      },
+    );
+    const [finding, ...unreachable] = await Promise.all([this.finding(probe), ...probes]);
     this.#unreachable = new Set(unreachable.flat());
     const diagnosis = await examine();
     if (finding === undefined) return diagnosis;
-    const checked = withoutFailed(diagnosis.checked, [{ rule: 'unreachable-address' }]);
+    const checked = withoutFailedChecks(diagnosis.checked, [{ rule: 'unreachable-address' }]);
     return { ...diagnosis, findings: [finding, ...diagnosis.findings], checked };
   }
 
@@ -134,13 +143,13 @@ export class AddressCheck {
    * requests metadata and leaves, so repeated requests count only when the address is known to be wrong.
    * @param connections the open connections of the client
    */
-  isLost({ count, subject }: ClientProblem, connections: readonly ConnectionView[]): boolean {
-    const { toldOnThisMachine: told, isGuess } = subject;
-    if (connections.some(({ hasWorked }) => hasWorked)) return false;
-    if (told !== undefined && !this.#unreachable.has(textOf(told))) return false;
+  isStuckAfterBootstrap({ count, subject }: ClientProblem, connections: readonly ConnectionView[]): boolean {
+    const { advertisedToLocalClient: advertised, isUncertain } = subject;
+    if (connections.some(({ isPastBootstrap }) => isPastBootstrap)) return false;
+    if (advertised !== undefined && !this.#unreachable.has(textOf(advertised))) return false;
     const nowMs = this.#clock.nowMs();
     return (
-      (!isGuess && count >= LOOP_COUNT) || connections.some(({ connectedMs }) => nowMs - connectedMs >= SILENCE_MS)
+      (!isUncertain && count >= LOOP_COUNT) || connections.some(({ connectedMs }) => nowMs - connectedMs >= IDLE_MS)
     );
   }
 }

@@ -1,25 +1,25 @@
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
-import { counted } from '../base/text/counts.ts';
+import { pluralize } from '../base/text/counts.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
-import { timeLimitMs } from '../client/admin/snapshot.ts';
+import { effectiveTimeoutMs } from '../client/admin/snapshot.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { ifAnswered } from '../client/results.ts';
-import { NO_ACCOUNTS } from '../inspect/accounts.ts';
-import type { GroupFacts } from '../inspect/groups.ts';
+import { ignoreKafkaError } from '../client/results.ts';
+import { NO_DIAGNOSTICS } from '../inspect/accounts.ts';
+import type { GroupInfo } from '../inspect/groups.ts';
 import { GroupObserver } from '../inspect/status/observer.ts';
 import type { GroupEvidence } from '../inspect/status/types.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
 import { collectCluster, requestOptions } from './collect-cluster.ts';
-import { collectGroups, collectLogs, type Limits } from './collect-groups.ts';
-import { sorted } from './diagnosis.ts';
-import type { ClusterFacts, DoctorOptions, ExaminedGroup, Facts } from './facts.ts';
-import { gapIf, gapNotes, gapsIn, groupsText, TIMED_OUT } from './gaps.ts';
-import { topicsToLookInto } from './rules/groups.ts';
-import { RULES, runRules, withoutFailed } from './rules/index.ts';
+import { type CollectLimits, collectGroups, collectLogs } from './collect-groups.ts';
+import { sortBySeverity } from './diagnosis.ts';
+import type { ClusterHealth, DoctorGroupInfo, DoctorOptions, RuleContext } from './facts.ts';
+import { findDataGaps, gapIf, gapNotes, groupsText, TIMED_OUT } from './gaps.ts';
+import { topicsNeedingOffsets } from './rules/groups.ts';
+import { RULES, runRules, withoutFailedChecks } from './rules/index.ts';
 import { abandonedTopics } from './rules/records.ts';
 import type { Finding } from './types.ts';
-import { findHidden, withoutHiddenTopics } from './unauthorized.ts';
+import { findUnauthorizedResources, withoutUnauthorizedTopics } from './unauthorized.ts';
 
 /** The maximum number of groups per run. */
 const MAX_GROUPS = 500;
@@ -31,13 +31,13 @@ const SLICE_MS = 4;
 const SHORT_REQUEST_MS = 1000;
 const SHORT_TOTAL_MS = 2000;
 
-export interface Examination {
+export interface DoctorResult {
   readonly findings: readonly Finding[];
   /** The notes about the checks that could not run. */
   readonly skipped: readonly Finding[];
   /** The checks that passed. */
   readonly checked: readonly string[];
-  readonly facts: Facts;
+  readonly context: RuleContext;
 }
 
 /** Examines a cluster. The status of each group comes from `inspect`. */
@@ -49,60 +49,71 @@ export class Doctor {
   constructor(client: KafkaClient, options: DoctorOptions) {
     this.#client = client;
     this.#options = options;
-    this.#observer = options.observer ?? new GroupObserver(NO_ACCOUNTS, options.prefix);
+    this.#observer = options.observer ?? new GroupObserver(NO_DIAGNOSTICS, options.prefix);
   }
 
   /** Examines the cluster and its groups. Throws KafkaError when no broker responds. */
-  async examine(groupId?: string): Promise<Examination> {
+  async examine(groupId?: string): Promise<DoctorResult> {
     const client = this.#client;
     const [cluster, rejections, unwritten] = await Promise.all([
       collectCluster(client, this.#options),
-      this.#options.inside?.rejections(),
-      this.#options.inside?.unwrittenRecords(),
+      this.#options.brokerView?.rejections(),
+      this.#options.brokerView?.unwrittenRecords(),
     ]);
-    const { silent } = cluster;
-    const short = { timeoutMs: timeLimitMs(client, SHORT_REQUEST_MS), endMs: this.#nowMs() + SHORT_TOTAL_MS, silent };
-    const limits = silent.size === 0 ? undefined : short;
+    const { unresponsive } = cluster;
+    const shortLimits = {
+      timeoutMs: effectiveTimeoutMs(client, SHORT_REQUEST_MS),
+      endMs: this.#nowMs() + SHORT_TOTAL_MS,
+      unresponsive,
+    };
+    const limits = unresponsive.size === 0 ? undefined : shortLimits;
     const { ids, isPartial } =
       groupId === undefined ? await this.#listGroups(limits) : { ids: [groupId], isPartial: false };
     const groupIds = ids.slice(0, MAX_GROUPS);
-    const { groups, unanswered } = await collectGroups(client, groupIds, async () => cluster.topics, limits);
-    const facts = { ...(await this.#facts(cluster, groups, limits)), rejections, unwritten };
-    const all = runRules(facts);
+    const { groups, failedIds } = await collectGroups(client, groupIds, async () => cluster.topics, limits);
+    const context = { ...(await this.#buildContext(cluster, groups, limits)), rejections, unwritten };
+    const all = runRules(context);
     let sliceEndMs = this.#nowMs() + SLICE_MS;
-    for (const group of facts.groups) {
-      all.push(...runRules(facts, group));
+    for (const group of context.groups) {
+      all.push(...runRules(context, group));
       if (this.#nowMs() < sliceEndMs) continue;
       await client.sleep(0);
       sliceEndMs = this.#nowMs() + SLICE_MS;
     }
     // Group requests would wait for the unresponsive brokers.
-    const missing = silent.size > 0 ? [] : groupIds.filter((id) => !facts.statuses.has(id));
-    const hidden = facts.inside === undefined ? await findHidden(client, facts, missing) : undefined;
-    const findings = hidden === undefined ? all : [...(await withoutHiddenTopics(client, all, facts)), hidden.warning];
-    const beyondLimit = `${counted(ids.length - groupIds.length, 'more group')} (name one with --group)`;
+    const missing = unresponsive.size > 0 ? [] : groupIds.filter((id) => !context.statuses.has(id));
+    const hidden =
+      context.brokerView === undefined ? await findUnauthorizedResources(client, context, missing) : undefined;
+    const findings =
+      hidden === undefined ? all : [...(await withoutUnauthorizedTopics(client, all, context)), hidden.warning];
+    const beyondLimit = `${pluralize(ids.length - groupIds.length, 'more group')} (name one with --group)`;
     const gaps = [
       ...cluster.gaps,
       ...(hidden?.gaps ?? []),
-      ...gapIf(silent.size > 0 || isPartial, 'groups', `the groups of some brokers (${TIMED_OUT})`),
-      ...gapIf(unanswered.length > 0, 'groups', `${groupsText(unanswered)} (${TIMED_OUT})`),
+      ...gapIf(unresponsive.size > 0 || isPartial, 'groups', `the groups of some brokers (${TIMED_OUT})`),
+      ...gapIf(failedIds.length > 0, 'groups', `${groupsText(failedIds)} (${TIMED_OUT})`),
       ...gapIf(ids.length > MAX_GROUPS, 'groups', beyondLimit),
-      ...gapIf(this.#observer.wasLate, 'groups', `the age of lag, and open transactions (${TIMED_OUT})`),
-      ...gapsIn(facts, this.#options.missingHistory?.()),
+      ...gapIf(this.#observer.hasTimedOut, 'groups', `the age of lag, and open transactions (${TIMED_OUT})`),
+      ...findDataGaps(context, this.#options.missingHistory?.()),
     ];
-    const run = RULES.flatMap(({ needs, healthy }) =>
-      gaps.some(({ need }) => needs.includes(need)) ? [] : (healthy ?? []),
+    const executedChecks = RULES.flatMap(({ needs, checkName }) =>
+      gaps.some(({ source }) => needs.includes(source)) ? [] : (checkName ?? []),
     );
-    return { findings: sorted(findings), skipped: gaps.flatMap(gapNotes), checked: withoutFailed(run, all), facts };
+    return {
+      findings: sortBySeverity(findings),
+      skipped: gaps.flatMap(gapNotes),
+      checked: withoutFailedChecks(executedChecks, all),
+      context,
+    };
   }
 
   /**
    * The findings about one group, the most likely cause first, or a note with its status. Empty when there is no such group.
-   * @param shown the members and offsets that the caller shows beside the findings, which then name the same numbers
+   * @param displayed the members and offsets that the caller shows beside the findings, which then name the same numbers
    */
-  async examineGroup(groupId: string, shown?: GroupFacts): Promise<readonly Finding[]> {
+  async examineGroup(groupId: string, displayed?: GroupInfo): Promise<readonly Finding[]> {
     const client = this.#client;
-    let topics = this.#options.inside?.topics();
+    let topics = this.#options.brokerView?.topics();
     const known = topics;
     const options = requestOptions(client);
     const {
@@ -118,18 +129,18 @@ export class Doctor {
       found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
     if (topics === undefined || (known === undefined && needsAll)) topics = await readAllTopics(client, options);
     // The doctor knows more about the start of a share group than its offsets tell.
-    const same = found.share?.startsAtEarliest ? undefined : shown;
-    const group = { ...found, ...same };
-    const unknown = {
+    const overrides = found.share?.startsAtEarliest ? undefined : displayed;
+    const group = { ...found, ...overrides };
+    const emptyCluster = {
       nodes: new Map(),
       minInsyncReplicas: new Map(),
       logDirs: [],
-      silent: new Set<number>(),
+      unresponsive: new Set<number>(),
       gaps: [],
     };
-    const facts = await this.#facts({ ...unknown, topics }, [group]);
-    const findings = facts.groups.flatMap((observed) => runRules(facts, observed));
-    return sorted(known === undefined ? await withoutHiddenTopics(client, findings, facts) : findings);
+    const context = await this.#buildContext({ ...emptyCluster, topics }, [group]);
+    const findings = context.groups.flatMap((observed) => runRules(context, observed));
+    return sortBySeverity(known === undefined ? await withoutUnauthorizedTopics(client, findings, context) : findings);
   }
 
   /** The evidence for the status of a group; null when there is no such group. */
@@ -147,15 +158,19 @@ export class Doctor {
 
   /** The ids of all groups. Groups with members come first, in case that there are too many. */
   async #listGroups({ timeoutMs } = requestOptions(this.#client)): Promise<{ ids: string[]; isPartial: boolean }> {
-    const listing = await ifAnswered(listGroups(this.#client, { timeoutMs }));
+    const listing = await ignoreKafkaError(listGroups(this.#client, { timeoutMs }));
     const groups = listing?.groups ?? [];
     const isActive = ({ groupState }: (typeof groups)[number]) => groupState !== 'Empty' && groupState !== 'Dead';
     const ids = [...groups.filter(isActive), ...groups.filter((group) => !isActive(group))].map((it) => it.groupId);
     return { ids, isPartial: listing === undefined || listing.errors.length > 0 };
   }
 
-  async #facts(cluster: ClusterFacts, found: readonly ExaminedGroup[], limits?: Limits): Promise<Facts> {
-    const { prefix, inside } = this.#options;
+  async #buildContext(
+    cluster: ClusterHealth,
+    found: readonly DoctorGroupInfo[],
+    limits?: CollectLimits,
+  ): Promise<RuleContext> {
+    const { prefix, brokerView } = this.#options;
     const options = { ...requestOptions(this.#client), ...limits, topics: cluster.topics };
     const { groups, evidence, statuses } = await this.#observer.observe(this.#client, found, options);
     const similar = new Map<string, string | undefined>();
@@ -165,7 +180,7 @@ export class Doctor {
       return similar.get(name);
     };
     const others = [
-      ...groups.flatMap((group) => topicsToLookInto(group, similarTopic)),
+      ...groups.flatMap((group) => topicsNeedingOffsets(group, similarTopic)),
       ...evidence.flatMap(abandonedTopics).map(({ name }) => name),
     ];
     const partitions = [...new Set(others)].flatMap((topic) =>
@@ -173,10 +188,10 @@ export class Doctor {
     );
     const logs = await collectLogs(this.#client, cluster.topics, partitions, limits);
     const nowMs = this.#client.environment.clock.nowMs();
-    return { nowMs, prefix, cluster, groups, evidence, statuses, inside, similarTopic, logs };
+    return { nowMs, prefix, cluster, groups, evidence, statuses, brokerView, similarTopic, logs };
   }
 }
 
-function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
+function isEmpty({ partitions }: DoctorGroupInfo, topic: string): boolean {
   return partitions.every((entry) => entry.topic !== topic || entry.log?.endOffset === 0);
 }

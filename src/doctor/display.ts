@@ -1,8 +1,8 @@
 /** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
 import { groupBy } from '../client/admin/by-topic.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
-import { listed, nameText } from '../inspect/words.ts';
-import { sorted } from './diagnosis.ts';
+import { formatList, nameText } from '../inspect/words.ts';
+import { sortBySeverity } from './diagnosis.ts';
 import { findingOf } from './rule.ts';
 import { BEYOND_LOG_END } from './rules/records.ts';
 import type { Finding } from './types.ts';
@@ -11,7 +11,7 @@ const MAX_PER_RULE = 8;
 const MAX_EFFECTS = 4;
 const BROKER_DOWN = ['broker-missing', 'broker-silent', 'advertised-address-unreachable', 'disk-failed'];
 
-interface Link {
+interface CausalLink {
   readonly effect: string;
   /** The subject that cause and effect must share. */
   readonly subject: keyof Finding['about'];
@@ -25,7 +25,7 @@ interface Link {
 const groupText = ({ about }: Finding): string => `Group ${nameText(about.group ?? '')}`;
 
 /** The rules that can cause the findings of another rule. The first matching link applies. There are no cycles. */
-const LINKS: readonly Link[] = [
+const CAUSAL_LINKS: readonly CausalLink[] = [
   { effect: 'broker-missing', subject: 'node', causes: ['disk-full', 'disk-failed', 'no-active-controller'] },
   { effect: 'broker-silent', subject: 'node', causes: ['no-active-controller'] },
   { effect: 'controller-missing', subject: 'node', causes: BROKER_DOWN },
@@ -61,7 +61,7 @@ function isStateNote({ rule, severity }: Finding): boolean {
   return STATUS_RULE_NAMES.has(rule) || rule === 'records-not-known' || rule === 'streams-not-ready';
 }
 
-function isCause({ rule, severity, about }: Finding, effect: Finding, { subject, causes }: Link): boolean {
+function isCause({ rule, severity, about }: Finding, effect: Finding, { subject, causes }: CausalLink): boolean {
   if (severity === 'note' || !causes.includes(rule)) return false;
   // A finding without a node or a partition is about several.
   const overlaps = (key: 'node' | 'partition') =>
@@ -77,7 +77,7 @@ function isCause({ rule, severity, about }: Finding, effect: Finding, { subject,
 function byRootCause(findings: readonly Finding[]): Finding[] {
   const linked = new Map(
     findings.map((effect) => {
-      const links = LINKS.filter((link) => link.effect === effect.rule && link.when?.(effect) !== false);
+      const links = CAUSAL_LINKS.filter((link) => link.effect === effect.rule && link.when?.(effect) !== false);
       const found = links.map((link) => ({ link, cause: findings.find((it) => isCause(it, effect, link)) }));
       return [effect, found.find(({ cause }) => cause !== undefined)];
     }),
@@ -86,14 +86,14 @@ function byRootCause(findings: readonly Finding[]): Finding[] {
     const cause = linked.get(effect)?.cause;
     return cause === undefined ? effect : rootOf(cause);
   };
-  return Array.from(groupBy(findings, rootOf), ([root, family]) => {
-    const effects = family.filter((it) => it !== root);
+  return Array.from(groupBy(findings, rootOf), ([root, related]) => {
+    const effects = related.filter((it) => it !== root);
     const texts = effects.flatMap(
       (it) => linked.get(it)?.link.text?.(it) ?? (it.severity === 'problem' ? it.sentence : []),
     );
-    const sentences = [root.sentence, ...texts.slice(0, MAX_EFFECTS)];
-    if (texts.length > MAX_EFFECTS) sentences.push(`More effects: ${texts.length - MAX_EFFECTS} (see --json).`);
-    const withCommand = [root, ...family].find(({ command }) => command !== null) ?? root;
+    const messages = [root.sentence, ...texts.slice(0, MAX_EFFECTS)];
+    if (texts.length > MAX_EFFECTS) messages.push(`More effects: ${texts.length - MAX_EFFECTS} (see --json).`);
+    const withCommand = [root, ...related].find(({ command }) => command !== null) ?? root;
     const { rule, about, evidence, severity } = root;
     return {
       ...withCommand,
@@ -101,16 +101,16 @@ function byRootCause(findings: readonly Finding[]): Finding[] {
       about,
       evidence,
       severity: effects.some((it) => it.severity === 'problem') ? 'problem' : severity,
-      sentence: sentences.join(' '),
+      sentence: messages.join(' '),
     };
   });
 }
 
 /** @param isGroupNamed true when the user has asked about one group, and so about its state */
-export function forDisplay(findings: readonly Finding[], isGroupNamed = false): Finding[] {
+export function findingsForDisplay(findings: readonly Finding[], isGroupNamed = false): Finding[] {
   // `member-does-not-fetch` repeats a part of the group's status.
-  const news = findings.filter((it) => it.rule !== 'member-does-not-fetch' && (isGroupNamed || !isStateNote(it)));
-  const byRule = groupBy(sorted(byRootCause(news)), ({ rule, severity }) => `${rule} ${severity}`);
+  const relevant = findings.filter((it) => it.rule !== 'member-does-not-fetch' && (isGroupNamed || !isStateNote(it)));
+  const byRule = groupBy(sortBySeverity(byRootCause(relevant)), ({ rule, severity }) => `${rule} ${severity}`);
   return [...byRule.values()].flatMap((similar) => {
     const [next, ...rest] = similar.slice(MAX_PER_RULE - 1);
     if (next === undefined || rest.length === 0) return similar;
@@ -118,7 +118,7 @@ export function forDisplay(findings: readonly Finding[], isGroupNamed = false): 
       ...new Set([next, ...rest].flatMap(({ about }) => about.group ?? about.topic ?? about.client ?? [])),
     ];
     const sentence = `${rest.length + 1} more findings of rule ${next.rule}; ottla doctor --json lists them.`;
-    const evidence = names.length === 0 ? [] : [listed(names, nameText)];
+    const evidence = names.length === 0 ? [] : [formatList(names, nameText)];
     return [
       ...similar.slice(0, MAX_PER_RULE - 1),
       findingOf(next.rule, { severity: next.severity, sentence, evidence }),

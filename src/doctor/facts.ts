@@ -7,14 +7,14 @@ import type {
   UnwrittenRecords,
 } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
-import type { GroupFacts } from '../inspect/groups.ts';
-import type { LogDirFacts, NodeFacts } from '../inspect/problems/facts.ts';
+import type { GroupInfo } from '../inspect/groups.ts';
+import type { LogDirInfo, NodeInfo } from '../inspect/problems/facts.ts';
 import type { FencedBrokers } from '../inspect/problems/fenced.ts';
 import type { GroupObserver } from '../inspect/status/observer.ts';
-import type { GroupEvidence, Status } from '../inspect/status/types.ts';
-import type { LogOffsets, TopicFacts } from '../inspect/topics.ts';
+import type { GroupEvidence, GroupStatus } from '../inspect/status/types.ts';
+import type { LogOffsets, TopicInfo } from '../inspect/topics.ts';
 import type { CommandPrefix } from '../inspect/words.ts';
-import type { Gap } from './gaps.ts';
+import type { DataGap } from './gaps.ts';
 import type { PartitionDeliveries } from './types.ts';
 
 /** The config that allows dead letters in a topic. */
@@ -23,14 +23,14 @@ export const DEAD_LETTERS_ENABLE = 'errors.deadletterqueue.group.enable';
 export const DEAD_LETTERS_AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
 
 /** The cluster, without its groups. */
-export interface ClusterFacts {
-  readonly nodes: ReadonlyMap<number, NodeFacts>;
-  readonly topics: ReadonlyMap<string, TopicFacts>;
+export interface ClusterHealth {
+  readonly nodes: ReadonlyMap<number, NodeInfo>;
+  readonly topics: ReadonlyMap<string, TopicInfo>;
   /** `min.insync.replicas` of the topics that have few in-sync replicas. */
   readonly minInsyncReplicas: ReadonlyMap<string, number>;
-  readonly logDirs: readonly LogDirFacts[];
+  readonly logDirs: readonly LogDirInfo[];
   /** The brokers that are not fenced, but did not respond. */
-  readonly silent: ReadonlySet<number>;
+  readonly unresponsive: ReadonlySet<number>;
   /** The fenced brokers that respond. */
   readonly fenced?: FencedBrokers;
   /** `lagMs` is undefined for a voter that has never caught up with the current leader. */
@@ -38,14 +38,14 @@ export interface ClusterFacts {
   /** True when brokers respond, but none of them finds an active controller. */
   readonly hasNoController?: boolean;
   /** True when the user may not describe the cluster. */
-  readonly isHidden?: boolean;
+  readonly isDescribeDenied?: boolean;
   /** True when the user may not describe the configs of some topics. */
-  readonly hasHiddenConfigs?: boolean;
-  readonly gaps: readonly Gap[];
+  readonly hasDeniedConfigs?: boolean;
+  readonly gaps: readonly DataGap[];
 }
 
 /** The configs of a share group. */
-export interface ShareFacts {
+export interface ShareGroupSettings {
   readonly deadLetterTopic: string | undefined;
   /** False when that topic does not allow dead letters; undefined when its configs are not known. */
   readonly isDeadLetterTopicEnabled: boolean | undefined;
@@ -56,23 +56,23 @@ export interface ShareFacts {
 }
 
 /** A group with the extra information that only the doctor requests. */
-export interface ExaminedGroup extends GroupFacts {
+export interface DoctorGroupInfo extends GroupInfo {
   /** Share groups only. */
-  readonly share?: ShareFacts;
+  readonly share?: ShareGroupSettings;
 }
 
 /** Broker state that the Kafka protocol does not expose. Available when the doctor runs inside a broker. */
-export interface InsideFacts {
+export interface BrokerInternals {
   readonly nodeId: number;
   /** All topics. A broker has them in its memory; a Metadata request would be slow. */
-  topics(): ReadonlyMap<string, TopicFacts>;
-  nodes(): ReadonlyMap<number, NodeFacts>;
+  topics(): ReadonlyMap<string, TopicInfo>;
+  nodes(): ReadonlyMap<number, NodeInfo>;
   /** True when this broker has auto-created the topic. */
   isAutoCreated(topic: string): boolean;
   /** The ids of the quorum's voters. */
   controllers(): readonly number[];
   /** The processes of the nodes, when ottla has started the cluster. */
-  processes(): ProcessFacts | undefined;
+  processes(): NodeProcessStatus | undefined;
   /** The client problems that may still be ongoing. */
   clientProblems(): readonly ClientProblem[];
   /** The error responses sent by all brokers of the cluster. */
@@ -89,7 +89,7 @@ export interface InsideFacts {
 }
 
 /** The state of the node processes, which only the launcher of a cluster knows. */
-export interface ProcessFacts {
+export interface NodeProcessStatus {
   /** The nodes that are stopped, frozen or behind a network partition. */
   readonly unavailable: ReadonlySet<number>;
   /** The command that recovers the nodes; null when all of them are available. */
@@ -98,7 +98,7 @@ export interface ProcessFacts {
 
 export interface DoctorOptions {
   readonly prefix: CommandPrefix;
-  readonly inside?: InsideFacts | undefined;
+  readonly brokerView?: BrokerInternals | undefined;
   /** Collects the evidence about groups. The default has no history from brokers. */
   readonly observer?: GroupObserver;
   /** The reason why the observer lacks a broker's history; undefined when it does not. */
@@ -106,18 +106,18 @@ export interface DoctorOptions {
   /** Called once the client has the metadata and its permissions, before any slow request. */
   readonly onConnected?: () => void;
   /** True when a broker reports an active controller, so that a DescribeQuorum timeout does not mean a lost quorum. */
-  readonly knowsController?: () => Promise<boolean>;
+  readonly hasActiveController?: () => Promise<boolean>;
 }
 
 /** The input of the rules. */
-export interface Facts {
+export interface RuleContext {
   readonly nowMs: number;
   readonly prefix: CommandPrefix;
-  readonly cluster: ClusterFacts;
-  readonly groups: readonly ExaminedGroup[];
+  readonly cluster: ClusterHealth;
+  readonly groups: readonly DoctorGroupInfo[];
   readonly evidence: readonly GroupEvidence[];
   /** The status of each group, by its id. */
-  readonly statuses: ReadonlyMap<string, Status>;
+  readonly statuses: ReadonlyMap<string, GroupStatus>;
   /** The topic that was probably meant with a misspelled name. */
   readonly similarTopic: (name: string) => string | undefined;
   /** The rejections of all brokers; only a doctor inside a broker has them. */
@@ -127,5 +127,5 @@ export interface Facts {
   /** The log offsets of the topics from `topicsNeedingOffsets` and `abandonedTopics`, by partition name. */
   readonly logs: ReadonlyMap<string, LogOffsets>;
   /** Undefined when the doctor does not run inside a broker. */
-  readonly inside: InsideFacts | undefined;
+  readonly brokerView: BrokerInternals | undefined;
 }

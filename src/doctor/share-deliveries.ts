@@ -1,6 +1,6 @@
 /** The locks of a share group, for the web UI and for kafka-share-groups. No Kafka API shows them. */
 
-import { count, counted } from '../base/text/counts.ts';
+import { formatCount, pluralize } from '../base/text/counts.ts';
 import { durationText } from '../base/text/durations.ts';
 import { comparePartitions, partitionName } from '../client/types.ts';
 import { getJson, type HttpTarget } from '../http/client.ts';
@@ -11,10 +11,10 @@ import type { ExplainedDeliveries, PartitionDeliveries } from './types.ts';
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
 
 /** Queries ottla brokers over HTTP. A broker that times out is left out, so a frozen one does not block the caller. */
-export async function askForDeliveries(brokers: readonly HttpTarget[], groupId: string, timeoutMs = 1000) {
+export async function fetchDeliveries(brokers: readonly HttpTarget[], groupId: string, timeoutMs = 1000) {
   const path = `/_/groups/${encodeURIComponent(groupId)}/deliveries`;
-  const answers = await Promise.all(brokers.map((broker) => getJson(broker, path, timeoutMs)));
-  return answers.flatMap(({ json }) => (Array.isArray(json) ? (json as PartitionDeliveries[]) : []));
+  const responses = await Promise.all(brokers.map((broker) => getJson(broker, path, timeoutMs)));
+  return responses.flatMap(({ json }) => (Array.isArray(json) ? (json as PartitionDeliveries[]) : []));
 }
 
 export function explainDeliveries(found: readonly PartitionDeliveries[], members: Members): ExplainedDeliveries {
@@ -44,10 +44,10 @@ function notesOf(deliveries: PartitionDeliveries): string[] {
   const name = partitionName(deliveries.topic, deliveries.partition);
   const notes: string[] = [];
   if (isFull && waitingCount > 0) {
-    const limit = `share.partition.max.record.locks is ${count(maxRecordLocks)}`;
+    const limit = `share.partition.max.record.locks is ${formatCount(maxRecordLocks)}`;
     notes.push(`New records of ${name} wait until offset ${startOffset} is finished, because ${limit}.`);
   }
   if (deadLetterProblem !== null) notes.push(`Dead letters of ${name} were dropped: ${deadLetterProblem}.`);
-  if (omittedRangeCount > 0) notes.push(`${name} has ${counted(omittedRangeCount, 'more range')} in flight.`);
+  if (omittedRangeCount > 0) notes.push(`${name} has ${pluralize(omittedRangeCount, 'more range')} in flight.`);
   return notes;
 }

@@ -1,4 +1,4 @@
-import type { Status } from '../inspect/status/kinds.ts';
+import type { GroupStatus } from '../inspect/status/kinds.ts';
 import type { OptionalSuggestion } from '../inspect/suggestion.ts';
 
 /** A finding of the doctor. The web UI, `ottla doctor` and other tools show the same findings. */
@@ -43,7 +43,7 @@ export interface Diagnosis {
   /** The number of problems and warnings that `--group` or `--topic` has left out. */
   readonly leftOutCount?: number;
   /** The status of each examined group. */
-  readonly verdicts?: readonly Status[];
+  readonly verdicts?: readonly GroupStatus[];
 }
 
 /**

@@ -1,18 +1,18 @@
 /** Kafka omits what a user may not describe. The doctor must not mistake that for health, or for a missing topic. */
 import { KafkaError } from '../base/kafka-error.ts';
-import { counted } from '../base/text/counts.ts';
+import { pluralize } from '../base/text/counts.ts';
 import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { describeConsumerGroups } from '../client/admin/groups/describe-groups.ts';
 import { describeAcls } from '../client/admin/security/acls.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { ifAnswered, resultOf, succeeded } from '../client/results.ts';
+import { ignoreKafkaError, resultOf, successfulResults } from '../client/results.ts';
 import { suggest } from '../inspect/suggestion.ts';
 import { type CommandPrefix, commandLine } from '../inspect/words.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../protocol/acls.ts';
 import { requestOptions } from './collect-cluster.ts';
-import type { Facts } from './facts.ts';
-import { type Gap, gapIf } from './gaps.ts';
+import type { RuleContext } from './facts.ts';
+import { type DataGap, gapIf } from './gaps.ts';
 import { findingOf } from './rule.ts';
 import type { Finding } from './types.ts';
 
@@ -32,7 +32,7 @@ export function isUnauthorized(result: unknown): boolean {
 
 /** The topics that the user may not describe, whether they exist or not. */
 export async function unauthorizedTopics(client: KafkaClient, names: readonly string[]): Promise<string[]> {
-  const described = await ifAnswered(describeTopics(client, names, requestOptions(client)));
+  const described = await ignoreKafkaError(describeTopics(client, names, requestOptions(client)));
   return names.filter((name) => isUnauthorized(described?.get(name)));
 }
 
@@ -43,7 +43,7 @@ export async function unauthorizedGroups(client: KafkaClient, groupIds: readonly
 }
 
 /** Suggests the ACL with which the doctor's own user may describe some resources. */
-export function allowDescribe(prefix: CommandPrefix, operations: string, ...resources: string[]) {
+export function suggestDescribeAcl(prefix: CommandPrefix, operations: string, ...resources: string[]) {
   const asAdmin = { ...prefix, shortOptions: undefined, options: ['--command-config', 'ADMIN.properties'] };
   const grant = ['--allow-principal', prefix.principal ?? 'User:NAME', '--operation', operations, ...resources];
   return suggest('To grant it, as an administrator', commandLine(asAdmin, 'acls create', ...grant));
@@ -53,41 +53,51 @@ export function allowDescribe(prefix: CommandPrefix, operations: string, ...reso
  * Finds the parts of the cluster that ACLs hide from the user, and names the missing permissions in one warning.
  * @param missingGroupIds the groups that were requested and not described
  */
-export async function findHidden(client: KafkaClient, { cluster, prefix }: Facts, missingGroupIds: readonly string[]) {
-  const { nodes, topics, silent, hasHiddenConfigs = false } = cluster;
-  const acls = cluster.isHidden ? [] : await resultOf(describeAcls(client, CLUSTER_ACLS, requestOptions(client)));
-  const isHidden = cluster.isHidden === true || isUnauthorized(acls);
+export async function findUnauthorizedResources(
+  client: KafkaClient,
+  { cluster, prefix }: RuleContext,
+  missingGroupIds: readonly string[],
+) {
+  const { nodes, topics, unresponsive, hasDeniedConfigs = false } = cluster;
+  const acls = cluster.isDescribeDenied
+    ? []
+    : await resultOf(describeAcls(client, CLUSTER_ACLS, requestOptions(client)));
+  const isHidden = cluster.isDescribeDenied === true || isUnauthorized(acls);
   // Any other error but a timeout means that the cluster has no authorizer.
   if (!isHidden && acls instanceof KafkaError && acls.errorName !== 'REQUEST_TIMED_OUT') return undefined;
-  const online = [...nodes.values()].flatMap(({ id, isFenced }) => (isFenced || silent.has(id) ? [] : id));
+  const online = [...nodes.values()].flatMap(({ id, isFenced }) => (isFenced || unresponsive.has(id) ? [] : id));
   // DescribeLogDirs lists all topics.
-  const dirs = succeeded(await describeLogDirs(client, isHidden ? [] : online, requestOptions(client)));
+  const dirs = successfulResults(await describeLogDirs(client, isHidden ? [] : online, requestOptions(client)));
   const stored = new Set([...dirs.values()].flat().flatMap(({ replicas }) => replicas.map(({ topic }) => topic)));
   const unlisted = [...stored].filter((name) => !topics.has(name));
   const topicCount = (await unauthorizedTopics(client, unlisted)).length;
   const groupCount = (await unauthorizedGroups(client, missingGroupIds)).length;
   const evidence = [
     isHidden && 'disks, controllers, and the list of all topics and groups (DESCRIBE on the cluster)',
-    topicCount > 0 && `${counted(topicCount, 'topic')} (DESCRIBE)`,
-    groupCount > 0 && `${counted(groupCount, 'group')} (DESCRIBE)`,
-    hasHiddenConfigs && 'min.insync.replicas of some topics (DESCRIBE_CONFIGS)',
+    topicCount > 0 && `${pluralize(topicCount, 'topic')} (DESCRIBE)`,
+    groupCount > 0 && `${pluralize(groupCount, 'group')} (DESCRIBE)`,
+    hasDeniedConfigs && 'min.insync.replicas of some topics (DESCRIBE_CONFIGS)',
   ].filter((text) => text !== false);
   const warning = findingOf('not-examined', {
     severity: 'warning',
     sentence: 'This user is not authorized to describe the whole cluster. These were not checked:',
     evidence,
-    ...allowDescribe(prefix, 'Describe,DescribeConfigs', '--cluster', '--topic', '*', '--group', '*'),
+    ...suggestDescribeAcl(prefix, 'Describe,DescribeConfigs', '--cluster', '--topic', '*', '--group', '*'),
   });
-  const gaps: Gap[] = [
+  const gaps: DataGap[] = [
     ...gapIf(isHidden || topicCount > 0, 'metadata'),
     ...gapIf(isHidden || topicCount + groupCount > 0, 'groups'),
-    ...gapIf(hasHiddenConfigs, 'configs'),
+    ...gapIf(hasDeniedConfigs, 'configs'),
   ];
   return evidence.length === 0 ? undefined : { warning, gaps };
 }
 
 /** Removes the findings that call a topic missing when it is only hidden. */
-export async function withoutHiddenTopics(client: KafkaClient, findings: readonly Finding[], { cluster }: Facts) {
+export async function withoutUnauthorizedTopics(
+  client: KafkaClient,
+  findings: readonly Finding[],
+  { cluster }: RuleContext,
+) {
   const missing = [...new Set(findings.flatMap(({ about }) => about.topic ?? []))].filter(
     (it) => !cluster.topics.has(it),
   );

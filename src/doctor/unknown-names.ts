@@ -6,12 +6,17 @@ import type { KafkaClient } from '../client/index.ts';
 import { suggest } from '../inspect/suggestion.ts';
 import { commandLine, nameText } from '../inspect/words.ts';
 import { requestOptions } from './collect-cluster.ts';
-import type { Facts } from './facts.ts';
+import type { RuleContext } from './facts.ts';
 import { findingOf } from './rule.ts';
 import type { Finding } from './types.ts';
-import { allowDescribe, unauthorizedGroups, unauthorizedTopics } from './unauthorized.ts';
+import { suggestDescribeAcl, unauthorizedGroups, unauthorizedTopics } from './unauthorized.ts';
 
-function noSuch(kind: 'group' | 'topic', name: string, names: Iterable<string>, { prefix }: Facts): Finding {
+function notFoundFinding(
+  kind: 'group' | 'topic',
+  name: string,
+  names: Iterable<string>,
+  { prefix }: RuleContext,
+): Finding {
   const similar = similarName(name, names);
   return findingOf(`no-such-${kind}`, {
     severity: 'problem',
@@ -20,31 +25,41 @@ function noSuch(kind: 'group' | 'topic', name: string, names: Iterable<string>, 
   });
 }
 
-function unauthorized(kind: 'group' | 'topic', name: string, { prefix }: Facts): Finding {
-  const sentence = `This user is not authorized to describe ${kind} ${nameText(name)}.`;
-  const grant = allowDescribe(prefix, 'Describe', `--${kind}`, name);
-  return findingOf(`${kind}-not-examined`, { severity: 'problem', sentence, ...grant });
+function unauthorizedFinding(kind: 'group' | 'topic', name: string, { prefix }: RuleContext): Finding {
+  const message = `This user is not authorized to describe ${kind} ${nameText(name)}.`;
+  const grant = suggestDescribeAcl(prefix, 'Describe', `--${kind}`, name);
+  return findingOf(`${kind}-not-examined`, { severity: 'problem', sentence: message, ...grant });
 }
 
-export async function unknownTopic(client: KafkaClient, topic: string | undefined, facts: Facts): Promise<Finding[]> {
-  const { topics } = facts.cluster;
+export async function unknownTopicFindings(
+  client: KafkaClient,
+  topic: string | undefined,
+  context: RuleContext,
+): Promise<Finding[]> {
+  const { topics } = context.cluster;
   if (topic === undefined || topics.has(topic)) return [];
-  const isHidden = (await unauthorizedTopics(client, [topic])).length > 0;
-  return [isHidden ? unauthorized('topic', topic, facts) : noSuch('topic', topic, topics.keys(), facts)];
+  const isDenied = (await unauthorizedTopics(client, [topic])).length > 0;
+  return [
+    isDenied ? unauthorizedFinding('topic', topic, context) : notFoundFinding('topic', topic, topics.keys(), context),
+  ];
 }
 
-export async function unknownGroup(client: KafkaClient, groupId: string | undefined, facts: Facts): Promise<Finding[]> {
-  if (groupId === undefined || facts.groups.some((group) => group.groupId === groupId)) return [];
-  const { silent, topics } = facts.cluster;
+export async function unknownGroupFindings(
+  client: KafkaClient,
+  groupId: string | undefined,
+  context: RuleContext,
+): Promise<Finding[]> {
+  if (groupId === undefined || context.groups.some((group) => group.groupId === groupId)) return [];
+  const { unresponsive, topics } = context.cluster;
   const isOffline = topics.get(OFFSETS_TOPIC)?.partitions.some(({ leader }) => leader < 0) === true;
-  const listing = silent.size > 0 || isOffline ? undefined : await listGroups(client, requestOptions(client));
+  const listing = unresponsive.size > 0 || isOffline ? undefined : await listGroups(client, requestOptions(client));
   if (listing === undefined || listing.errors.length > 0) {
-    const sentence = `Group ${nameText(groupId)} was not found. Its coordinator may be a broker that does not answer.`;
-    const help = suggest('To see which brokers do not answer', commandLine(facts.prefix, 'doctor'));
-    return [findingOf('group-not-examined', { severity: 'problem', sentence, ...help })];
+    const message = `Group ${nameText(groupId)} was not found. Its coordinator may be a broker that does not answer.`;
+    const help = suggest('To see which brokers do not answer', commandLine(context.prefix, 'doctor'));
+    return [findingOf('group-not-examined', { severity: 'problem', sentence: message, ...help })];
   }
-  if ((await unauthorizedGroups(client, [groupId])).length > 0) return [unauthorized('group', groupId, facts)];
+  if ((await unauthorizedGroups(client, [groupId])).length > 0) return [unauthorizedFinding('group', groupId, context)];
   const groupIds = listing.groups.map((group) => group.groupId);
   // The doctor has no rules for some groups that exist, such as those of Kafka Connect.
-  return groupIds.includes(groupId) ? [] : [noSuch('group', groupId, groupIds, facts)];
+  return groupIds.includes(groupId) ? [] : [notFoundFinding('group', groupId, groupIds, context)];
 }

@@ -1,12 +1,12 @@
 /** Forces a rebalance or a session expiry for the test API. Both use the regular code paths. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
-import type { CoordinatorRecord, CoordinatorWrite, Done } from '../coordinator/types.ts';
+import type { CommitCallback, CoordinatorRecord, CoordinatorWrite } from '../coordinator/types.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { expireMember, prepareRebalanceOrCompleteJoin } from './classic/rebalance.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
 import { newGroupEpochRecord } from './consumer/consumer-records.ts';
-import { updateTarget } from './consumer/target-assignment.ts';
+import { updateTargetAssignment } from './consumer/target-assignment.ts';
 import type { ShardContext } from './shard-context.ts';
 import { ShareGroup } from './share/share-group.ts';
 import { newGroupEpochRecord as newShareEpochRecord } from './share/share-records.ts';
@@ -41,12 +41,12 @@ export function membersOf(group: AnyGroup): Member[] {
 }
 
 /** Starts a rebalance of a group that has members. A classic group in PreparingRebalance continues that rebalance. */
-export function forceRebalance(ctx: ShardContext, group: AnyGroup, done: Done): void {
+export function forceRebalance(ctx: ShardContext, group: AnyGroup, done: CommitCallback): void {
   const isClassic = group instanceof ClassicGroup;
-  ctx.perform(isClassic ? prepareRebalanceOrCompleteJoin(ctx, group, REASON) : decideNextEpoch(ctx, group), done);
+  ctx.write(isClassic ? prepareRebalanceOrCompleteJoin(ctx, group, REASON) : bumpGroupEpoch(ctx, group), done);
 }
 
-function decideNextEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGroup>): CoordinatorWrite {
+function bumpGroupEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGroup>): CoordinatorWrite {
   const { groupId } = group;
   const epoch = (group instanceof StreamsGroup ? group.metadata.epoch : group.groupEpoch) + 1;
   const records: CoordinatorRecord[] = [];
@@ -56,7 +56,12 @@ function decideNextEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGrou
   else {
     records.push(newGroupEpochRecord(groupId, epoch, group.metadataHash));
     // Heartbeats of the classic protocol compute no target, and the group may have no other members.
-    updateTarget(ctx, { group, groupEpoch: epoch, sender: undefined, former: [], replacement: null }, '', records);
+    updateTargetAssignment(
+      ctx,
+      { group, groupEpoch: epoch, sender: undefined, replaced: [], replacement: null },
+      '',
+      records,
+    );
   }
   return {
     records,
@@ -66,11 +71,11 @@ function decideNextEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGrou
   };
 }
 
-export function forceExpiry(ctx: ShardContext, group: AnyGroup, memberId: string, done: Done): void {
+export function forceExpiry(ctx: ShardContext, group: AnyGroup, memberId: string, done: CommitCallback): void {
   if (!(group instanceof ClassicGroup)) {
     group.expire(ctx, memberId, REASON, done);
     return;
   }
   const member = group.members.get(memberId);
-  ctx.perform(member === undefined ? null : expireMember(ctx, group, member, REASON), done);
+  ctx.write(member === undefined ? null : expireMember(ctx, group, member, REASON), done);
 }

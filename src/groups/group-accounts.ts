@@ -10,7 +10,7 @@ import type { OffsetSlot } from './offsets/offset-store.ts';
 /** Size limits. The least recently active groups are evicted first. */
 const MAX_GROUPS = 5000;
 const MAX_MEMBERS = 2000;
-const MAX_PAST = 24;
+const MAX_HISTORY_ENTRIES = 24;
 const MAX_TOPICS = 1000;
 
 /** A member's connection to its coordinator. */
@@ -25,7 +25,7 @@ export interface MemberConnection {
 type Assignment = AssignedPartitions & { readonly sinceMs?: number };
 
 /** One member's session, from joining to leaving the group. A member that joins again starts a new session. */
-export interface Life {
+export interface MemberSession {
   readonly memberId: string;
   clientId: string;
   /** null when the member joined before this broker became its coordinator. */
@@ -48,10 +48,10 @@ export interface Life {
   formerPartitions: readonly Assignment[];
   /** The time at which its connection closed; null while it is open. */
   closedMs: number | null;
-  end: LifeEnd | null;
+  end: SessionEnd | null;
 }
 
-interface LifeEnd {
+interface SessionEnd {
   readonly timeMs: number;
   readonly sequence?: number;
   /** `replaced`: another process has joined with a static member's instance id. */
@@ -67,10 +67,10 @@ interface DeletedTopic {
   readonly hadOffsets: boolean;
 }
 
-export interface GroupAccount {
+export interface GroupHistory {
   readonly groupId: string;
   /** The member sessions: the most recently ended ones, then the active ones. */
-  readonly lives: readonly Life[];
+  readonly lives: readonly MemberSession[];
   /** The starts of the last rebalances. */
   readonly rebalancesMs: readonly number[];
   /** Their sequence numbers. A group numbers its events from 1, without gaps. Brokers before release 0.7.0 report no such numbers. */
@@ -86,7 +86,7 @@ export interface GroupAccount {
 }
 
 /** A member that has, or has had, partitions. */
-export interface Owner extends Pick<Life, 'clientId' | 'connectedMs' | 'assignedMs' | 'partitions'> {
+export interface PartitionOwner extends Pick<MemberSession, 'clientId' | 'connectedMs' | 'assignedMs' | 'partitions'> {
   readonly groupId: string;
   /** The time from which it cannot have fetched. A member that has expired may still run. */
   readonly endMs?: number;
@@ -100,128 +100,141 @@ interface Commit {
   readonly connection?: MemberConnection | undefined;
 }
 
-interface Present {
-  readonly life: Life;
+interface ActiveMember {
+  readonly session: MemberSession;
   connection?: MemberConnection;
 }
 
-class Account {
-  readonly present = new Map<string, Present>();
+class TrackedGroup {
+  readonly activeMembers = new Map<string, ActiveMember>();
   /** The time at which a member first got partitions of each topic. */
   readonly topics = new Map<string, number>();
   readonly commits = new CommitHistory();
   /** The LRU clock value when this entry was last moved to the end of the map. */
-  movedAt = 0;
-  ended: Life[] = [];
+  lruTick = 0;
+  endedSessions: MemberSession[] = [];
   /** The sequence number of the last event. */
   sequence = 0;
   rebalancesMs: number[] = [];
   rebalanceSequences: number[] = [];
   deletedTopics: DeletedTopic[] = [];
-  committer: GroupAccount['committer'] = null;
+  committer: GroupHistory['committer'] = null;
 
-  begin(memberId: string, clientId: string, joinedMs: number | null, nowMs: number): Present {
+  startSession(memberId: string, clientId: string, joinedMs: number | null, nowMs: number): ActiveMember {
     const times = { joinedMs, connectedMs: joinedMs ?? 0, heardMs: nowMs, rejoinedMs: 0, assignedMs: nowMs };
     const member = {
-      life: { memberId, clientId, ...times, partitions: [], formerPartitions: [], closedMs: null, end: null },
+      session: { memberId, clientId, ...times, partitions: [], formerPartitions: [], closedMs: null, end: null },
     };
-    if (this.present.size < MAX_MEMBERS) this.present.set(memberId, member);
+    if (this.activeMembers.size < MAX_MEMBERS) this.activeMembers.set(memberId, member);
     return member;
   }
 
-  end(memberId: string, end: LifeEnd): void {
-    const member = this.present.get(memberId);
+  end(memberId: string, end: SessionEnd): void {
+    const member = this.activeMembers.get(memberId);
     if (member === undefined) return;
-    this.present.delete(memberId);
-    this.ended = [...this.ended.slice(1 - MAX_PAST), { ...lifeOf(member), end }];
+    this.activeMembers.delete(memberId);
+    this.endedSessions = [...this.endedSessions.slice(1 - MAX_HISTORY_ENTRIES), { ...sessionOf(member), end }];
   }
 }
 
-function ownerOf(present: ReadonlyMap<string, Present>, topic: string, partition: number): Life | undefined {
-  for (const { life } of present.values())
-    if (present.size === 1 || life.partitions.some((own) => own.topic === topic && own.partitions.includes(partition)))
-      return life;
+function ownerOf(
+  activeMembers: ReadonlyMap<string, ActiveMember>,
+  topic: string,
+  partition: number,
+): MemberSession | undefined {
+  for (const { session } of activeMembers.values())
+    if (
+      activeMembers.size === 1 ||
+      session.partitions.some((assignment) => assignment.topic === topic && assignment.partitions.includes(partition))
+    )
+      return session;
   return undefined;
 }
 
-function lifeOf({ life, connection }: Present): Life {
-  return { ...life, closedMs: connection?.closedMs ?? null };
+function sessionOf({ session, connection }: ActiveMember): MemberSession {
+  return { ...session, closedMs: connection?.closedMs ?? null };
 }
 
-export class GroupAccounts {
+export class GroupHistories {
   readonly #clock: Clock;
-  readonly #accounts = new Map<string, Account>();
-  #moveCount = 0;
+  readonly #groups = new Map<string, TrackedGroup>();
+  #lruClock = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** `partitions` is the event's assignment before truncation. */
-  enter(event: GroupEvent, partitions: readonly AssignedPartitions[], replacedId: string | null): void {
+  recordEvent(event: GroupEvent, partitions: readonly AssignedPartitions[], replacedId: string | null): void {
     const { kind, memberId, timeMs, text } = event;
     if (kind === 'other') return;
-    const account = this.#accountOf(event.groupId);
-    const sequence = ++account.sequence;
+    const group = this.#getOrCreate(event.groupId);
+    const sequence = ++group.sequence;
     if (kind === 'rebalance') {
-      account.rebalancesMs = [...account.rebalancesMs.slice(1 - MAX_PAST), timeMs];
-      account.rebalanceSequences = [...account.rebalanceSequences.slice(1 - MAX_PAST), sequence];
+      group.rebalancesMs = [...group.rebalancesMs.slice(1 - MAX_HISTORY_ENTRIES), timeMs];
+      group.rebalanceSequences = [...group.rebalanceSequences.slice(1 - MAX_HISTORY_ENTRIES), sequence];
     }
     if (memberId === null) return;
-    if (kind === 'left' || kind === 'expired') account.end(memberId, { timeMs, sequence, kind, text });
+    if (kind === 'left' || kind === 'expired') group.end(memberId, { timeMs, sequence, kind, text });
     else if (kind === 'joined') {
-      account.end(replacedId ?? memberId, { timeMs, sequence, kind: 'replaced', text: 'is replaced by a new process' });
-      const { life } = account.begin(memberId, event.clientId ?? '', timeMs, timeMs);
-      life.joinedSequence = sequence;
+      group.end(replacedId ?? memberId, { timeMs, sequence, kind: 'replaced', text: 'is replaced by a new process' });
+      const { session } = group.startSession(memberId, event.clientId ?? '', timeMs, timeMs);
+      session.joinedSequence = sequence;
       // A static member takes over the partitions without a rebalance.
       if (replacedId !== null)
-        life.partitions = account.ended.find((it) => it.memberId === replacedId)?.partitions ?? [];
+        session.partitions = group.endedSessions.find((it) => it.memberId === replacedId)?.partitions ?? [];
     } else if (kind === 'assigned') {
-      const { life } = account.present.get(memberId) ?? account.begin(memberId, event.clientId ?? '', null, timeMs);
-      life.assignedMs = timeMs;
+      const { session } =
+        group.activeMembers.get(memberId) ?? group.startSession(memberId, event.clientId ?? '', null, timeMs);
+      session.assignedMs = timeMs;
       if (partitions.length > 0) {
-        life.formerPartitions = [...life.partitions, ...life.formerPartitions].slice(0, MAX_PAST);
-        life.partitions = event.partitions.map((assigned) => ({ ...assigned, sinceMs: timeMs }));
+        session.formerPartitions = [...session.partitions, ...session.formerPartitions].slice(0, MAX_HISTORY_ENTRIES);
+        session.partitions = event.partitions.map((assigned) => ({ ...assigned, sinceMs: timeMs }));
       }
       for (const { topic } of partitions)
-        if (account.topics.size < MAX_TOPICS && !account.topics.has(topic)) account.topics.set(topic, timeMs);
+        if (group.topics.size < MAX_TOPICS && !group.topics.has(topic)) group.topics.set(topic, timeMs);
     }
   }
 
   /** Only a heartbeat that the group has accepted starts a session for an unknown member. */
-  heard(groupId: string, memberId: string, connection: MemberConnection, isAccepted: boolean): Life | undefined {
+  recordHeartbeat(
+    groupId: string,
+    memberId: string,
+    connection: MemberConnection,
+    isAccepted: boolean,
+  ): MemberSession | undefined {
     const nowMs = this.#clock.nowMs();
-    let member = this.#accounts.get(groupId)?.present.get(memberId);
+    let member = this.#groups.get(groupId)?.activeMembers.get(memberId);
     if (member === undefined && !isAccepted) return undefined;
-    member ??= this.#accountOf(groupId).begin(memberId, connection.clientId, null, nowMs);
+    member ??= this.#getOrCreate(groupId).startSession(memberId, connection.clientId, null, nowMs);
     member.connection = connection;
-    member.life.heardMs = nowMs;
-    member.life.connectedMs = Math.min(member.life.connectedMs, connection.connectedMs);
-    return member.life;
+    member.session.heardMs = nowMs;
+    member.session.connectedMs = Math.min(member.session.connectedMs, connection.connectedMs);
+    return member.session;
   }
 
   /** Records a JoinGroup request, which may wait for the other members. */
-  rejoins(groupId: string, memberId: string, connection: MemberConnection): void {
-    const life = this.heard(groupId, memberId, connection, false);
-    if (life !== undefined) life.rejoinedMs = life.heardMs;
+  recordJoinRequest(groupId: string, memberId: string, connection: MemberConnection): void {
+    const session = this.recordHeartbeat(groupId, memberId, connection, false);
+    if (session !== undefined) session.rejoinedMs = session.heardMs;
   }
 
   /**
    * Records that a member waits in a rebalance. If its JoinGroup triggered the rebalance, this is sequenced after the
    * start.
    */
-  awaitsRebalance(groupId: string, memberId: string): void {
-    const account = this.#accountOf(groupId);
-    const life = account.present.get(memberId)?.life;
-    if (life !== undefined) life.awaitingSequence = ++account.sequence;
+  recordAwaitingRebalance(groupId: string, memberId: string): void {
+    const group = this.#getOrCreate(groupId);
+    const session = group.activeMembers.get(memberId)?.session;
+    if (session !== undefined) session.awaitingSequence = ++group.sequence;
   }
 
-  committedWithoutJoining(groupId: string, { clientId, remoteAddress: host }: MemberConnection): void {
-    this.#accountOf(groupId).committer = { clientId, host };
+  recordStandaloneCommitter(groupId: string, { clientId, remoteAddress: host }: MemberConnection): void {
+    this.#getOrCreate(groupId).committer = { clientId, host };
   }
 
   /** Records one offset of an accepted commit. */
-  committed(
+  recordCommit(
     commit: Commit,
     topic: string,
     partition: number,
@@ -231,9 +244,13 @@ export class GroupAccounts {
   ): void {
     const { groupId, memberId, connection, isTransactional } = commit;
     if (connection === undefined) return;
-    const { present, commits } = this.#accountOf(groupId);
+    const { activeMembers, commits } = this.#getOrCreate(groupId);
     const member =
-      memberId !== '' ? present.get(memberId)?.life : isTransactional ? ownerOf(present, topic, partition) : undefined;
+      memberId !== ''
+        ? activeMembers.get(memberId)?.session
+        : isTransactional
+          ? ownerOf(activeMembers, topic, partition)
+          : undefined;
     // A member unknown to this coordinator may have fetched at any time.
     const connectedMs = memberId === '' ? connection.connectedMs : 0;
     const committer = member ?? { memberId, clientId: connection.clientId, connectedMs, assignedMs: 0 };
@@ -241,32 +258,34 @@ export class GroupAccounts {
   }
 
   seriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {
-    return this.#accounts.get(groupId)?.commits.of(topic, partition) ?? [];
+    return this.#groups.get(groupId)?.commits.seriesOf(topic, partition) ?? [];
   }
 
   /** The current and past members of all groups that were assigned partitions of these topics. */
-  ownersOf(topics: ReadonlySet<string>): Owner[] {
-    const owners: Owner[] = [];
-    for (const [groupId, { ended, present }] of this.#accounts) {
-      for (const life of [...ended, ...Array.from(present.values(), ({ life }) => life)]) {
-        const { clientId, connectedMs, assignedMs, end, closedMs } = life;
-        const had = [...life.partitions, ...life.formerPartitions].filter(({ topic }) => topics.has(topic));
+  ownersOf(topics: ReadonlySet<string>): PartitionOwner[] {
+    const owners: PartitionOwner[] = [];
+    for (const [groupId, { endedSessions, activeMembers }] of this.#groups) {
+      for (const session of [...endedSessions, ...Array.from(activeMembers.values(), ({ session }) => session)]) {
+        const { clientId, connectedMs, assignedMs, end, closedMs } = session;
+        const ownedPartitions = [...session.partitions, ...session.formerPartitions].filter(({ topic }) =>
+          topics.has(topic),
+        );
         const endMs = end?.kind === 'left' ? end.timeMs : closedMs;
         const times = { connectedMs, assignedMs, ...(endMs !== null && { endMs }) };
-        if (had.length > 0) owners.push({ groupId, clientId, ...times, partitions: had });
+        if (ownedPartitions.length > 0) owners.push({ groupId, clientId, ...times, partitions: ownedPartitions });
       }
     }
     return owners;
   }
 
-  of(groupId: string): GroupAccount {
-    const { present, ended, rebalancesMs, rebalanceSequences, topics, deletedTopics, committer } =
-      this.#accounts.get(groupId) ?? new Account();
-    const lives = [...ended, ...Array.from(present.values(), lifeOf)];
+  historyOf(groupId: string): GroupHistory {
+    const { activeMembers, endedSessions, rebalancesMs, rebalanceSequences, topics, deletedTopics, committer } =
+      this.#groups.get(groupId) ?? new TrackedGroup();
+    const sessions = [...endedSessions, ...Array.from(activeMembers.values(), sessionOf)];
     const topicsSinceMs = [...topics.values()];
     return {
       groupId,
-      lives,
+      lives: sessions,
       rebalancesMs,
       rebalanceSequences,
       topics: [...topics.keys()],
@@ -277,36 +296,36 @@ export class GroupAccounts {
   }
 
   /** The members of all groups that received an assignment at or after `timeMs`. */
-  *assignedSince(timeMs: number): Generator<Life> {
-    for (const { present } of this.#accounts.values())
-      for (const member of present.values()) if (member.life.assignedMs >= timeMs) yield lifeOf(member);
+  *assignedSince(timeMs: number): Generator<MemberSession> {
+    for (const { activeMembers } of this.#groups.values())
+      for (const member of activeMembers.values()) if (member.session.assignedMs >= timeMs) yield sessionOf(member);
   }
 
   /** Called when a group is deleted, or gets another coordinator. */
-  forget(groupId: string): void {
-    this.#accounts.delete(groupId);
+  remove(groupId: string): void {
+    this.#groups.delete(groupId);
   }
 
   /** @param committedGroupIds the groups that have offsets in the topic, also from before this coordinator */
-  topicDeleted(name: string, id: string, committedGroupIds: ReadonlySet<string>): void {
-    for (const groupId of committedGroupIds) this.#accountOf(groupId);
-    for (const [groupId, account] of this.#accounts) {
-      const wasAssigned = account.topics.delete(name);
+  onTopicDeleted(name: string, id: string, committedGroupIds: ReadonlySet<string>): void {
+    for (const groupId of committedGroupIds) this.#getOrCreate(groupId);
+    for (const [groupId, group] of this.#groups) {
+      const wasAssigned = group.topics.delete(name);
       const hadOffsets = committedGroupIds.has(groupId);
-      if (!account.commits.forgetTopic(name) && !wasAssigned && !hadOffsets) continue;
-      const others = account.deletedTopics.filter((other) => other.name !== name).slice(1 - MAX_PAST);
-      account.deletedTopics = [...others, { name, id, timeMs: this.#clock.nowMs(), hadOffsets }];
+      if (!group.commits.removeTopic(name) && !wasAssigned && !hadOffsets) continue;
+      const others = group.deletedTopics.filter((other) => other.name !== name).slice(1 - MAX_HISTORY_ENTRIES);
+      group.deletedTopics = [...others, { name, id, timeMs: this.#clock.nowMs(), hadOffsets }];
     }
   }
 
   /** Clears the history but keeps the active members, so that one test's events are not attributed to the next. */
-  forgetPast(): void {
-    for (const account of this.#accounts.values()) {
-      account.ended = [];
-      account.rebalancesMs = [];
-      account.rebalanceSequences = [];
-      account.deletedTopics = [];
-      account.topics.clear();
+  clearHistory(): void {
+    for (const group of this.#groups.values()) {
+      group.endedSessions = [];
+      group.rebalancesMs = [];
+      group.rebalanceSequences = [];
+      group.deletedTopics = [];
+      group.topics.clear();
     }
   }
 
@@ -314,15 +333,15 @@ export class GroupAccounts {
    * Approximate LRU: an entry is moved to the end of the map only as it ages. Moving it at every commit would be too
    * slow.
    */
-  #accountOf(groupId: string): Account {
-    const accounts = this.#accounts;
-    const known = accounts.get(groupId);
-    if (known !== undefined && this.#moveCount - known.movedAt < MAX_GROUPS / 2) return known;
-    const account = known ?? new Account();
-    account.movedAt = ++this.#moveCount;
-    accounts.delete(groupId);
-    accounts.set(groupId, account);
-    if (accounts.size > MAX_GROUPS) accounts.delete(accounts.keys().next().value ?? '');
-    return account;
+  #getOrCreate(groupId: string): TrackedGroup {
+    const groups = this.#groups;
+    const existing = groups.get(groupId);
+    if (existing !== undefined && this.#lruClock - existing.lruTick < MAX_GROUPS / 2) return existing;
+    const group = existing ?? new TrackedGroup();
+    group.lruTick = ++this.#lruClock;
+    groups.delete(groupId);
+    groups.set(groupId, group);
+    if (groups.size > MAX_GROUPS) groups.delete(groups.keys().next().value ?? '');
+    return group;
   }
 }

@@ -59,9 +59,9 @@ export interface GroupCoordinatorConfig {
   /** True to store a commit in several batches when it does not fit into one (the leniency `large-commit`). */
   readonly splitsLargeCommits: boolean;
   /** True to give members of share groups their partitions sooner than Kafka does (the leniency `share-assignment`). */
-  readonly hurriesShareAssignments: boolean;
+  readonly expeditesShareAssignments: boolean;
   /** True when patterns are resolved again as soon as there is a new topic. Kafka waits for 10 s after the last search. */
-  readonly hurriesPatterns: boolean;
+  readonly resolvesRegexesEagerly: boolean;
   /** group.share.initialize.retry.interval.ms: the time after which a pending state initialisation is retried. */
   readonly shareInitializeRetryIntervalMs: number;
   readonly consumer: MembershipConfig;

@@ -26,7 +26,7 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponseInput,
 } from '../protocol/messages/68-consumer-group-heartbeat.ts';
-import { failure, failureWithMessage, withNull } from './answers.ts';
+import { errorResponse, errorResponseWithMessage, withNullableProtocolName } from './answers.ts';
 import { describeClassicGroup } from './classic/describe.ts';
 import { type ConsumerGroupDescription, describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat, validateHeartbeat } from './consumer/heartbeat.ts';
@@ -65,7 +65,7 @@ const FIRST_VERSION_WITH_LEAVING_MEMBERS = 3;
 /** OffsetCommit: topic ids instead of names (KIP-848). */
 const FIRST_VERSION_WITH_TOPIC_IDS = 10;
 
-export interface Join {
+export interface JoinInfo {
   readonly groupId: string;
   readonly memberId: string;
   /** The topics that the request names, if it does. */
@@ -75,7 +75,7 @@ export interface Join {
 }
 
 /** A heartbeat of a classic group or of a consumer group. Only the latter has an epoch and partitions. */
-export interface MemberBeat {
+export interface HeartbeatInfo {
   readonly groupId: string;
   readonly memberId: string;
   readonly memberEpoch?: number;
@@ -90,9 +90,9 @@ export class GroupCoordinator {
   readonly events: GroupEvents;
   readonly recentCommits: RecentCommits;
   /** A test API hook, called before a request with which a member may join. It may throw KafkaError. */
-  beforeJoin: ((join: Join) => void) | undefined;
+  beforeJoin: ((join: JoinInfo) => void) | undefined;
   /** A test API hook, called before a heartbeat. */
-  beforeHeartbeat: ((beat: MemberBeat) => void) | undefined;
+  beforeHeartbeat: ((request: HeartbeatInfo) => void) | undefined;
   readonly #options: GroupCoordinatorOptions;
   #streams: StreamsRequests | undefined;
   #share: ShareRequests | undefined;
@@ -127,9 +127,9 @@ export class GroupCoordinator {
   /** Deletes the offsets that groups committed for deleted topics, and removes these topics from share groups. */
   onTopicsDeleted(topics: readonly { readonly id: Uuid; readonly name: string }[]): void {
     const shards = [...this.runtime.activeStates];
-    for (const { name, id } of topics) this.events.accounts.topicDeleted(name, id, groupsWithOffsets(shards, name));
+    for (const { name, id } of topics) this.events.histories.onTopicDeleted(name, id, groupsWithOffsets(shards, name));
     for (const shard of shards) {
-      shard.performInParts([...tombstonesOfDeletedTopics(shard, topics), ...recordsWithoutDeletedTopics(shard)]);
+      shard.writeNonAtomic([...tombstonesOfDeletedTopics(shard, topics), ...recordsWithoutDeletedTopics(shard)]);
     }
   }
 
@@ -137,15 +137,18 @@ export class GroupCoordinator {
     const send: Reply<JoinGroupResponseInput> = (response) =>
       reply(
         context.apiVersion >= FIRST_VERSION_WITH_NULL_PROTOCOL
-          ? withNull(response)
+          ? withNullableProtocolName(response)
           : { ...response, protocolName: response.protocolName ?? '' },
       );
-    const refusal = this.#refusal(request.groupId) ?? this.#sessionTimeoutRefusal(request.sessionTimeoutMs);
-    if (refusal !== undefined) {
-      send({ memberId: request.memberId, errorCode: refusal });
+    const validationError =
+      this.#validateGroupId(request.groupId) ?? this.#validateSessionTimeout(request.sessionTimeoutMs);
+    if (validationError !== undefined) {
+      send({ memberId: request.memberId, errorCode: validationError });
       return;
     }
-    this.runtime.onKey(request.groupId, send, failure, (shard, answer) => joinGroup(shard, request, context, answer));
+    this.runtime.runForKey(request.groupId, send, errorResponse, (shard, respond) =>
+      joinGroup(shard, request, context, respond),
+    );
   }
 
   syncGroup(request: SyncGroupRequest, context: GroupRequestContext, reply: Reply<SyncGroupResponseInput>): void {
@@ -154,23 +157,26 @@ export class GroupCoordinator {
       reply({ errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL });
       return;
     }
-    const mayRead = context.access.may('READ', 'GROUP', request.groupId);
-    const refusal = mayRead ? this.#refusal(request.groupId) : ErrorCode.GROUP_AUTHORIZATION_FAILED;
-    if (refusal !== undefined) reply({ errorCode: refusal });
-    else this.runtime.onKey(request.groupId, reply, failure, (shard, answer) => syncGroup(shard, request, answer));
+    const mayRead = context.access.authorize('READ', 'GROUP', request.groupId);
+    const validationError = mayRead ? this.#validateGroupId(request.groupId) : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+    if (validationError !== undefined) reply({ errorCode: validationError });
+    else
+      this.runtime.runForKey(request.groupId, reply, errorResponse, (shard, respond) =>
+        syncGroup(shard, request, respond),
+      );
   }
 
   heartbeat(request: HeartbeatRequest, _context: GroupRequestContext, reply: Reply<HeartbeatResponseInput>): void {
-    const refusal = this.#refusal(request.groupId);
-    if (refusal !== undefined) {
-      reply({ errorCode: refusal });
+    const validationError = this.#validateGroupId(request.groupId);
+    if (validationError !== undefined) {
+      reply({ errorCode: validationError });
       return;
     }
     // No session ends while groups load, so a heartbeat succeeds then.
-    const failureUnlessLoading = (errorCode: number) =>
-      failure(errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode);
-    this.runtime.onKey(request.groupId, reply, failureUnlessLoading, (shard, answer) =>
-      answer({ errorCode: heartbeat(shard, request) }),
+    const errorUnlessLoading = (errorCode: number) =>
+      errorResponse(errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode);
+    this.runtime.runForKey(request.groupId, reply, errorUnlessLoading, (shard, respond) =>
+      respond({ errorCode: heartbeat(shard, request) }),
     );
   }
 
@@ -179,11 +185,13 @@ export class GroupCoordinator {
     const members = isSingle ? [{ memberId: request.memberId, groupInstanceId: null }] : request.members;
     const send: Reply<LeaveGroupResponseInput> = (response) =>
       reply(isSingle ? { errorCode: response.errorCode || response.members?.[0]?.errorCode || 0 } : response);
-    const refusal = this.#refusal(request.groupId);
-    if (refusal !== undefined) send({ errorCode: refusal });
+    const validationError = this.#validateGroupId(request.groupId);
+    if (validationError !== undefined) send({ errorCode: validationError });
     else {
       const { groupId } = request;
-      this.runtime.onKey(groupId, send, failure, (shard, answer) => leaveGroup(shard, groupId, members, answer));
+      this.runtime.runForKey(groupId, send, errorResponse, (shard, respond) =>
+        leaveGroup(shard, groupId, members, respond),
+      );
     }
   }
 
@@ -192,9 +200,9 @@ export class GroupCoordinator {
     context: GroupRequestContext,
     reply: Reply<ConsumerGroupHeartbeatResponseInput>,
   ): void {
-    this.runtime.onKey(request.groupId, reply, failureWithMessage, (shard, answer) => {
+    this.runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       validateHeartbeat(request, context.apiVersion, shard.config.consumerAssignors);
-      consumerGroupHeartbeat(shard, request, context, answer);
+      consumerGroupHeartbeat(shard, request, context, respond);
     });
   }
 
@@ -202,23 +210,29 @@ export class GroupCoordinator {
     return describeEach(this.runtime, groupIds, describeConsumerGroup);
   }
 
-  /** @param onParts called when the offsets were stored although they do not fit into one batch */
+  /** @param onSplit called when the offsets were stored although they do not fit into one batch */
   commitOffsets(
     request: OffsetCommitRequest,
     context: GroupRequestContext,
     reply: Reply<OffsetCommitResponseInput>,
-    onParts?: () => void,
+    onSplit?: () => void,
   ): void {
     const { apiVersion } = context;
     const usesIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
-    const { topics, answers } = existingTopicsToCommit(request, usesIds, this.#options.metadata, context.access);
+    const { topics, responseBuilder } = existingTopicsToCommit(
+      request,
+      usesIds,
+      this.#options.metadata,
+      context.access,
+    );
     if (topics.length === 0) {
-      reply({ topics: answers.topics });
+      reply({ topics: responseBuilder.topics });
       return;
     }
     const fail = (errorCode: number): OffsetCommitResponseInput => {
-      for (const { name, topicId, partitions } of topics) answers.addError(name, topicId, partitions, errorCode);
-      return { topics: answers.topics };
+      for (const { name, topicId, partitions } of topics)
+        responseBuilder.addError(name, topicId, partitions, errorCode);
+      return { topics: responseBuilder.topics };
     };
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs } = request;
     const { connection } = context;
@@ -231,20 +245,20 @@ export class GroupCoordinator {
       topics,
       connection,
     };
-    this.runtime.onKey(groupId, reply, fail, (shard, answer) => {
+    this.runtime.runForKey(groupId, reply, fail, (shard, respond) => {
       const { records, topics: results } = commitOffsets(shard, commit, apiVersion);
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {
         if (error !== undefined) {
-          answer(fail(splitsLargeCommits ? commitErrorCode(error) : coordinatorErrorCode(error)));
+          respond(fail(splitsLargeCommits ? commitErrorCode(error) : coordinatorErrorCode(error)));
           return;
         }
-        if (splitsLargeCommits && minBatchBytes(records) > messageMaxBytes) onParts?.();
-        for (const { name, topicId, partitions } of results) answers.add(name, topicId, partitions);
-        answer({ topics: answers.topics });
+        if (splitsLargeCommits && minBatchBytes(records) > messageMaxBytes) onSplit?.();
+        for (const { name, topicId, partitions } of results) responseBuilder.add(name, topicId, partitions);
+        respond({ topics: responseBuilder.topics });
       };
-      if (splitsLargeCommits) shard.performInParts(records, done);
-      else shard.perform({ records }, done);
+      if (splitsLargeCommits) shard.writeNonAtomic(records, done);
+      else shard.write({ records }, done);
     });
   }
 
@@ -266,15 +280,15 @@ export class GroupCoordinator {
     const { apiVersion, access } = context;
     const { requireStable } = request;
     const groups = groupsToFetch(request, apiVersion);
-    const collect = collector<FetchedGroup>(groups.length, (answers) => reply(fetchResponse(answers, apiVersion)));
+    const collect = collector<FetchedGroup>(groups.length, (results) => reply(fetchResponse(results, apiVersion)));
     const fetchAll = oncePerKey((groupId: string) => {
       const offsets = fetchAllOffsets(this.runtime.stateFor(groupId), groupId, requireStable);
       const visible = offsets.filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name));
       return withTopicIds(visible, apiVersion, this.#options.metadata);
     });
     groups.forEach((group, i) => {
-      if (access.may('DESCRIBE', 'GROUP', group.groupId)) {
-        this.#fetchGroup(group, fetchAll, requireStable, context, (answer) => collect(i, answer));
+      if (access.authorize('DESCRIBE', 'GROUP', group.groupId)) {
+        this.#fetchGroup(group, fetchAll, requireStable, context, (result) => collect(i, result));
       } else collect(i, failedGroup(group, ErrorCode.GROUP_AUTHORIZATION_FAILED, apiVersion));
     });
   }
@@ -288,18 +302,19 @@ export class GroupCoordinator {
   ): void {
     const { groupId } = group;
     const fail = (errorCode: number): FetchedGroup => failedGroup(group, errorCode, apiVersion);
-    this.runtime.onKey(groupId, reply, fail, (shard, answer) => {
+    this.runtime.runForKey(groupId, reply, fail, (shard, respond) => {
       shard.groups.get(groupId)?.validateFetch(group.memberId, group.memberEpoch);
       let topics: FetchedGroup['topics'];
       if (group.topics === null) topics = fetchAll(groupId);
       else {
-        const { known, refused } = resolveTopics(group.topics, apiVersion, this.#options.metadata, access);
-        topics = [...fetchOffsets(shard, groupId, known, requireStable), ...refused];
+        const { resolved, rejected } = resolveTopics(group.topics, apiVersion, this.#options.metadata, access);
+        topics = [...fetchOffsets(shard, groupId, resolved, requireStable), ...rejected];
       }
       const fetched = { groupId, errorCode: ErrorCode.NONE, topics };
-      if (!requireStable) answer(fetched);
+      if (!requireStable) respond(fetched);
       // The offsets may not be replicated yet. If that fails, old clients understand only NOT_COORDINATOR.
-      else shard.afterPendingWrites((error) => answer(error === undefined ? fetched : fail(ErrorCode.NOT_COORDINATOR)));
+      else
+        shard.afterPendingWrites((error) => respond(error === undefined ? fetched : fail(ErrorCode.NOT_COORDINATOR)));
     });
   }
 
@@ -309,17 +324,17 @@ export class GroupCoordinator {
     reply: Reply<OffsetDeleteResponseInput>,
   ): void {
     const { groupId } = request;
-    const refusal = this.#refusal(groupId);
-    if (refusal !== undefined) {
-      reply({ errorCode: refusal });
+    const validationError = this.#validateGroupId(groupId);
+    if (validationError !== undefined) {
+      reply({ errorCode: validationError });
       return;
     }
-    const { topics, answers } = existingTopicsToDelete(request, this.#options.metadata, access);
-    this.runtime.onKey(groupId, reply, failure, (shard, answer) => {
-      const decision = deleteOffsets(shard, groupId, topics);
-      shard.performInParts(decision.records, (error) => {
-        for (const { name, partitions } of decision.topics) answers.add(name, '', partitions);
-        answer(error === undefined ? { topics: answers.topics } : failure(coordinatorErrorCode(error)));
+    const { topics, responseBuilder } = existingTopicsToDelete(request, this.#options.metadata, access);
+    this.runtime.runForKey(groupId, reply, errorResponse, (shard, respond) => {
+      const result = deleteOffsets(shard, groupId, topics);
+      shard.writeNonAtomic(result.records, (error) => {
+        for (const { name, partitions } of result.topics) responseBuilder.add(name, '', partitions);
+        respond(error === undefined ? { topics: responseBuilder.topics } : errorResponse(coordinatorErrorCode(error)));
       });
     });
   }
@@ -340,9 +355,9 @@ export class GroupCoordinator {
       states: new Set(request.statesFilter.map((state) => state.toLowerCase().trim())),
       types: new Set(request.typesFilter.map((type) => type.toLowerCase())),
     };
-    if (this.runtime.isShutDown) reply(failure(ErrorCode.COORDINATOR_NOT_AVAILABLE));
+    if (this.runtime.isShutDown) reply(errorResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE));
     else if (this.runtime.isLoading) {
-      reply(failure(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+      reply(errorResponse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
     } else {
       reply({ groups: this.runtime.activeStates.flatMap((shard) => listGroups(shard, filter)) });
     }
@@ -361,27 +376,27 @@ export class GroupCoordinator {
     type Results = { groupId: string; errorCode: number }[];
     const collect = collector<Results>(byPartition.size, (results) => reply({ results: results.flat() }));
     [...byPartition].forEach(([partition, ids], i) => {
-      this.runtime.onPartition(
+      this.runtime.runOnPartition(
         partition,
         (results: Results) => collect(i, results),
         (errorCode) => ids.map((groupId) => ({ groupId, errorCode })),
-        (shard, answer) =>
+        (shard, respond) =>
           deleteStateOfGroups(shard, ids, (errors) => {
-            const decision = deleteGroups(shard, ids, errors);
-            shard.performInParts(decision.records, (error) =>
-              answer(error === undefined ? decision.results : failedDeletions(ids, coordinatorError(error))),
+            const result = deleteGroups(shard, ids, errors);
+            shard.writeNonAtomic(result.records, (error) =>
+              respond(error === undefined ? result.results : failedDeletions(ids, coordinatorError(error))),
             );
           }),
       );
     });
   }
 
-  #refusal(groupId: string): number | undefined {
+  #validateGroupId(groupId: string): number | undefined {
     if (this.runtime.isShutDown) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     return groupId === '' ? ErrorCode.INVALID_GROUP_ID : undefined;
   }
 
-  #sessionTimeoutRefusal(sessionTimeoutMs: number): number | undefined {
+  #validateSessionTimeout(sessionTimeoutMs: number): number | undefined {
     const { groupMinSessionTimeoutMs, groupMaxSessionTimeoutMs } = this.#options.config;
     const isAllowed = sessionTimeoutMs >= groupMinSessionTimeoutMs && sessionTimeoutMs <= groupMaxSessionTimeoutMs;
     return isAllowed ? undefined : ErrorCode.INVALID_SESSION_TIMEOUT;

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import { counted } from '../base/text/counts.ts';
-import { GroupAccounts } from './group-accounts.ts';
+import { pluralize } from '../base/text/counts.ts';
+import { GroupHistories } from './group-accounts.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
@@ -50,7 +50,7 @@ const MAX_PARTITIONS = 50;
  * histories.
  */
 export class GroupEvents {
-  readonly accounts: GroupAccounts;
+  readonly histories: GroupHistories;
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** A ring buffer: the event with number n is at n % MAX_EVENTS. */
@@ -60,7 +60,7 @@ export class GroupEvents {
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
     this.#logger = logger;
-    this.accounts = new GroupAccounts(clock);
+    this.histories = new GroupHistories(clock);
   }
 
   /** Logs and records an event. The log line is `group GROUP TEXT` or `member MEMBER of group GROUP TEXT`. */
@@ -69,7 +69,7 @@ export class GroupEvents {
     this.#logger.info(
       memberId === null ? `group ${groupId} ${text}` : `member ${memberId} of group ${groupId} ${text}`,
     );
-    this.#remember(groupId, kind, text, details);
+    this.#record(groupId, kind, text, details);
   }
 
   /** Logs and records that a member joins, possibly replacing a static member. */
@@ -81,9 +81,9 @@ export class GroupEvents {
   /** Records a member's new assignment. It is not logged, because large groups have many. */
   assigned(groupId: string, member: Member, generation: number, partitions: readonly AssignedPartitions[]): void {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
-    const text = `has ${count === 0 ? 'no partitions' : counted(count, 'partition', String)}`;
+    const text = `has ${count === 0 ? 'no partitions' : pluralize(count, 'partition', String)}`;
     const { memberId, clientId } = member;
-    this.#remember(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
+    this.#record(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
   }
 
   /** The retained events of a group with a number above `after`, oldest first. */
@@ -96,7 +96,7 @@ export class GroupEvents {
     return found;
   }
 
-  #remember(groupId: string, kind: GroupEventKind, text: string, details: Details): void {
+  #record(groupId: string, kind: GroupEventKind, text: string, details: Details): void {
     const { memberId = null, clientId = null, generation = null, partitions = [] } = details;
     const number = this.#count++;
     const event = {
@@ -113,6 +113,6 @@ export class GroupEvents {
         .map((topic) => ({ topic: topic.topic, partitions: topic.partitions.slice(0, MAX_PARTITIONS) })),
     };
     this.#events[number % MAX_EVENTS] = event;
-    this.accounts.enter(event, partitions, details.replacedId ?? null);
+    this.histories.recordEvent(event, partitions, details.replacedId ?? null);
   }
 }

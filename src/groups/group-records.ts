@@ -51,7 +51,7 @@ export type DecodedRecord =
     }
   | { readonly kind: 'groupMetadata'; readonly groupId: string; readonly value: GroupMetadataValue | null }
   /** A record of a type or version that only a newer Kafka knows. It is skipped with a warning, as in Kafka. */
-  | { readonly kind: 'unknown'; readonly what: string };
+  | { readonly kind: 'unknown'; readonly description: string };
 
 function offsetKey(groupId: string, topic: string, partition: number): Buffer {
   return encodeKey(offsetCommitKey, { group: groupId, topic, partition });
@@ -109,7 +109,7 @@ export function decodeRecord(key: Buffer, value: Buffer | null): DecodedRecord {
   const recordType = reader.int16();
   const version = valueVersion(value);
   if (version < 0 || version > (HIGHEST_VALUE_VERSIONS.get(recordType) ?? 0)) {
-    return { kind: 'unknown', what: `type ${recordType} in version ${version}` };
+    return { kind: 'unknown', description: `type ${recordType} in version ${version}` };
   }
   switch (recordType) {
     case RecordType.LegacyOffsetCommit: {
@@ -125,7 +125,7 @@ export function decodeRecord(key: Buffer, value: Buffer | null): DecodedRecord {
       return { kind: 'groupMetadata', groupId: group, value: decodeValue(groupMetadataValue, value) };
     }
   }
-  return { kind: 'unknown', what: `type ${recordType}` };
+  return { kind: 'unknown', description: `type ${recordType}` };
 }
 
 function decodeOffset(value: Buffer | null): OffsetCommitFields | null {

@@ -16,14 +16,14 @@ export interface GroupFilter {
 }
 
 export function listGroups(ctx: ShardContext, filter: GroupFilter): ListedGroup[] {
-  const listed: ListedGroup[] = [];
+  const groups: ListedGroup[] = [];
   for (const group of ctx.groups.values()) {
     if (filter.states.size > 0 && !filter.states.has(filterNameOf(group.state))) continue;
     if (filter.types.size > 0 && !filter.types.has(group.type)) continue;
     const { groupId, protocolType, state, type } = group;
-    listed.push({ groupId, protocolType: protocolType ?? '', groupState: state, groupType: type });
+    groups.push({ groupId, protocolType: protocolType ?? '', groupState: state, groupType: type });
   }
-  return listed;
+  return groups;
 }
 
 // Only this state has another name in a filter (StreamsGroupState.toLowerCaseString).

@@ -2,8 +2,8 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { ShardServices } from '../coordinator/shard.ts';
-import { TimerSlot, type TimerStarter } from '../coordinator/timer-slot.ts';
-import type { CoordinatorRecord, CoordinatorState, Decision, Done } from '../coordinator/types.ts';
+import { type CoordinatorTimer, TimerSlot } from '../coordinator/timer-slot.ts';
+import type { CommitCallback, CoordinatorRecord, CoordinatorResult, CoordinatorState } from '../coordinator/types.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Persister } from '../share/persister.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
@@ -40,7 +40,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
   readonly config: GroupCoordinatorConfig;
   readonly metadata: GroupMetadataView;
   readonly persister: Persister;
-  readonly timers: TimerStarter;
+  readonly timers: CoordinatorTimer;
   readonly topicHashes: TopicHashes;
   readonly groups = new Map<string, Group>();
   readonly offsets: OffsetStore;
@@ -62,15 +62,15 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.offsets = new OffsetStore(options.recentCommits);
   }
 
-  perform(decision: Decision, done?: Done): void {
-    this.#services.perform(decision, done);
+  write(result: CoordinatorResult, done?: CommitCallback): void {
+    this.#services.write(result, done);
   }
 
-  performInParts(records: readonly CoordinatorRecord[], done?: Done): void {
-    this.#services.performInParts(records, done);
+  writeNonAtomic(records: readonly CoordinatorRecord[], done?: CommitCallback): void {
+    this.#services.writeNonAtomic(records, done);
   }
 
-  afterPendingWrites(done: Done): void {
+  afterPendingWrites(done: CommitCallback): void {
     this.#services.afterPendingWrites(done);
   }
 
@@ -79,7 +79,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     const keyReader = new Reader(record.key);
     const replay = replayOf(keyReader.int16());
     if (replay !== undefined && valueVersion(record.value) === 0) {
-      this.#forgetIfDeleted(replay(this.groups, keyReader, record.value));
+      this.#dropHistoryIfDeleted(replay(this.groups, keyReader, record.value));
       return undefined;
     }
     const decoded = decodeRecord(record.key, record.value);
@@ -88,18 +88,18 @@ export class GroupShard implements ShardContext, CoordinatorState {
         return this.#applyOffset(decoded, recordOffset, producerId);
       case 'groupMetadata':
         replaceGroup(this.groups, decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
-        this.#forgetIfDeleted(decoded.groupId);
+        this.#dropHistoryIfDeleted(decoded.groupId);
         return undefined;
       case 'unknown':
         this.logger.warn(
-          `skipped a record of ${decoded.what} in __consumer_offsets; a newer Kafka may have written it`,
+          `skipped a record of ${decoded.description} in __consumer_offsets; a newer Kafka may have written it`,
         );
         return undefined;
     }
   }
 
-  #forgetIfDeleted(groupId: string | undefined): void {
-    if (groupId !== undefined && !this.groups.has(groupId)) this.events.accounts.forget(groupId);
+  #dropHistoryIfDeleted(groupId: string | undefined): void {
+    if (groupId !== undefined && !this.groups.has(groupId)) this.events.histories.remove(groupId);
   }
 
   // An offset commit without members creates a group that has only offsets.
@@ -122,23 +122,23 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.offsets.endTransaction(producerId, isCommit);
   }
 
-  loaded(): void {
+  onLoaded(): void {
     for (const group of [...this.groups.values()]) group.start(this);
     this.#scheduleExpiry();
   }
 
   #scheduleExpiry(): void {
     this.#expiryTimer.set(this.timers, this.config.offsetsRetentionCheckIntervalMs, () => {
-      this.performInParts(expiredRecords(this));
+      this.writeNonAtomic(expiredRecords(this));
       this.#scheduleExpiry();
     });
   }
 
-  unloaded(): void {
+  onUnloaded(): void {
     this.#expiryTimer.cancel();
     for (const group of this.groups.values()) {
       group.stop(this);
-      this.events.accounts.forget(group.groupId);
+      this.events.histories.remove(group.groupId);
     }
   }
 }

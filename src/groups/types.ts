@@ -21,7 +21,7 @@ export interface GroupRequestContext {
 
 /** The permissions of a client. Only `authorize` logs a denial. */
 export interface GroupAccess {
-  may(operation: 'READ' | 'DESCRIBE', resourceType: 'TOPIC' | 'GROUP', name: string): boolean;
+  authorize(operation: 'READ' | 'DESCRIBE', resourceType: 'TOPIC' | 'GROUP', name: string): boolean;
   has(operation: 'DESCRIBE', resourceType: 'TOPIC', name: string): boolean;
 }
 

@@ -15,11 +15,11 @@ export function isPrivatePath(path: string): boolean {
 }
 
 /** The base path of the test API. */
-export const CONTROL_PATH = '/ottla/v1';
+export const TEST_API_PATH = '/ottla/v1';
 
 /** True for test API paths. Even cross-site GET requests are rejected. */
-export function isControlPath(path: string): boolean {
-  return path === CONTROL_PATH || path.startsWith(`${CONTROL_PATH}/`);
+export function isTestApiPath(path: string): boolean {
+  return path === TEST_API_PATH || path.startsWith(`${TEST_API_PATH}/`);
 }
 
 /** A request that passed the checks. */
@@ -57,7 +57,7 @@ export interface Download {
 }
 
 /** A handler's result. When `jsonChunks` fails, `errorTrailer` is sent and the connection is closed mid-response. */
-export type Answer =
+export type HttpResult =
   | { readonly json: unknown; readonly status?: number }
   | {
       readonly content: string | Buffer;
@@ -65,7 +65,7 @@ export type Answer =
       readonly status?: number;
       readonly headers?: Readonly<Record<string, string>>;
     }
-  | { readonly jsonPieces: AsyncIterable<string>; readonly lastWords: (error: unknown) => string }
+  | { readonly jsonChunks: AsyncIterable<string>; readonly errorTrailer: (error: unknown) => string }
   | { readonly events: (stream: EventStream) => void | Promise<void> }
   | { readonly fileName: string; readonly contentType: string; readonly write: (file: Download) => Promise<void> };
 
@@ -73,12 +73,12 @@ export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The path; a segment that begins with a colon is a parameter: `/_/topics/:topic`. */
   readonly path: string;
-  readonly handle: (request: RouteRequest) => Answer | Promise<Answer>;
+  readonly handle: (request: RouteRequest) => HttpResult | Promise<HttpResult>;
 }
 
 /** The header that tells ottla's tools the kind of a rejection with the status 403. */
-export const REFUSAL_HEADER = 'x-ottla-refusal';
-export type RefusalKind = 'restricted' | 'not-super-user' | 'missing-permission';
+export const REJECTION_HEADER = 'x-ottla-refusal';
+export type RejectionKind = 'restricted' | 'not-super-user' | 'missing-permission';
 
 /** An error that is sent as the response, with its status and message. */
 export class HttpError extends Error {

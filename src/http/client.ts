@@ -11,7 +11,7 @@ import type { Settings } from '../network/settings.ts';
 import { tlsWhenConnected } from '../network/tls/pending-stream.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../network/tunnels.ts';
 import { isLoopback } from './addresses.ts';
-import { REFUSAL_HEADER, type RefusalKind } from './answer.ts';
+import { REJECTION_HEADER, type RejectionKind } from './answer.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
 
@@ -36,7 +36,7 @@ export interface HttpCall {
   readonly method?: string;
   readonly path: string;
   /** True for a call that changes nothing, although its method is not GET. */
-  readonly isReading?: boolean;
+  readonly isReadOnly?: boolean;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
   readonly timeoutMs: number;
@@ -47,7 +47,7 @@ export interface HttpResponse {
   readonly status: number;
   readonly body: string;
   readonly contentType: string;
-  readonly refusal: RefusalKind | undefined;
+  readonly rejection: RejectionKind | undefined;
 }
 
 /** No complete response arrived in time. */
@@ -66,7 +66,7 @@ export async function routeOf({
       const rejection = environment?.guard?.checkOwner(tunnelTo(tunnels, address) ?? address);
       if (rejection !== undefined) throw rejection;
     },
-    ...(securityProtocol.startsWith('SASL') && { login: values }),
+    ...(securityProtocol.startsWith('SASL') && { saslConfig: values }),
     ...(profile !== undefined && { readOnlyProfile: profile }),
   };
   if (!securityProtocol.endsWith('SSL')) return plain;
@@ -89,7 +89,7 @@ export async function routeOf({
 export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
   const { method = 'GET', path, body = Buffer.alloc(0), timeoutMs, signal } = call;
-  if (route.readOnlyProfile !== undefined && method !== 'GET' && call.isReading !== true)
+  if (route.readOnlyProfile !== undefined && method !== 'GET' && call.isReadOnly !== true)
     throw readOnlyError(route.readOnlyProfile, 'send a call that changes the broker');
   route.checkOwner?.(address);
   const { host, port } = address;
@@ -100,7 +100,9 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
     'User-Agent': USER_AGENT,
     ...call.headers,
     'Content-Length': body.length,
-    ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, target, timeoutMs) }),
+    ...(route.saslConfig === undefined
+      ? {}
+      : { Authorization: await authorizationOf(route.saslConfig, target, timeoutMs) }),
   };
   const lines = [`${method} ${path} HTTP/1.0`, ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`)];
   if (lines.some((line) => /[\r\n]/.test(line))) throw new Error('a request header contains a line break');
@@ -117,7 +119,7 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
       sizeBytes += chunk.length;
       if (sizeBytes > MAX_BYTES) throw new Error(`the response has more than ${MAX_BYTES} bytes`);
     }
-    return responseIn(Buffer.concat(chunks));
+    return parseResponse(Buffer.concat(chunks));
   } catch (error) {
     throw connectError(error);
   } finally {
@@ -126,34 +128,34 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
   }
 }
 
-function responseIn(bytes: Buffer): HttpResponse {
+function parseResponse(bytes: Buffer): HttpResponse {
   const end = bytes.indexOf('\r\n\r\n');
   const [head, body] = [bytes.toString('latin1', 0, Math.max(end, 0)), bytes.subarray(end + 4)];
   const header = (name: string): string | undefined => new RegExp(`^${name}: *(.*)`, 'im').exec(head)?.[1];
   const [, status] = /^HTTP\/1\.\d (\d{3})/.exec(head) ?? [];
   if (status === undefined || body.length < Number(header('content-length') ?? 0))
     throw new Error('the connection was closed before the response was complete');
-  const refusal = header(REFUSAL_HEADER) as RefusalKind | undefined;
+  const rejection = header(REJECTION_HEADER) as RejectionKind | undefined;
   return {
     status: Number(status),
     body: body.toString(),
     contentType: header('content-type') ?? 'application/json',
-    refusal,
+    rejection,
   };
 }
 
 /** The Authorization header with the credentials of a client's SASL settings. */
 async function authorizationOf(
-  login: Settings,
+  saslSettings: Settings,
   { clock, javaOptions }: HttpTarget,
   timeoutMs: number,
 ): Promise<string> {
   const { loginOptions } = await import('../network/login/sasl.ts');
-  const mechanism = login.string('sasl.mechanism');
-  const options = loginOptions(login, mechanism, javaOptions);
+  const mechanism = saslSettings.string('sasl.mechanism');
+  const options = loginOptions(saslSettings, mechanism, javaOptions);
   if (mechanism === 'OAUTHBEARER') {
     const { bearerToken } = await import('../network/login/bearer-token.ts');
-    return `Bearer ${await bearerToken(login, options, clock, AbortSignal.timeout(timeoutMs))}`;
+    return `Bearer ${await bearerToken(saslSettings, options, clock, AbortSignal.timeout(timeoutMs))}`;
   }
   const pair = `${options.get('username') ?? ''}:${options.get('password') ?? ''}`;
   return `Basic ${Buffer.from(pair).toString('base64')}`;
@@ -164,12 +166,20 @@ export async function getJson(
   target: HttpTarget,
   path: string,
   timeoutMs: number,
-): Promise<{ status: number; json?: unknown; error?: string; refusal?: RefusalKind | undefined; isLate?: boolean }> {
+): Promise<{
+  status: number;
+  json?: unknown;
+  error?: string;
+  rejection?: RejectionKind | undefined;
+  isTimeout?: boolean;
+}> {
   try {
-    const { status, body, refusal } = await sendRequest(target, { path, timeoutMs });
+    const { status, body, rejection } = await sendRequest(target, { path, timeoutMs });
     const json: unknown = body.startsWith('{') || status === 200 ? JSON.parse(body) : { error: body.trim() };
-    return status === 200 ? { status, json } : { status, refusal, error: String((json as { error?: unknown }).error) };
+    return status === 200
+      ? { status, json }
+      : { status, rejection, error: String((json as { error?: unknown }).error) };
   } catch (error) {
-    return { status: 0, isLate: error instanceof HttpTimeout };
+    return { status: 0, isTimeout: error instanceof HttpTimeout };
   }
 }

@@ -5,7 +5,7 @@
 
 import type { OutgoingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
-import { isControlPath, isPrivatePath, type RequestHead } from './answer.ts';
+import { isPrivatePath, isTestApiPath, type RequestHead } from './answer.ts';
 
 /** Names that always mean this machine, also from a container. */
 const LOCAL_NAMES: ReadonlySet<string> = new Set(['localhost', 'host.docker.internal', 'gateway.docker.internal']);
@@ -25,7 +25,7 @@ function hostName(header: string | undefined): string | undefined {
  * Mutating requests, private paths and the test API must be same-origin, according to `Sec-Fetch-Site` or else
  * `Origin`. Non-browser clients send neither.
  */
-export function refusalOf(
+export function crossSiteRejection(
   { method, path, headers }: RequestHead,
   allowedHosts: ReadonlySet<string>,
   scheme: 'http' | 'https',
@@ -36,7 +36,7 @@ export function refusalOf(
   if (!isLocal && !allowedHosts.has(host)) {
     return `the name ${host} is not known to this broker; to allow it, start with --allowed-host ${host}`;
   }
-  if ((method === 'GET' || method === 'HEAD') && !isPrivatePath(path) && !isControlPath(path)) return undefined;
+  if ((method === 'GET' || method === 'HEAD') && !isPrivatePath(path) && !isTestApiPath(path)) return undefined;
   const site = headers['sec-fetch-site'];
   if (site !== undefined) {
     return site === 'same-origin' || site === 'none' ? undefined : 'cross-site requests are rejected';

@@ -4,8 +4,8 @@ import type { HttpGateway } from '../broker/http-gateway.ts';
 import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
 import { type KafkaPrincipal, principalText } from '../security/principal.ts';
 import type { Credentials } from '../security/sasl/mechanism.ts';
-import { HttpError, REFUSAL_HEADER, type RefusalKind, type RequestHead } from './answer.ts';
-import { credentialsOf, type LoginPeer, Logins, type LoginsOptions } from './logins.ts';
+import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './answer.ts';
+import { type AuthenticatorOptions, type AuthPeer, credentialsOf, HttpAuthenticator } from './logins.ts';
 import type { AccessRule, Mount, Peer } from './mount.ts';
 
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
@@ -22,32 +22,32 @@ export interface GuardedBroker {
  * While password guesses are throttled, a cached correct password also gets 429. Otherwise an attacker could guess at
  * any speed.
  */
-export class Guard {
+export class HttpGuard {
   readonly #broker: GuardedBroker;
   readonly #logger: Logger;
-  readonly #logins: Logins;
-  readonly #commandLine: (...words: string[]) => string;
+  readonly #authenticator: HttpAuthenticator;
+  readonly #commandLine: (...args: string[]) => string;
 
   /** @param commandLine formats an ottla command that targets this broker */
   constructor(
     broker: GuardedBroker,
-    { clock, random, logger }: Omit<LoginsOptions, 'check'> & { readonly logger: Logger },
-    commandLine: (...words: string[]) => string,
+    { clock, random, logger }: Omit<AuthenticatorOptions, 'check'> & { readonly logger: Logger },
+    commandLine: (...args: string[]) => string,
   ) {
     this.#broker = broker;
     this.#logger = logger;
-    this.#logins = new Logins({ clock, random, check: (...attempt) => this.#check(...attempt) });
+    this.#authenticator = new HttpAuthenticator({ clock, random, check: (...attempt) => this.#check(...attempt) });
     this.#commandLine = commandLine;
   }
 
   /** Resolves when a request is allowed, with the permissions of a non-super user. Throws HttpError 401, 403 or 429. */
-  async admit(request: RequestHead, { access }: Mount, peer: Peer | undefined): Promise<Permissions | undefined> {
+  async authorize(request: RequestHead, { access }: Mount, peer: Peer | undefined): Promise<Permissions | undefined> {
     if (access === 'everybody') return undefined;
-    if (peer === undefined) throw refusal('restricted', 'The connection belongs to no listener.');
+    if (peer === undefined) throw forbidden('restricted', 'The connection belongs to no listener.');
     if (peer.restriction !== undefined && access.isRestricted?.(request, peer))
-      throw refusal('restricted', peer.restriction);
-    const hasLogin = peer.listener.securityProtocol.startsWith('SASL');
-    const user = hasLogin ? await this.#logIn(request, access, peer) : peer.principal;
+      throw forbidden('restricted', peer.restriction);
+    const usesSasl = peer.listener.securityProtocol.startsWith('SASL');
+    const user = usesSasl ? await this.#authenticate(request, access, peer) : peer.principal;
     const permissions = this.#broker.view.permissionsOf(user, peer.remoteAddress);
     if (permissions === undefined) return undefined;
     const principal = principalText(user);
@@ -57,22 +57,22 @@ export class Guard {
         operations
           .filter((operation) => (permissions.on(resourceType, name) & operationBit(operation)) === 0)
           .map((operation) => ({ principal, operation, resourceType, name })),
-      remedy: (...options) =>
+      aclHint: (...options) =>
         `An administrator allows it with: ${this.#commandLine('acls', '--add', '--allow-principal', principal, ...options)}`,
     });
     if (denial === undefined) return permissions;
     for (const denied of denial.missing)
       this.#broker.gateway.reportDenial(this.#logger, peer.remoteAddress, denial.request, denied);
-    throw refusal(denial.missing.length === 0 ? 'not-super-user' : 'missing-permission', denial.text);
+    throw forbidden(denial.missing.length === 0 ? 'not-super-user' : 'missing-permission', denial.text);
   }
 
-  async #logIn({ headers }: RequestHead, { name }: AccessRule, peer: Peer): Promise<KafkaPrincipal> {
+  async #authenticate({ headers }: RequestHead, { name }: AccessRule, peer: Peer): Promise<KafkaPrincipal> {
     const credentials = credentialsOf(headers.authorization ?? '');
     if (credentials === undefined) {
       // A browser tries without authentication first, and then asks its user.
       if (name !== undefined && headers.accept?.startsWith('text/html') !== true) {
         const text = `requests the ${name} over HTTP without credentials`;
-        this.#broker.gateway.reportFailedLogin(this.#logger, peer.remoteAddress, 'missing-login', text);
+        this.#broker.gateway.reportFailedAuthentication(this.#logger, peer.remoteAddress, 'missing-login', text);
       }
       throw new HttpError(
         401,
@@ -80,26 +80,26 @@ export class Guard {
         CHALLENGE,
       );
     }
-    const principal = await this.#logins.userOf(peer, credentials);
+    const principal = await this.#authenticator.userOf(peer, credentials);
     if (principal !== undefined) return principal;
     const text = 'token' in credentials ? 'The token is not accepted.' : 'The user name or the password is wrong.';
     throw new HttpError(401, text, CHALLENGE);
   }
 
-  #check({ listener, remoteAddress }: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  #check({ listener, remoteAddress }: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
     const { gateway } = this.#broker;
     return new Promise((resolve) => {
       gateway.checkCredentials(listener.name, credentials, (result) => {
-        const isRefused = result instanceof Error;
+        const isRejected = result instanceof Error;
         // The name is left out, because people type passwords into the wrong field.
         const text = `failed HTTP authentication: the ${'token' in credentials ? 'token' : 'user name or password'} is wrong`;
-        if (isRefused) gateway.reportFailedLogin(this.#logger, remoteAddress, 'wrong-password', text);
-        resolve(isRefused ? undefined : result);
+        if (isRejected) gateway.reportFailedAuthentication(this.#logger, remoteAddress, 'wrong-password', text);
+        resolve(isRejected ? undefined : result);
       });
     });
   }
 }
 
-function refusal(kind: RefusalKind, text: string): HttpError {
-  return new HttpError(403, text, { [REFUSAL_HEADER]: kind });
+function forbidden(kind: RejectionKind, text: string): HttpError {
+  return new HttpError(403, text, { [REJECTION_HEADER]: kind });
 }

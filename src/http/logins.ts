@@ -10,21 +10,21 @@ export const RECHECK_MS = 5000;
 /** After wrong credentials, the response and the address's next attempt are delayed by this time. */
 export const FAILURE_DELAY_MS = 250;
 /** The limits on queued attempts, per address and in total. */
-const MAX_WAITING_OF_ADDRESS = 16;
+const MAX_WAITING_PER_ADDRESS = 16;
 const MAX_WAITING = 256;
-const MAX_REMEMBERED = 1000;
+const MAX_CACHED = 1000;
 
 /** A client's connection. */
-export interface LoginPeer {
+export interface AuthPeer {
   readonly listener: { readonly name: string };
   readonly remoteAddress: string;
 }
 
-export interface LoginsOptions {
+export interface AuthenticatorOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** Checks credentials as a listener does. Resolves to undefined when they are wrong. */
-  check(peer: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined>;
+  check(peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined>;
 }
 
 /** The credentials in an Authorization header; undefined when it has neither Basic nor Bearer. */
@@ -37,7 +37,7 @@ export function credentialsOf(header: string): Credentials | undefined {
 }
 
 /** The attempts of one address, which are checked one after another. */
-interface Line {
+interface AttemptQueue {
   last: Promise<unknown>;
   count: number;
 }
@@ -46,30 +46,31 @@ interface Line {
  * Checks the credentials of HTTP requests. HTTP sends them with every request, and SCRAM hashing is slow by design, so
  * valid credentials are cached, and each address gets one check of new ones at a time.
  */
-export class Logins {
-  readonly #options: LoginsOptions;
+export class HttpAuthenticator {
+  readonly #options: AuthenticatorOptions;
   /** Credentials are cached by an HMAC with this key, never in plain text. */
   readonly #hashKey: Buffer;
   /** The credentials that were valid at their last check, oldest check first. */
-  readonly #good = new Map<string, { readonly principal: KafkaPrincipal; readonly checkedMs: number }>();
+  readonly #cache = new Map<string, { readonly principal: KafkaPrincipal; readonly checkedMs: number }>();
   readonly #running = new Map<string, Promise<KafkaPrincipal | undefined>>();
-  readonly #lines = new Map<string, Line>();
+  readonly #queues = new Map<string, AttemptQueue>();
   /** The credentials with which a connection has authenticated. */
-  readonly #keyOfConnection = new WeakMap<LoginPeer, string>();
+  readonly #keyOfConnection = new WeakMap<AuthPeer, string>();
 
-  constructor(options: LoginsOptions) {
+  constructor(options: AuthenticatorOptions) {
     this.#options = options;
     this.#hashKey = options.random.bytes(32);
   }
 
   /** The user with these credentials; undefined when they are wrong. Throws HttpError 429 when too many attempts wait. */
-  async userOf(peer: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  async userOf(peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
     const text = JSON.stringify([peer.listener.name, credentials]);
     const key = createHmac('sha256', this.#hashKey).update(text).digest('base64');
     // Cached credentials are rejected too. Otherwise their fast response would allow unthrottled guessing.
-    const isCrowded =
-      (this.#lines.get(peer.remoteAddress)?.count ?? 0) >= MAX_WAITING_OF_ADDRESS || this.#running.size >= MAX_WAITING;
-    if (isCrowded && this.#keyOfConnection.get(peer) !== key) {
+    const isOverloaded =
+      (this.#queues.get(peer.remoteAddress)?.count ?? 0) >= MAX_WAITING_PER_ADDRESS ||
+      this.#running.size >= MAX_WAITING;
+    if (isOverloaded && this.#keyOfConnection.get(peer) !== key) {
       throw new HttpError(429, 'Too many authentication attempts are pending. Try again in a moment.');
     }
     const principal = await this.#find(key, peer, credentials);
@@ -77,46 +78,46 @@ export class Logins {
     return principal;
   }
 
-  async #find(key: string, peer: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  async #find(key: string, peer: AuthPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
     const { clock, check } = this.#options;
-    const good = this.#good.get(key);
-    if (good !== undefined && clock.monotonicMs() - good.checkedMs < RECHECK_MS) return good.principal;
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && clock.monotonicMs() - cached.checkedMs < RECHECK_MS) return cached.principal;
     const running = this.#running.get(key);
     if (running !== undefined) return running;
     const checkNow = () => check(peer, credentials);
     // A user who has authenticated before skips the queue.
-    const result = good === undefined ? this.#inLine(peer.remoteAddress, checkNow) : checkNow();
+    const result = cached === undefined ? this.#enqueue(peer.remoteAddress, checkNow) : checkNow();
     this.#running.set(key, result);
     try {
       const principal = await result;
-      this.#remember(key, principal);
+      this.#updateCache(key, principal);
       return principal;
     } finally {
       this.#running.delete(key);
     }
   }
 
-  #remember(key: string, principal: KafkaPrincipal | undefined): void {
-    this.#good.delete(key);
-    if (principal !== undefined) this.#good.set(key, { principal, checkedMs: this.#options.clock.monotonicMs() });
-    const [oldest] = this.#good.keys();
-    if (oldest !== undefined && this.#good.size > MAX_REMEMBERED) this.#good.delete(oldest);
+  #updateCache(key: string, principal: KafkaPrincipal | undefined): void {
+    this.#cache.delete(key);
+    if (principal !== undefined) this.#cache.set(key, { principal, checkedMs: this.#options.clock.monotonicMs() });
+    const [oldest] = this.#cache.keys();
+    if (oldest !== undefined && this.#cache.size > MAX_CACHED) this.#cache.delete(oldest);
   }
 
-  #inLine(address: string, check: () => Promise<KafkaPrincipal | undefined>): Promise<KafkaPrincipal | undefined> {
-    const line = this.#lines.get(address) ?? { last: Promise.resolve(), count: 0 };
-    line.count++;
-    this.#lines.set(address, line);
-    const result = line.last
-      .then(() => this.#slowly(check))
+  #enqueue(address: string, check: () => Promise<KafkaPrincipal | undefined>): Promise<KafkaPrincipal | undefined> {
+    const queue = this.#queues.get(address) ?? { last: Promise.resolve(), count: 0 };
+    queue.count++;
+    this.#queues.set(address, queue);
+    const result = queue.last
+      .then(() => this.#delayOnFailure(check))
       .finally(() => {
-        if (--line.count === 0) this.#lines.delete(address);
+        if (--queue.count === 0) this.#queues.delete(address);
       });
-    line.last = result.catch(() => {});
+    queue.last = result.catch(() => {});
     return result;
   }
 
-  async #slowly(check: () => Promise<KafkaPrincipal | undefined>): Promise<KafkaPrincipal | undefined> {
+  async #delayOnFailure(check: () => Promise<KafkaPrincipal | undefined>): Promise<KafkaPrincipal | undefined> {
     const principal = await check();
     if (principal !== undefined) return principal;
     await new Promise<void>((resolve) => this.#options.clock.schedule(FAILURE_DELAY_MS, resolve, true));

@@ -1,6 +1,6 @@
 /** Streamed responses, with backpressure. */
 import type { ServerResponse } from 'node:http';
-import type { Answer } from './answer.ts';
+import type { HttpResult } from './answer.ts';
 
 /** Resolves when the client has read enough to go on; false when it is gone. */
 function write(response: ServerResponse, text: string): Promise<boolean> {
@@ -19,7 +19,10 @@ function write(response: ServerResponse, text: string): Promise<boolean> {
   });
 }
 
-export async function sendFile(file: Extract<Answer, { fileName: string }>, response: ServerResponse): Promise<void> {
+export async function sendFile(
+  file: Extract<HttpResult, { fileName: string }>,
+  response: ServerResponse,
+): Promise<void> {
   const safeName = file.fileName.replaceAll(/[^\w.-]/g, '_');
   response.writeHead(200, {
     'Content-Type': file.contentType,
@@ -31,17 +34,17 @@ export async function sendFile(file: Extract<Answer, { fileName: string }>, resp
 }
 
 /** When the chunks fail, flushes the error trailer and rethrows. The caller then destroys the response. */
-export async function sendPieces(
-  { jsonPieces, lastWords }: Extract<Answer, { jsonPieces: unknown }>,
+export async function sendJsonChunks(
+  { jsonChunks, errorTrailer }: Extract<HttpResult, { jsonChunks: unknown }>,
   response: ServerResponse,
   isHead: boolean,
 ): Promise<void> {
   response.writeHead(200, { 'Content-Type': 'application/json; charset=utf-8', 'Cache-Control': 'no-store' });
   try {
-    for await (const piece of jsonPieces) if (isHead || !(await write(response, piece))) break;
+    for await (const chunk of jsonChunks) if (isHead || !(await write(response, chunk))) break;
   } catch (error) {
     if (response.destroyed) return;
-    await new Promise((resolve) => response.once('close', resolve).write(lastWords(error), resolve));
+    await new Promise((resolve) => response.once('close', resolve).write(errorTrailer(error), resolve));
     throw error;
   }
   response.end();

@@ -1,13 +1,13 @@
-import type { ConnectionView, Denied } from '../broker/broker-view.ts';
+import type { ConnectionView, DeniedPermission } from '../broker/broker-view.ts';
 import type { Operation, ResourceType } from '../protocol/acls.ts';
-import type { Answer, CheckedRequest, RequestHead } from './answer.ts';
+import type { CheckedRequest, HttpResult, RequestHead } from './answer.ts';
 
 /** A set of URL paths with an access rule and a handler. `MOUNTS` lists those of a broker. */
 export interface Mount {
   owns(request: RequestHead): boolean;
   readonly access: AccessRule | 'everybody';
   /** A `Router` or any other handler. It returns undefined for 404. */
-  readonly handler: { answer(request: CheckedRequest): Answer | undefined | Promise<Answer | undefined> };
+  readonly handler: { handle(request: CheckedRequest): HttpResult | undefined | Promise<HttpResult | undefined> };
 }
 
 /** The rule for users of a mount. Clients authenticate as on their listener; super users need no further permission. */
@@ -34,9 +34,9 @@ interface LimitedUser {
   /** The principal, such as `User:bob`. */
   readonly name: string;
   /** The operations on a resource that the user may not do. */
-  lacks(resourceType: ResourceType, name: string, ...operations: Operation[]): Denied[];
+  lacks(resourceType: ResourceType, name: string, ...operations: Operation[]): DeniedPermission[];
   /** A hint with the command that adds an ACL with these options for the user. */
-  remedy(...aclOptions: string[]): string;
+  aclHint(...aclOptions: string[]): string;
 }
 
 interface Denial {
@@ -45,10 +45,10 @@ interface Denial {
   /** The name of the request, for the log. */
   readonly request: string;
   /** The permissions that would allow the request; empty when it is only for super users. */
-  readonly missing: readonly Denied[];
+  readonly missing: readonly DeniedPermission[];
 }
 
 /** True when the client accepts JSON. At `/` this distinguishes Schema Registry clients from browsers. */
-export function asksForJson({ headers }: RequestHead): boolean {
+export function acceptsJson({ headers }: RequestHead): boolean {
   return /schemaregistry|^application\/json/.test(headers.accept ?? '');
 }

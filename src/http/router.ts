@@ -1,8 +1,8 @@
-import { type Answer, type CheckedRequest, HttpError, type Route } from './answer.ts';
+import { type CheckedRequest, HttpError, type HttpResult, type Route } from './answer.ts';
 
 interface CompiledRoute {
   readonly route: Route;
-  readonly parts: readonly string[];
+  readonly segments: readonly string[];
 }
 
 /** Finds routes by method and path. Routes with fewer parameters take precedence. */
@@ -13,38 +13,41 @@ export class Router {
   constructor(routes: readonly Route[]) {
     this.routes = routes;
     this.#compiled = routes
-      .map((route) => ({ route, parts: route.path.split('/') }))
-      .sort((a, b) => namedParts(a) - namedParts(b));
+      .map((route) => ({ route, segments: route.path.split('/') }))
+      .sort((a, b) => paramCount(a) - paramCount(b));
   }
 
   /** Returns undefined when no route has this path. Throws {@link HttpError} 405 when only other methods have it. */
-  answer(request: CheckedRequest): Answer | Promise<Answer> | undefined {
+  handle(request: CheckedRequest): HttpResult | Promise<HttpResult> | undefined {
     const { method, path } = request;
-    const parts = path.split('/');
-    const found = this.#compiled.filter((route) => isMatch(route.parts, parts));
+    const segments = path.split('/');
+    const found = this.#compiled.filter((route) => isMatch(route.segments, segments));
     if (found.length === 0) return undefined;
     const match = found.find(({ route }) => route.method === (method === 'HEAD' ? 'GET' : method));
     if (match === undefined) throw new HttpError(405, `${method} is not allowed here`);
     const params: Record<string, string> = Object.create(null);
-    match.parts.forEach((part, i) => {
-      if (part.startsWith(':')) params[part.slice(1)] = decoded(parts[i] ?? '');
+    match.segments.forEach((segment, i) => {
+      if (segment.startsWith(':')) params[segment.slice(1)] = decodeSegment(segments[i] ?? '');
     });
     return match.route.handle({ ...request, params });
   }
 }
 
-function namedParts({ parts }: CompiledRoute): number {
-  return parts.filter((part) => part.startsWith(':')).length;
+function paramCount({ segments }: CompiledRoute): number {
+  return segments.filter((segment) => segment.startsWith(':')).length;
 }
 
-function isMatch(pattern: readonly string[], parts: readonly string[]): boolean {
-  return pattern.length === parts.length && pattern.every((part, i) => part.startsWith(':') || part === parts[i]);
+function isMatch(pattern: readonly string[], segments: readonly string[]): boolean {
+  return (
+    pattern.length === segments.length &&
+    pattern.every((segment, i) => segment.startsWith(':') || segment === segments[i])
+  );
 }
 
-function decoded(part: string): string {
+function decodeSegment(segment: string): string {
   try {
-    return decodeURIComponent(part);
+    return decodeURIComponent(segment);
   } catch {
-    throw new HttpError(400, `the URL has a segment that cannot be decoded: ${part.slice(0, 100)}`);
+    throw new HttpError(400, `the URL has a segment that cannot be decoded: ${segment.slice(0, 100)}`);
   }
 }

@@ -3,12 +3,12 @@ import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { schemeOf } from './addresses.ts';
-import { type Answer, HttpError, isPrivatePath, type RequestHead, statusOf } from './answer.ts';
-import { refusalOf, SECURITY_HEADERS } from './cross-site.ts';
+import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './answer.ts';
+import { crossSiteRejection, SECURITY_HEADERS } from './cross-site.ts';
 import { ResponseEvents } from './event-stream.ts';
-import type { Guard } from './guard.ts';
+import type { HttpGuard } from './guard.ts';
 import { RECHECK_MS } from './logins.ts';
-import { sendFile, sendPieces } from './long-answers.ts';
+import { sendFile, sendJsonChunks } from './long-answers.ts';
 import type { Mount, Peer } from './mount.ts';
 
 /** A request must be complete within this time, so that slow clients do not hold connections. */
@@ -27,7 +27,7 @@ export interface HttpServerOptions {
   readonly logger: Logger;
   readonly allowedHosts: ReadonlySet<string>;
   /** Undefined for a server without authentication. */
-  readonly guard: Pick<Guard, 'admit'> | undefined;
+  readonly guard: Pick<HttpGuard, 'authorize'> | undefined;
   /** The default is that of each connection's listener. */
   readonly scheme?: 'http' | 'https';
   readonly mountOf: (request: RequestHead) => Promise<Mount>;
@@ -40,9 +40,9 @@ export class HttpServer {
   readonly #connections = new Set<Duplex>();
   readonly #peers = new WeakMap<Duplex, Peer>();
   /** The connections that are not authorized yet, oldest first. They are evicted at the connection limit. */
-  readonly #unadmitted = new Set<Duplex>();
+  readonly #unauthorized = new Set<Duplex>();
   /** The timers of the connections that have not sent a request yet. */
-  readonly #silent = new WeakMap<Duplex, Timer>();
+  readonly #firstRequestTimers = new WeakMap<Duplex, Timer>();
   /** The number of requests of each connection whose response has not ended. */
   readonly #openRequests = new WeakMap<Duplex, number>();
   #eventStreams = 0;
@@ -66,9 +66,9 @@ export class HttpServer {
     if (connection.destroyed) return;
     if (peer !== undefined) this.#peers.set(connection, peer);
     connection.on('error', () => {});
-    const [oldest] = this.#unadmitted;
+    const [oldest] = this.#unauthorized;
     if (oldest !== undefined && this.#connections.size >= MAX_CONNECTIONS) {
-      this.#forget(oldest);
+      this.#untrack(oldest);
       oldest.destroy();
     }
     if (this.#connections.size >= MAX_CONNECTIONS) {
@@ -76,10 +76,10 @@ export class HttpServer {
       return;
     }
     this.#connections.add(connection);
-    this.#unadmitted.add(connection);
-    connection.once('close', () => this.#forget(connection));
+    this.#unauthorized.add(connection);
+    connection.once('close', () => this.#untrack(connection));
     this.#server.emit('connection', connection);
-    this.#limitTime(connection);
+    this.#startFirstRequestTimer(connection);
   }
 
   #countRequests(connection: Duplex, change: number): number {
@@ -88,9 +88,9 @@ export class HttpServer {
     return count;
   }
 
-  #forget(connection: Duplex): void {
+  #untrack(connection: Duplex): void {
     this.#connections.delete(connection);
-    this.#unadmitted.delete(connection);
+    this.#unauthorized.delete(connection);
   }
 
   /** Closes all connections. */
@@ -100,14 +100,14 @@ export class HttpServer {
 
   // Node's own timeouts need a listening server. This one covers the first request; after that, the idle timeout of
   // Kafka connections applies.
-  #limitTime(connection: Duplex): void {
+  #startFirstRequestTimer(connection: Duplex): void {
     const timer = this.#options.clock.schedule(REQUEST_TIMEOUT_MS, () => connection.destroy(), true);
-    this.#silent.set(connection, timer);
+    this.#firstRequestTimers.set(connection, timer);
     connection.once('close', () => timer.cancel());
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#silent.get(request.socket)?.cancel();
+    this.#firstRequestTimers.get(request.socket)?.cancel();
     const { method = 'GET', url = '/', headers } = request;
     for (const [name, value] of Object.entries(SECURITY_HEADERS))
       if (value !== undefined) response.setHeader(name, value);
@@ -115,18 +115,22 @@ export class HttpServer {
     const path = queryAt < 0 ? url : url.slice(0, queryAt);
     const head = { method, path, headers };
     const peer = this.#peers.get(request.socket);
-    const refusal = refusalOf(head, this.#options.allowedHosts, this.#options.scheme ?? schemeOf(peer?.listener));
-    if (refusal !== undefined) throw new HttpError(403, refusal);
+    const rejection = crossSiteRejection(
+      head,
+      this.#options.allowedHosts,
+      this.#options.scheme ?? schemeOf(peer?.listener),
+    );
+    if (rejection !== undefined) throw new HttpError(403, rejection);
     const mount = await this.#options.mountOf(head);
-    const admit = async () => this.#options.guard?.admit(head, mount, peer);
-    const permissions = await admit();
+    const authorize = async () => this.#options.guard?.authorize(head, mount, peer);
+    const permissions = await authorize();
     // The client may have disconnected during authentication, and then no close event would cancel the handler.
     if (request.socket.destroyed) return;
-    if (mount.access !== 'everybody') this.#unadmitted.delete(request.socket);
+    if (mount.access !== 'everybody') this.#unauthorized.delete(request.socket);
     // A long poll may outlast the listener's authentication timeout.
     request.socket.emit('admitted');
-    this.#admitAgain(admit, response);
-    const answer = await mount.handler.answer({
+    this.#reauthorizePeriodically(authorize, response);
+    const result = await mount.handler.handle({
       ...head,
       permissions,
       query: new URLSearchParams(queryAt < 0 ? '' : url.slice(queryAt + 1)),
@@ -134,16 +138,16 @@ export class HttpServer {
       json: async () => jsonObject(await readBody(request, this.#options.clock)),
       onClose: (run) => void response.once('close', run),
     });
-    if (answer === undefined) throw new HttpError(404, `there is nothing at ${path.slice(0, 200)}`);
-    await this.#send(answer, response, method === 'HEAD');
+    if (result === undefined) throw new HttpError(404, `there is nothing at ${path.slice(0, 200)}`);
+    await this.#send(result, response, method === 'HEAD');
   }
 
   /** Ends a long response, such as an event stream, when its user is no longer authorized. */
-  #admitAgain(admit: () => Promise<unknown>, response: ServerResponse): void {
+  #reauthorizePeriodically(authorize: () => Promise<unknown>, response: ServerResponse): void {
     const { clock } = this.#options;
     let timer: Timer | undefined;
     const check = async (): Promise<void> => {
-      await admit();
+      await authorize();
       if (!response.destroyed && !response.writableEnded) schedule();
     };
     const schedule = (): void => {
@@ -153,24 +157,24 @@ export class HttpServer {
     response.once('close', () => timer?.cancel());
   }
 
-  async #send(answer: Answer, response: ServerResponse, isHead: boolean): Promise<void> {
-    if ('events' in answer) {
+  async #send(result: HttpResult, response: ServerResponse, isHead: boolean): Promise<void> {
+    if ('events' in result) {
       if (this.#eventStreams >= MAX_EVENT_STREAMS) {
         throw new HttpError(503, `${MAX_EVENT_STREAMS} tabs are open already; close one of them`);
       }
       this.#eventStreams++;
       response.once('close', () => this.#eventStreams--);
-      await answer.events(new ResponseEvents(response, this.#options.clock));
-    } else if ('fileName' in answer) await sendFile(answer, response);
-    else if ('jsonPieces' in answer) await sendPieces(answer, response, isHead);
+      await result.events(new ResponseEvents(response, this.#options.clock));
+    } else if ('fileName' in result) await sendFile(result, response);
+    else if ('jsonChunks' in result) await sendJsonChunks(result, response, isHead);
     else {
-      const isJson = 'json' in answer;
-      const content = isJson ? JSON.stringify(answer.json) : answer.content;
-      response.writeHead(answer.status ?? 200, {
-        'Content-Type': isJson ? 'application/json; charset=utf-8' : answer.contentType,
+      const isJson = 'json' in result;
+      const content = isJson ? JSON.stringify(result.json) : result.content;
+      response.writeHead(result.status ?? 200, {
+        'Content-Type': isJson ? 'application/json; charset=utf-8' : result.contentType,
         'Content-Length': Buffer.byteLength(content),
         'Cache-Control': 'no-store',
-        ...(isJson ? {} : answer.headers),
+        ...(isJson ? {} : result.headers),
       });
       response.end(isHead ? undefined : content);
     }
@@ -185,9 +189,9 @@ export class HttpServer {
     }
     // The rest of a rejected body is not read.
     if (!request.complete || status === 401 || status === 429) response.shouldKeepAlive = false;
-    const isForPerson = request.headers.accept?.startsWith('text/html') === true;
+    const isBrowser = request.headers.accept?.startsWith('text/html') === true;
     response.writeHead(status ?? 500, {
-      'Content-Type': `${isForPerson ? 'text/plain' : 'application/json'}; charset=utf-8`,
+      'Content-Type': `${isBrowser ? 'text/plain' : 'application/json'}; charset=utf-8`,
       'Cache-Control': 'no-store',
       ...(error instanceof HttpError ? error.headers : {}),
     });
@@ -195,7 +199,7 @@ export class HttpServer {
     const text = isExpected ? error.message : 'unexpected error; see the broker log';
     // Clients of schema registries read `error_code` and `message`.
     const json = isPrivatePath(request.url ?? '') ? { error: text } : { error_code: status ?? 500, message: text };
-    response.end(isForPerson ? `${text}\n` : JSON.stringify(json));
+    response.end(isBrowser ? `${text}\n` : JSON.stringify(json));
   }
 }
 

@@ -2,21 +2,24 @@
  * Reads the diagnostics that ottla brokers keep (member sessions, commits, fetches), and derives from them which
  * consumers have a position.
  */
-import type { AccountQuestion, BrokerAccount } from '../broker/operations.ts';
-import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
-import { isSameClient, livesById, readingsOf } from './status/consumers.ts';
+import type { BrokerDiagnostics, DiagnosticsRequest } from '../broker/operations.ts';
+import type { GroupInfo, GroupPartitionInfo } from './groups.ts';
+import { fetchHistoriesOf, isSameClient, sessionsByMemberId } from './status/consumers.ts';
 
 /** Queries all reachable ottla brokers, skipping those that do not respond. Other Kafka brokers have no diagnostics. */
-export type AccountSource = (question: AccountQuestion) => Promise<readonly BrokerAccount[]>;
+export type DiagnosticsSource = (query: DiagnosticsRequest) => Promise<readonly BrokerDiagnostics[]>;
 
-export const NO_ACCOUNTS: AccountSource = async () => [];
+export const NO_DIAGNOSTICS: DiagnosticsSource = async () => [];
 
 /** Fetches of members that share a client id and are assigned a partition within this time cannot be told apart. */
-const RIVALS_MS = 3000;
+const AMBIGUITY_WINDOW_MS = 3000;
 
 /** Merges the diagnostics of all brokers. The field names are a wire format; BrokerDiagnostics documents them. */
-export async function readAccounts(source: AccountSource, question: Partial<AccountQuestion>): Promise<BrokerAccount> {
-  const all = await source({ groupIds: [], topics: [], growingTopics: [], ...question });
+export async function readDiagnostics(
+  source: DiagnosticsSource,
+  query: Partial<DiagnosticsRequest>,
+): Promise<BrokerDiagnostics> {
+  const all = await source({ groupIds: [], topics: [], growingTopics: [], ...query });
   return {
     groups: all.flatMap(({ groups }) => groups),
     readings: all.flatMap(({ readings }) => readings),
@@ -34,39 +37,45 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
 }
 
 /** An assigned partition in which the next record may still be skipped. */
-export interface MissingPosition extends GroupPartitionFacts {
+export interface MissingPosition extends GroupPartitionInfo {
   /** When it was assigned to its member; undefined when no broker reports that. */
   readonly assignedMs: number | undefined;
   /** Until when an injected fault keeps the member from resolving its position; 0 for none. */
-  readonly hinderedMs: number;
+  readonly blockedUntilMs: number;
 }
 
 /** The assigned partitions without a position: nothing is committed there, and the member has not fetched since it got them. */
-export function missingPositions(group: GroupFacts, account: BrokerAccount): MissingPosition[] {
+export function missingPositions(group: GroupInfo, diagnostics: BrokerDiagnostics): MissingPosition[] {
   const { groupId, groupType } = group;
-  const lives = livesById(account.groups.find((coordinated) => coordinated.groupId === groupId)?.lives);
+  const sessions = sessionsByMemberId(diagnostics.groups.find((coordinated) => coordinated.groupId === groupId)?.lives);
   return group.partitions.flatMap((entry) => {
     const { topic, partition, committed, member } = entry;
     if (committed !== null || member === undefined) return [];
-    const isHere = (place: { topic: string; partition: number }): boolean =>
-      place.topic === topic && place.partition === partition;
-    if (groupType === 'share' && account.shares.some((share) => share.groupId === groupId && isHere(share))) return [];
+    const isSamePartition = (other: { topic: string; partition: number }): boolean =>
+      other.topic === topic && other.partition === partition;
+    if (
+      groupType === 'share' &&
+      diagnostics.shares.some((share) => share.groupId === groupId && isSamePartition(share))
+    )
+      return [];
     const client = { clientId: member.clientId, host: member.host.replace(/^\//, '') };
-    const life = lives.get(member.memberId);
-    const hinderedMs = account.hindered.find((hindrance) => isSameClient(hindrance, client))?.untilMs ?? 0;
-    const missing = { ...entry, assignedMs: life?.assignedMs, hinderedMs };
-    if (life === undefined || groupType === 'share') return missing;
-    const rivals = account.newcomers.filter(
+    const session = sessions.get(member.memberId);
+    const blockedUntilMs = diagnostics.hindered.find((blocked) => isSameClient(blocked, client))?.untilMs ?? 0;
+    const missing = { ...entry, assignedMs: session?.assignedMs, blockedUntilMs };
+    if (session === undefined || groupType === 'share') return missing;
+    const sameIdMembers = diagnostics.newcomers.filter(
       ({ memberId, clientId, assignedMs, partitions }) =>
-        memberId !== life.memberId &&
-        clientId === life.clientId &&
-        assignedMs > life.connectedMs - RIVALS_MS &&
-        !lives.has(memberId) &&
+        memberId !== session.memberId &&
+        clientId === session.clientId &&
+        assignedMs > session.connectedMs - AMBIGUITY_WINDOW_MS &&
+        !sessions.has(memberId) &&
         partitions.some((assigned) => assigned.topic === topic && assigned.partitions.includes(partition)),
     );
-    const open = account.readings.filter((reading) => isHere(reading) && reading.closedMs === null);
-    const oldest = [life, ...rivals].reduce((first, other) => (other.connectedMs < first.connectedMs ? other : first));
-    const hasFetched = readingsOf(client, life, open).some(({ lastMs }) => lastMs >= life.assignedMs);
-    return hasFetched && readingsOf(client, oldest, open).length > rivals.length ? [] : missing;
+    const open = diagnostics.readings.filter((history) => isSamePartition(history) && history.closedMs === null);
+    const oldest = [session, ...sameIdMembers].reduce((first, other) =>
+      other.connectedMs < first.connectedMs ? other : first,
+    );
+    const hasFetched = fetchHistoriesOf(client, session, open).some(({ lastMs }) => lastMs >= session.assignedMs);
+    return hasFetched && fetchHistoriesOf(client, oldest, open).length > sameIdMembers.length ? [] : missing;
   });
 }

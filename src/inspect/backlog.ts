@@ -8,7 +8,7 @@ import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import type { ProducerState } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
-import { ifAnswered } from '../client/results.ts';
+import { ignoreKafkaError } from '../client/results.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
 import * as batch from '../records/record-batch.ts';
@@ -28,7 +28,7 @@ export interface RecordCount {
 const READ_COMMITTED = 1;
 const LAST_VERSION_WITH_TOPIC_NAMES = 12;
 
-type Fetched = FetchResponse['responses'][number]['partitions'][number];
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The offsets in a backlog. A commit can lie beyond the end of a partition. */
 export function offsetCount({ offset, endOffset }: Backlog): number {
@@ -47,7 +47,7 @@ export async function fetchCommitted(
   client: KafkaClient,
   backlogs: readonly Omit<Backlog, 'endOffset'>[],
   limits: { readonly maxBytes: number; readonly partitionMaxBytes: number; readonly timeoutMs?: number | undefined },
-): Promise<Map<string, Fetched>> {
+): Promise<Map<string, PartitionData>> {
   const { maxBytes, partitionMaxBytes, timeoutMs } = limits;
   const byLeader = new Map<number, Omit<Backlog, 'endOffset'>[]>();
   for (const backlog of backlogs) {
@@ -55,12 +55,12 @@ export async function fetchCommitted(
     if (leader !== undefined) getOrInsert(byLeader, leader.id, () => []).push(backlog);
   }
   const responses = await Promise.all(
-    Array.from(byLeader, ([node, led]) => {
-      const topics = Array.from(byTopic(led), ([topic, entries]) => ({
+    Array.from(byLeader, ([node, leaderBacklogs]) => {
+      const topics = Array.from(byTopic(leaderBacklogs), ([topic, entries]) => ({
         topic,
         partitions: entries.map(({ partition, offset }) => ({ partition, fetchOffset: offset, partitionMaxBytes })),
       }));
-      return ifAnswered(
+      return ignoreKafkaError(
         client.request({
           name: 'fetch',
           node,
@@ -73,11 +73,11 @@ export async function fetchCommitted(
       );
     }),
   );
-  const answers = new Map<string, Fetched>();
+  const results = new Map<string, PartitionData>();
   for (const { topic, partitions } of responses.flatMap((response) => response?.responses ?? []))
     for (const fetched of partitions)
-      if (fetched.errorCode === ErrorCode.NONE) answers.set(partitionName(topic, fetched.partitionIndex), fetched);
-  return answers;
+      if (fetched.errorCode === ErrorCode.NONE) results.set(partitionName(topic, fetched.partitionIndex), fetched);
+  return results;
 }
 
 /**
@@ -85,7 +85,7 @@ export async function fetchCommitted(
  * only batch headers, so the records that survive compaction in a batch count as its last offsets.
  */
 export function findGaps(
-  { records, abortedTransactions }: Fetched,
+  { records, abortedTransactions }: PartitionData,
   offset: number,
   onGap: (startOffset: number, endOffset: number) => void,
 ): number {

@@ -1,8 +1,8 @@
 /** Diagnoses why a request failed or is blocked, by probing the cluster. Works with any Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/client.ts';
-import { obstacleOf } from '../client/connections/obstacles.ts';
-import { endedWaitOf, Wait } from '../client/waits.ts';
+import { findClientSideCause } from '../client/connections/obstacles.ts';
+import { failedWaitOf, Wait } from '../client/waits.ts';
 import { hasReason, isRetriable, PeerError } from '../network/errors.ts';
 import type { Reason } from './problems/reasons.ts';
 
@@ -18,20 +18,23 @@ function isExplained(error: unknown): boolean {
  * bounded by the probe's timeout. The client may be closed.
  */
 export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason | undefined> {
-  const obstacle = obstacleOf(client, wait);
-  if (obstacle !== undefined) return obstacle;
-  const [{ mayBeExplained, reasonFor, topicsFor }, { surveyCluster }] = await Promise.all([
+  const knownCause = findClientSideCause(client, wait);
+  if (knownCause !== undefined) return knownCause;
+  const [{ mayBeExplained, reasonFor, topicsFor }, { probeCluster }] = await Promise.all([
     import('./problems/reasons.ts'),
     import('./problems/survey.ts'),
   ]);
   if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
-  const survey = await surveyCluster(client, topicsFor(wait));
-  const clusterId = survey.clusterId ?? client.metadata.clusterId;
-  return reasonFor(wait, survey, await client.environment.localControllers?.(clusterId));
+  const probe = await probeCluster(client, topicsFor(wait));
+  const clusterId = probe.clusterId ?? client.metadata.clusterId;
+  return reasonFor(wait, probe, await client.environment.localControllers?.(clusterId));
 }
 
 /** Explains why these brokers are unavailable, and whether the controller quorum is lost. Never rejects. */
-export async function absenceOf(client: KafkaClient, brokers: readonly number[]): Promise<string | undefined> {
+export async function explainUnavailableBrokers(
+  client: KafkaClient,
+  brokers: readonly number[],
+): Promise<string | undefined> {
   return (await problemOf(client, new Wait({ brokers }, 0)))?.text;
 }
 
@@ -48,12 +51,12 @@ function isVague(error: KafkaError): boolean {
 export async function causeOf(client: KafkaClient, error: Error): Promise<string> {
   const { message } = await withCause(error);
   // A per-item error in a response has no retry state attached.
-  const isOfItem =
-    error instanceof KafkaError && endedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
-  if (!isOfItem || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');
-  const wait = new Wait({}, 0).note(error);
+  const isItemError =
+    error instanceof KafkaError && failedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
+  if (!isItemError || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');
+  const wait = new Wait({}, 0).recordError(error);
   return (
-    (await problemOf(client, wait))?.text ?? (error instanceof PeerError ? wait.lastNews : message.replace(/\.$/, ''))
+    (await problemOf(client, wait))?.text ?? (error instanceof PeerError ? wait.statusText : message.replace(/\.$/, ''))
   );
 }
 
@@ -62,16 +65,16 @@ export async function causeOf(client: KafkaClient, error: Error): Promise<string
  * stays too, except that a full disk is KAFKA_STORAGE_ERROR.
  */
 export async function withCause<E>(error: E): Promise<E | KafkaError> {
-  const ended = endedWaitOf(error);
+  const ended = failedWaitOf(error);
   if (ended === undefined || !(error instanceof KafkaError) || !isVague(error)) return error;
   const { client, wait } = ended;
   const reason = await problemOf(client, wait);
   const isWrapper = ended.error !== error && !(ended.error instanceof PeerError);
   if (isWrapper && reason === undefined) return error;
   const hasOwnText = isWrapper && !hasReason(error, 'no-leader');
-  const text = (hasOwnText ? `${error.message}: ` : '') + (reason?.text ?? wait.lastNews);
-  const isFull = reason?.kind === 'full disk' && wait.refusal?.errorName === 'KAFKA_STORAGE_ERROR';
-  const named = new KafkaError(isFull ? 'KAFKA_STORAGE_ERROR' : error.errorName, text, { cause: error });
-  explained.add(named);
-  return named;
+  const text = (hasOwnText ? `${error.message}: ` : '') + (reason?.text ?? wait.statusText);
+  const isFull = reason?.kind === 'full disk' && wait.brokerError?.errorName === 'KAFKA_STORAGE_ERROR';
+  const annotated = new KafkaError(isFull ? 'KAFKA_STORAGE_ERROR' : error.errorName, text, { cause: error });
+  explained.add(annotated);
+  return annotated;
 }

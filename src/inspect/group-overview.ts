@@ -1,15 +1,15 @@
 /** The groups as `ottla groups` shows them: with their members, their lag and their status. */
 import { type GroupListing, listGroups } from '../client/admin/groups/list-groups.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
-import { succeeded } from '../client/results.ts';
+import { successfulResults } from '../client/results.ts';
 import { topicsOfGroup } from './account/account.ts';
 import type { RecordCounts } from './account/kinds.ts';
-import { type Totals, totalsOf } from './account/totals.ts';
-import { type GroupFacts, readListedGroups } from './groups.ts';
-import { surveyLogs } from './log-survey.ts';
-import { type FirstLook, ledPartitions, silenceText } from './silent-brokers.ts';
+import { type ConsumptionTotals, totalsOf } from './account/totals.ts';
+import { type GroupInfo, readListedGroups } from './groups.ts';
+import { readLogMetadata } from './log-survey.ts';
+import { availablePartitions, type InitialMetadata, unresponsiveText } from './silent-brokers.ts';
 import type { GroupObserver } from './status/observer.ts';
-import type { Status } from './status/types.ts';
+import type { GroupStatus } from './status/types.ts';
 import { missingOffsetsReason, reasonOf, type Unavailable, unavailableField } from './unavailable.ts';
 
 interface MemberOverview {
@@ -28,14 +28,14 @@ interface PositionOverview extends TopicPartition {
   readonly records: RecordCounts | null;
 }
 
-export interface GroupOverview extends Totals {
+export interface GroupOverview extends ConsumptionTotals {
   readonly group: string;
   /** `classic`, `consumer`, `share` or `streams`. */
   readonly type: string;
   readonly state: string;
   readonly topics: readonly string[];
   /** The group's status. Null for a group that consumes no topics, such as Kafka Connect workers. */
-  readonly verdict: Status | null;
+  readonly verdict: GroupStatus | null;
   /** Null when the coordinator has not reported them. */
   readonly members: readonly MemberOverview[] | null;
   readonly partitions: readonly PositionOverview[];
@@ -47,29 +47,29 @@ export interface VisibleGroups {
   /** Sorted by name. */
   readonly listings: readonly GroupListing[];
   /** Why the list may be incomplete, as the start of a message. */
-  readonly gap: string | undefined;
+  readonly incompleteReason: string | undefined;
 }
 
 /** Lists the groups of the brokers that respond. */
-export async function visibleGroups(admin: KafkaClient, look: FirstLook): Promise<VisibleGroups> {
-  const [{ groups, errors }, silent] = await Promise.all([
-    listGroups(admin, { timeoutMs: look.timeoutMs }),
-    look.silent,
+export async function visibleGroups(admin: KafkaClient, metadata: InitialMetadata): Promise<VisibleGroups> {
+  const [{ groups, errors }, unresponsive] = await Promise.all([
+    listGroups(admin, { timeoutMs: metadata.timeoutMs }),
+    metadata.unresponsive,
   ]);
-  const isLeaderless = look.topics.get('__consumer_offsets')?.partitions.some(({ leader }) => leader < 0);
-  const gap =
-    silenceText(silent) ??
+  const isLeaderless = metadata.topics.get('__consumer_offsets')?.partitions.some(({ leader }) => leader < 0);
+  const incompleteReason =
+    unresponsiveText(unresponsive) ??
     (errors[0] && `A broker has not listed its groups: ${reasonOf(errors[0])}`) ??
     (isLeaderless ? 'A part of __consumer_offsets has no leader' : undefined);
-  return { listings: groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1)), gap };
+  return { listings: groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1)), incompleteReason };
 }
 
 /** Reads listed groups. A share group's offsets come from several brokers, one of which may be unresponsive. */
 export async function readVisibleGroups(
   admin: KafkaClient,
   listings: readonly GroupListing[],
-  { timeoutMs }: FirstLook,
-): Promise<GroupFacts[]> {
+  { timeoutMs }: InitialMetadata,
+): Promise<GroupInfo[]> {
   const ofType = (type: RegExp) => listings.filter(({ groupType }) => type.test(groupType));
   const groups = await Promise.all([
     readListedGroups(admin, ofType(/^share$/i), { timeoutMs }),
@@ -82,28 +82,36 @@ export async function readVisibleGroups(
 export async function groupOverviews(
   admin: KafkaClient,
   listings: readonly GroupListing[],
-  look: FirstLook,
+  metadata: InitialMetadata,
   observer: GroupObserver,
 ): Promise<GroupOverview[]> {
-  const [found, silent] = await Promise.all([readVisibleGroups(admin, listings, look), look.silent]);
+  const [found, unresponsive] = await Promise.all([
+    readVisibleGroups(admin, listings, metadata),
+    metadata.unresponsive,
+  ]);
   const names = new Set(found.flatMap((group) => [...topicsOfGroup(group)]));
-  const topics = [...names].flatMap((name) => look.topics.get(name) ?? []);
-  const survey = await surveyLogs(admin, topics, ledPartitions(topics, silent), look.topics);
-  const logs = succeeded(survey.offsets);
-  await observer.counter.follow(
+  const topics = [...names].flatMap((name) => metadata.topics.get(name) ?? []);
+  const logMetadata = await readLogMetadata(admin, topics, availablePartitions(topics, unresponsive), metadata.topics);
+  const logs = successfulResults(logMetadata.offsets);
+  await observer.counter.refresh(
     admin,
-    survey.logs.map((log) => ({ ...log, sizeBytes: null })),
-    survey,
+    logMetadata.logs.map((log) => ({ ...log, sizeBytes: null })),
+    logMetadata,
   );
   const sorted = found.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
   const { groups, statuses } = await observer.observe(admin, sorted, {
-    silent,
-    topics: look.topics,
+    unresponsive,
+    topics: metadata.topics,
     logs,
     isCounted: true,
   });
-  const reasonFor = (place: TopicPartition): string | undefined =>
-    missingOffsetsReason(place, survey.offsets.get(partitionName(place.topic, place.partition)), look, silent);
+  const reasonFor = (topicPartition: TopicPartition): string | undefined =>
+    missingOffsetsReason(
+      topicPartition,
+      logMetadata.offsets.get(partitionName(topicPartition.topic, topicPartition.partition)),
+      metadata,
+      unresponsive,
+    );
   return groups.map((group) => ({
     ...overviewOf(group, statuses.get(group.groupId)),
     ...unavailableField({
@@ -114,7 +122,7 @@ export async function groupOverviews(
   }));
 }
 
-function overviewOf(group: GroupFacts, status: Status | undefined): GroupOverview {
+function overviewOf(group: GroupInfo, status: GroupStatus | undefined): GroupOverview {
   const members = group.members.map(({ memberId, clientId, host, assignment }) => {
     return { memberId, clientId, host: host.replace(/^\//, ''), partitions: assignment.toSorted(comparePartitions) };
   });

@@ -22,7 +22,7 @@ import {
   type TopicPartition,
 } from '../client/index.ts';
 import { resultOf } from '../client/results.ts';
-import type { PartitionAccount } from './account/kinds.ts';
+import type { PartitionConsumption } from './account/kinds.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
 
@@ -44,25 +44,25 @@ export interface DescribedGroup
   readonly missingSourceTopics?: readonly string[];
 }
 
-export interface GroupPartitionFacts extends TopicPartition {
+export interface GroupPartitionInfo extends TopicPartition {
   /** The committed offset, or the start offset of a share group; null when there is none. */
   readonly committed: number | null;
   readonly member?: GroupMember;
   /** The share partition lag that the broker reports (KIP-1226). Records are acknowledged in any order. */
-  readonly unfinishedCount?: number | undefined;
-  /** `accountFor` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
+  readonly shareLag?: number | undefined;
+  /** `computeConsumption` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
   readonly log?: LogOffsets | undefined;
   /** The group's consumption of the partition. */
-  readonly account?: PartitionAccount | undefined;
+  readonly account?: PartitionConsumption | undefined;
   /** In records; undefined when the group's position is unknown. */
   readonly lag?: number | undefined;
   /** True when the lag includes unscanned offsets, which may hold no record. */
   readonly isLagEstimate?: true;
 }
 
-export interface GroupFacts extends DescribedGroup {
+export interface GroupInfo extends DescribedGroup {
   /** The partitions that have an offset or a member. */
-  readonly partitions: readonly GroupPartitionFacts[];
+  readonly partitions: readonly GroupPartitionInfo[];
   /** The reason why the offsets could not be read. */
   readonly offsetsError?: KafkaError | undefined;
 }
@@ -101,7 +101,7 @@ export async function readListedGroups(
   client: KafkaClient,
   listings: readonly GroupListing[],
   options: DescribeGroupsOptions = {},
-): Promise<GroupFacts[]> {
+): Promise<GroupInfo[]> {
   const listed = listings.map(listedGroup);
   const idsOf = (type: RegExp) => listed.flatMap(({ groupId, groupType }) => (type.test(groupType) ? groupId : []));
   const classicIds = listings.flatMap(({ groupId, groupType }) => (/^classic$/i.test(groupType) ? groupId : []));
@@ -112,9 +112,9 @@ export async function readListedGroups(
     readOffsets(client, listed, options),
   ]);
   const described: Results<string, DescribedGroup> = new Map([...consumers, ...streams, ...shares]);
-  return listed.map((group, at) => {
+  return listed.map((group, index) => {
     const result = described.get(group.groupId) ?? group;
-    return factsOf(result instanceof KafkaError ? { ...group, describeError: result } : result, offsets[at]);
+    return toGroupInfo(result instanceof KafkaError ? { ...group, describeError: result } : result, offsets[index]);
   });
 }
 
@@ -123,12 +123,12 @@ export async function withOffsets(
   client: KafkaClient,
   groups: readonly DescribedGroup[],
   options: CallOptions = {},
-): Promise<GroupFacts[]> {
+): Promise<GroupInfo[]> {
   const offsets = await readOffsets(client, groups, options);
-  return groups.map((group, at) => factsOf(group, offsets[at]));
+  return groups.map((group, index) => toGroupInfo(group, offsets[index]));
 }
 
-function factsOf(group: DescribedGroup, offsets: Result<GroupPartitionFacts[]> = []): GroupFacts {
+function toGroupInfo(group: DescribedGroup, offsets: Result<GroupPartitionInfo[]> = []): GroupInfo {
   if (offsets instanceof KafkaError) return { ...group, partitions: withMembers(group, []), offsetsError: offsets };
   return { ...group, partitions: withMembers(group, offsets) };
 }
@@ -138,7 +138,7 @@ function readOffsets(
   client: KafkaClient,
   groups: readonly DescribedGroup[],
   options: CallOptions,
-): Promise<Result<GroupPartitionFacts[]>[]> {
+): Promise<Result<GroupPartitionInfo[]>[]> {
   const committing = groups.filter(({ groupType }) => groupType !== 'share');
   const requested = new Map(committing.map(({ groupId }) => [groupId, undefined]));
   const commits = listConsumerGroupOffsets(client, requested, options);
@@ -152,17 +152,13 @@ function readOffsets(
   );
 }
 
-async function startOffsets(
-  client: KafkaClient,
-  groupId: string,
-  options: CallOptions,
-): Promise<GroupPartitionFacts[]> {
+async function startOffsets(client: KafkaClient, groupId: string, options: CallOptions): Promise<GroupPartitionInfo[]> {
   return (await listShareGroupOffsets(client, groupId, options)).map(({ topic, partition, startOffset, lag }) => {
-    return { topic, partition, committed: startOffset ?? null, unfinishedCount: lag };
+    return { topic, partition, committed: startOffset ?? null, shareLag: lag };
   });
 }
 
-function withMembers({ members }: DescribedGroup, offsets: readonly GroupPartitionFacts[]): GroupPartitionFacts[] {
+function withMembers({ members }: DescribedGroup, offsets: readonly GroupPartitionInfo[]): GroupPartitionInfo[] {
   const partitions = new Map(offsets.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
   for (const member of members) {
     for (const { topic, partition } of member.assignment) {

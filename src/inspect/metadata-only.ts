@@ -1,11 +1,11 @@
 /** Traffic to a remote cluster may be slow or cost money. A metadata-only client counts by offsets, and fetches no records. */
 import { listOffsetsAt } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient, TopicPartition } from '../client/index.ts';
-import type { Allowed } from '../client/refusals/allowed.ts';
-import { ifAnswered, succeeded } from '../client/results.ts';
+import type { AuthorizedOperations } from '../client/refusals/allowed.ts';
+import { ignoreKafkaError, successfulResults } from '../client/results.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
-import type { TopicFacts } from './topics.ts';
-import { quickly } from './transactions.ts';
+import type { TopicInfo } from './topics.ts';
+import { shortTimeout } from './transactions.ts';
 
 const TRANSACTIONS_TOPIC = '__transaction_state';
 /** The default of `producer.id.expiration.ms`. */
@@ -33,18 +33,18 @@ export type RecentOffsets = ReadonlyMap<string, { readonly offset: number }> | '
 export async function firstRecentOffsets(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
-  allowed: Allowed,
-  topics?: ReadonlyMap<string, TopicFacts>,
+  allowed: AuthorizedOperations,
+  topics?: ReadonlyMap<string, TopicInfo>,
 ): Promise<RecentOffsets> {
   if (partitions.length === 0) return new Map();
   const nowMs = client.environment.clock.nowMs();
-  const options = quickly(client);
+  const options = shortTimeout(client);
   if (allowed.onTopic('DESCRIBE', TRANSACTIONS_TOPIC)) {
     if (topics?.has(TRANSACTIONS_TOPIC) === false) return 'no transactions';
     const metadata = topics
       ? undefined
-      : await ifAnswered(client.fetchMetadata([TRANSACTIONS_TOPIC], nowMs + options.timeoutMs));
+      : await ignoreKafkaError(client.fetchMetadata([TRANSACTIONS_TOPIC], nowMs + options.timeoutMs));
     if (metadata?.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return 'no transactions';
   }
-  return succeeded(await listOffsetsAt(client, partitions, nowMs - PRODUCER_EXPIRATION_MS, options));
+  return successfulResults(await listOffsetsAt(client, partitions, nowMs - PRODUCER_EXPIRATION_MS, options));
 }

@@ -5,7 +5,7 @@
 import { groupBy } from '../client/admin/by-topic.ts';
 import { listOffsets, type OffsetAndTimestamp, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, nameOfPartition, type TopicPartition } from '../client/index.ts';
-import { succeeded } from '../client/results.ts';
+import { successfulResults } from '../client/results.ts';
 
 const MAX_ROUNDS = 4;
 /** The first round asks for the oldest record, the newest one, and for ages from a second to four months. */
@@ -46,15 +46,15 @@ function timesFor({ offset, fromMs, toMs, fromOffset, toOffset }: Search, nowMs:
   return [fromMs + 1, burstMs, ...spread, ...near].filter((timeMs) => timeMs > fromMs && timeMs <= toMs);
 }
 
-/** Narrows a search by the first record from `askedMs` on, or by the newest record. */
-function narrow(search: Search, askedMs: number, found: OffsetAndTimestamp): void {
+/** Narrows a search by the first record from `queriedMs` on, or by the newest record. */
+function narrow(search: Search, queriedMs: number, found: OffsetAndTimestamp): void {
   if (search.fromMs === search.toMs) return;
-  const isNewest = askedMs === OffsetSpec.MAX_TIMESTAMP;
-  if (found.offset === search.offset || (askedMs === 0 && found.offset > search.offset))
+  const isNewest = queriedMs === OffsetSpec.MAX_TIMESTAMP;
+  if (found.offset === search.offset || (queriedMs === 0 && found.offset > search.offset))
     [search.fromMs, search.toMs] = [found.timestamp, found.timestamp];
   else if (found.offset >= 0 && found.offset < search.offset) {
     if (found.timestamp > search.fromMs) [search.fromMs, search.fromOffset] = [found.timestamp, found.offset];
-  } else if (!isNewest && askedMs <= search.toMs) [search.toMs, search.toOffset] = [askedMs - 1, found.offset];
+  } else if (!isNewest && queriedMs <= search.toMs) [search.toMs, search.toOffset] = [queriedMs - 1, found.offset];
   // No record is newer than the newest one, wherever that lies.
   if (isNewest && found.offset >= 0 && found.timestamp >= search.fromMs && found.timestamp < search.toMs)
     [search.toMs, search.toOffset] = [found.timestamp, found.offset];
@@ -63,12 +63,12 @@ function narrow(search: Search, askedMs: number, found: OffsetAndTimestamp): voi
 /** The timestamp of each record. It is a later time when the search was cut short, and undefined when nothing is known. */
 export async function recordTimes(
   client: KafkaClient,
-  places: readonly (TopicPartition & { readonly offset: number })[],
+  positions: readonly (TopicPartition & { readonly offset: number })[],
   timeoutMs: number,
 ): Promise<(number | undefined)[]> {
   const { clock } = client.environment;
   const [nowMs, endMs] = [clock.nowMs(), clock.monotonicMs() + timeoutMs];
-  const searches = places.map(
+  const searches = positions.map(
     ({ topic, partition, offset }): Search => ({
       topic,
       partition,
@@ -79,9 +79,9 @@ export async function recordTimes(
       toOffset: -1,
     }),
   );
-  const vagueness = ({ fromMs, toMs }: Search): number =>
+  const uncertainty = ({ fromMs, toMs }: Search): number =>
     (toMs - fromMs - TOLERANCE_MS) / (nowMs - toMs + TOLERANCE_MS);
-  const isOpen = (search: Search): boolean => vagueness(search) > TOLERANCE;
+  const isOpen = (search: Search): boolean => uncertainty(search) > TOLERANCE;
   const ageTimes = FIRST_AGES_MS.map((ageMs) => nowMs - ageMs).filter((timeMs) => timeMs > 0);
   // Brokers before 3.0 do not support MAX_TIMESTAMP, so their searches may take another round.
   const firstTimes = [0, ...ageTimes, OffsetSpec.MAX_TIMESTAMP];
@@ -94,23 +94,23 @@ export async function recordTimes(
     const requests: (TopicPartition & { readonly timestamp: number })[][] = [];
     for (const all of byPartition.values()) {
       const distinct = [...new Map(all.map((search) => [search.offset, search])).values()];
-      const vaguest = distinct.sort((a, b) => vagueness(b) - vagueness(a)).slice(0, MAX_SEARCHES);
-      const times = round === 0 ? firstTimes : vaguest.flatMap((search) => timesFor(search, nowMs));
+      const leastCertain = distinct.sort((a, b) => uncertainty(b) - uncertainty(a)).slice(0, MAX_SEARCHES);
+      const times = round === 0 ? firstTimes : leastCertain.flatMap((search) => timesFor(search, nowMs));
       const { topic = '', partition = 0 } = all[0] ?? {};
       for (const [at, timestamp] of [...new Set(times.map(Math.round))].entries())
         requests[at] = [...(requests[at] ?? []), { topic, partition, timestamp }];
     }
-    const answers = await Promise.all(
-      requests.map((queries) => listOffsets(client, queries, { timeoutMs }).then(succeeded)),
+    const responses = await Promise.all(
+      requests.map((queries) => listOffsets(client, queries, { timeoutMs }).then(successfulResults)),
     );
     for (const [at, queries] of requests.entries()) {
       for (const query of queries) {
-        const found = answers[at]?.get(nameOfPartition(query));
+        const found = responses[at]?.get(nameOfPartition(query));
         if (found === undefined) continue;
         for (const search of byPartition.get(nameOfPartition(query)) ?? []) narrow(search, query.timestamp, found);
       }
     }
-    open = open.filter((search) => search.fromMs >= 0 && answers[0]?.has(nameOfPartition(search)) && isOpen(search));
+    open = open.filter((search) => search.fromMs >= 0 && responses[0]?.has(nameOfPartition(search)) && isOpen(search));
   }
   return searches.map((search) => {
     const timeMs = isOpen(search) ? search.toMs : search.fromMs;

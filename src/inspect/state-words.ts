@@ -1,6 +1,6 @@
 /** The browser shares this file, so it imports nothing. */
 
-const WORDS: Readonly<Record<string, string>> = {
+const LABELS: Readonly<Record<string, string>> = {
   Stable: 'running',
   Empty: 'stopped',
   Dead: 'deleted',
@@ -15,6 +15,6 @@ const WORDS: Readonly<Record<string, string>> = {
  * The label for a Kafka group state, for groups without a computed status. It matches the status labels where they
  * overlap.
  */
-export function stateWord(state: string): string {
-  return WORDS[state] ?? 'unknown';
+export function groupStateLabel(state: string): string {
+  return LABELS[state] ?? 'unknown';
 }

@@ -8,9 +8,9 @@ import {
   topicsReadBy,
 } from '../client/admin/groups/streams-groups.ts';
 import type { CallOptions, KafkaClient, Results } from '../client/index.ts';
-import { ifAnswered, succeeded } from '../client/results.ts';
+import { ignoreKafkaError, successfulResults } from '../client/results.ts';
 import type { DescribedGroup } from './groups.ts';
-import { readTopics, type TopicFacts } from './topics.ts';
+import { readTopics, type TopicInfo } from './topics.ts';
 
 export async function describeStreamsMembers(
   client: KafkaClient,
@@ -18,17 +18,22 @@ export async function describeStreamsMembers(
   options: CallOptions,
 ): Promise<Results<string, DescribedGroup>> {
   const results = await describeStreamsGroups(client, groupIds, options);
-  const names = [...succeeded(results).values()].flatMap((group) => subtopologiesOf(group).flatMap(topicsReadBy));
-  const topics = await ifAnswered(readTopics(client, names, options));
+  const names = [...successfulResults(results).values()].flatMap((group) =>
+    subtopologiesOf(group).flatMap(topicsReadBy),
+  );
+  const topics = await ignoreKafkaError(readTopics(client, names, options));
   return new Map(
-    [...results].map(([groupId, group]) => [groupId, group instanceof KafkaError ? group : described(group, topics)]),
+    [...results].map(([groupId, group]) => [
+      groupId,
+      group instanceof KafkaError ? group : toDescribedGroup(group, topics),
+    ]),
   );
 }
 
 /** @param topics undefined when no broker has reported which topics exist */
-function described(
+function toDescribedGroup(
   group: StreamsGroupDescription,
-  topics: ReadonlyMap<string, TopicFacts> | undefined,
+  topics: ReadonlyMap<string, TopicInfo> | undefined,
 ): DescribedGroup {
   const exists = (topic: string, partition = 0) => topics === undefined || !!topics.get(topic)?.partitions[partition];
   const subtopologies = subtopologiesOf(group);

@@ -7,20 +7,20 @@ import { byTopic } from '../client/admin/by-topic.ts';
 import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import type { ConfigEntry } from '../client/admin/configs.ts';
 import { type KafkaClient, partitionName } from '../client/index.ts';
-import { allowedTo } from '../client/refusals/allowed.ts';
-import { succeeded } from '../client/results.ts';
+import { getAuthorizedOperations } from '../client/refusals/allowed.ts';
+import { successfulResults } from '../client/results.ts';
 import { topicsOfGroup } from './account/account.ts';
-import { type Totals, totalsOf } from './account/totals.ts';
-import { NO_ACCOUNTS } from './accounts.ts';
+import { type ConsumptionTotals, totalsOf } from './account/totals.ts';
+import { NO_DIAGNOSTICS } from './accounts.ts';
 import { readVisibleGroups, visibleGroups } from './group-overview.ts';
-import type { GroupFacts } from './groups.ts';
-import { type LogSurvey, surveyLogs } from './log-survey.ts';
+import type { GroupInfo } from './groups.ts';
+import { type LogMetadata, readLogMetadata } from './log-survey.ts';
 import { isMetadataOnly } from './metadata-only.ts';
-import { type FirstLook, firstLook, ledPartitions } from './silent-brokers.ts';
+import { availablePartitions, type InitialMetadata, readInitialMetadata } from './silent-brokers.ts';
 import { GroupObserver, type Observation } from './status/observer.ts';
 import { sumOf } from './status/offset-history.ts';
-import type { Status } from './status/types.ts';
-import { type Logs, replicaSizesOf, type TopicFacts } from './topics.ts';
+import type { GroupStatus } from './status/types.ts';
+import { type LogOffsetsByPartition, replicaSizesOf, type TopicInfo } from './topics.ts';
 import { openTransactions, transactionalAmong } from './transactions.ts';
 import {
   missingOffsetsReason,
@@ -32,10 +32,10 @@ import {
 import { nameText } from './words.ts';
 
 /** A group that reads a topic. */
-export interface TopicGroup extends Totals {
+export interface TopicGroup extends ConsumptionTotals {
   readonly group: string;
   /** The status of the whole group. */
-  readonly verdict?: Status;
+  readonly verdict?: GroupStatus;
 }
 
 /** A topic in the output of `ottla topics`. */
@@ -67,7 +67,7 @@ type Retention = Pick<TopicOverview, 'cleanupPolicy' | 'retentionMs' | 'retentio
 export const RETENTION_CONFIGS = ['cleanup.policy', 'retention.ms', 'retention.bytes'];
 
 export function retentionOf(entries: readonly ConfigEntry[]): Retention {
-  const config = (wanted: string) => entries.find((entry) => entry.name === wanted)?.value;
+  const config = (name: string) => entries.find((entry) => entry.name === name)?.value;
   return {
     cleanupPolicy: config('cleanup.policy') ?? '',
     retentionMs: Number(config('retention.ms') ?? Number.NaN),
@@ -91,20 +91,28 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes, unav
 }
 
 /** Returns the groups that read each topic, or have read it. */
-function groupsByTopic({ groups, statuses }: Observation<GroupFacts>): Map<string, TopicGroup[]> {
+function groupsByTopic({ groups, statuses }: Observation<GroupInfo>): Map<string, TopicGroup[]> {
   const topicGroups = new Map<string, TopicGroup[]>();
   for (const { groupId: group, partitions } of groups) {
-    const verdict = statuses.get(group);
-    for (const [topic, own] of byTopic(partitions))
-      getOrInsert(topicGroups, topic, () => []).push({ group, ...totalsOf(own), ...(verdict && { verdict }) });
+    const status = statuses.get(group);
+    for (const [topic, topicPartitions] of byTopic(partitions))
+      getOrInsert(topicGroups, topic, () => []).push({
+        group,
+        ...totalsOf(topicPartitions),
+        ...(status && { verdict: status }),
+      });
   }
   return topicGroups;
 }
 
 /** The error for topics that do not exist, with similar names or else `fallbackHint`. */
-export function missingTopics(missing: readonly string[], existing: readonly string[], advice = ''): KafkaError {
+export function missingTopicsError(
+  missing: readonly string[],
+  existing: readonly string[],
+  fallbackHint = '',
+): KafkaError {
   const similar = [...new Set(missing.flatMap((name) => similarName(name, existing) ?? []))];
-  const hint = similar.length === 0 ? advice && `.${advice}` : `; did you mean ${similar.join(', ')}?`;
+  const hint = similar.length === 0 ? fallbackHint && `.${fallbackHint}` : `; did you mean ${similar.join(', ')}?`;
   return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.map(nameText).join(', ')}${hint}`);
 }
 
@@ -116,124 +124,140 @@ export async function topicOverviews(
   admin: KafkaClient,
   names: readonly string[],
   listInternal: boolean,
-  observer = new GroupObserver(NO_ACCOUNTS, {
+  observer = new GroupObserver(NO_DIAGNOSTICS, {
     command: 'ottla',
     bootstrapServers: admin.config.bootstrapServers.join(','),
   }),
-  taken?: FirstLook,
+  knownMetadata?: InitialMetadata,
 ): Promise<TopicOverview[]> {
-  const look = taken ?? (await firstLook(admin));
-  const all = look.topics;
+  const metadata = knownMetadata ?? (await readInitialMetadata(admin));
+  const all = metadata.topics;
   const missing = names.filter((name) => !all.has(name));
-  if (missing.length > 0) throw missingTopics(missing, [...all.keys()]);
+  if (missing.length > 0) throw missingTopicsError(missing, [...all.keys()]);
   const topics = [...new Set(names.length === 0 ? [...all.keys()].sort() : names)]
     .flatMap((name) => all.get(name) ?? [])
     .filter(({ isInternal }) => !isInternal || listInternal || names.length > 0);
-  return topics.length === 0 ? [] : (await inspectTopics(admin, topics, look, observer)).overviews;
+  return topics.length === 0 ? [] : (await inspectTopics(admin, topics, metadata, observer)).overviews;
 }
 
 /** The sizes of partitions by `topic-partition`, and the reason why some may be missing. */
-async function readSizes(admin: KafkaClient, look: FirstLook, silent: ReadonlySet<number>) {
-  const mayAsk = (await allowedTo(admin)).onCluster('DESCRIBE');
-  const brokerIds = [...admin.metadata.brokers.keys()].filter((id) => mayAsk && !silent.has(id));
-  const results = await describeLogDirs(admin, brokerIds, { timeoutMs: look.timeoutMs });
+async function readSizes(admin: KafkaClient, metadata: InitialMetadata, unresponsive: ReadonlySet<number>) {
+  const mayDescribe = (await getAuthorizedOperations(admin)).onCluster('DESCRIBE');
+  const brokerIds = [...admin.metadata.brokers.keys()].filter((id) => mayDescribe && !unresponsive.has(id));
+  const results = await describeLogDirs(admin, brokerIds, { timeoutMs: metadata.timeoutMs });
   const error = [...results.values()].find((result) => result instanceof KafkaError);
   const sizes = new Map(
     Array.from(replicaSizesOf(results), ([name, replicas]) => [name, Math.max(...replicas.values())]),
   );
-  return { sizes, sizeGap: mayAsk ? error && reasonOf(error) : missingPermission('Describe on the cluster') };
+  return { sizes, sizeError: mayDescribe ? error && reasonOf(error) : missingPermission('Describe on the cluster') };
 }
 
 /** The groups that may read some topics, and the reason why there may be more. */
-async function readGroupsOf(admin: KafkaClient, shown: ReadonlySet<string>, look: FirstLook) {
-  const { listings, gap } = await visibleGroups(admin, look);
-  const [found, allowed] = await Promise.all([readVisibleGroups(admin, listings, look), allowedTo(admin)]);
+async function readGroupsOf(admin: KafkaClient, topicNames: ReadonlySet<string>, metadata: InitialMetadata) {
+  const { listings, incompleteReason } = await visibleGroups(admin, metadata);
+  const [found, allowed] = await Promise.all([
+    readVisibleGroups(admin, listings, metadata),
+    getAuthorizedOperations(admin),
+  ]);
   // Only its coordinator knows the topics of a group whose members have ended before their first commit.
   const mayRead = (names: ReadonlySet<string>): boolean =>
-    names.size === 0 || [...names].some((name) => shown.has(name));
+    names.size === 0 || [...names].some((name) => topicNames.has(name));
   const [failure] = found.flatMap(({ groupId, offsetsError, describeError = offsetsError }) =>
     describeError === undefined ? [] : `group ${nameText(groupId)}: ${reasonOf(describeError)}`,
   );
   const hidden = allowed.onCluster('DESCRIBE') ? undefined : missingPermission('Describe on the cluster');
-  return { groups: found.filter((group) => mayRead(topicsOfGroup(group))), groupGap: gap ?? failure ?? hidden };
+  return {
+    groups: found.filter((group) => mayRead(topicsOfGroup(group))),
+    groupError: incompleteReason ?? failure ?? hidden,
+  };
 }
 
 /**
  * The log offsets of the groups' other topics. A metadata-only client reads them up front; otherwise they are read on
  * demand.
  */
-async function furtherLogs(
+async function readOtherLogs(
   admin: KafkaClient,
   names: readonly string[],
-  look: FirstLook,
+  metadata: InitialMetadata,
   { counter }: GroupObserver,
-): Promise<Logs> {
-  const topics = isMetadataOnly(admin) ? [...new Set(names)].flatMap((name) => look.topics.get(name) ?? []) : [];
-  const survey = await surveyLogs(admin, topics, ledPartitions(topics, await look.silent), look.topics);
-  await counter.follow(
+): Promise<LogOffsetsByPartition> {
+  const topics = isMetadataOnly(admin) ? [...new Set(names)].flatMap((name) => metadata.topics.get(name) ?? []) : [];
+  const logMetadata = await readLogMetadata(
     admin,
-    survey.logs.map((log) => ({ ...log, sizeBytes: null })),
-    survey,
+    topics,
+    availablePartitions(topics, await metadata.unresponsive),
+    metadata.topics,
   );
-  return succeeded(survey.offsets);
+  await counter.refresh(
+    admin,
+    logMetadata.logs.map((log) => ({ ...log, sizeBytes: null })),
+    logMetadata,
+  );
+  return successfulResults(logMetadata.offsets);
 }
 
 /** Describes topics. `logMetadata` has their offsets and configs. */
 export async function inspectTopics(
   admin: KafkaClient,
-  topics: readonly TopicFacts[],
-  look: FirstLook,
+  topics: readonly TopicInfo[],
+  metadata: InitialMetadata,
   observer: GroupObserver,
   configNames: readonly string[] | 'all' = RETENTION_CONFIGS,
-): Promise<{ overviews: TopicOverview[]; survey: LogSurvey }> {
-  const shown = new Set(topics.map(({ name }) => name));
-  const [{ groups, groupGap }, silent, survey, { sizes, sizeGap }] = await Promise.all([
-    readGroupsOf(admin, shown, look),
-    look.silent,
-    look.silent.then((ids) => surveyLogs(admin, topics, ledPartitions(topics, ids), look.topics, configNames)),
-    look.silent.then((ids) => readSizes(admin, look, ids)),
+): Promise<{ overviews: TopicOverview[]; logMetadata: LogMetadata }> {
+  const topicNames = new Set(topics.map(({ name }) => name));
+  const [{ groups, groupError }, unresponsive, logMetadata, { sizes, sizeError }] = await Promise.all([
+    readGroupsOf(admin, topicNames, metadata),
+    metadata.unresponsive,
+    metadata.unresponsive.then((ids) =>
+      readLogMetadata(admin, topics, availablePartitions(topics, ids), metadata.topics, configNames),
+    ),
+    metadata.unresponsive.then((ids) => readSizes(admin, metadata, ids)),
   ]);
-  const counted = survey.logs.map((log) => ({
+  const sizedLogs = logMetadata.logs.map((log) => ({
     ...log,
     sizeBytes: sizes.get(partitionName(log.topic, log.partition)) ?? null,
   }));
   const { counter } = observer;
-  await counter.follow(admin, counted, survey);
-  const others = groups.flatMap((group) => [...topicsOfGroup(group)].filter((name) => !shown.has(name)));
-  const logs = new Map([...succeeded(survey.offsets), ...(await furtherLogs(admin, others, look, observer))]);
+  await counter.refresh(admin, sizedLogs, logMetadata);
+  const others = groups.flatMap((group) => [...topicsOfGroup(group)].filter((name) => !topicNames.has(name)));
+  const logs = new Map([
+    ...successfulResults(logMetadata.offsets),
+    ...(await readOtherLogs(admin, others, metadata, observer)),
+  ]);
   const topicGroups = groupsByTopic(
-    await observer.observe(admin, groups, { silent, topics: look.topics, logs, isCounted: true }),
+    await observer.observe(admin, groups, { unresponsive, topics: metadata.topics, logs, isCounted: true }),
   );
-  const logsByTopic = byTopic(counted);
-  const producers = byTopic(transactionalAmong(counted, survey.producers));
-  const overviews = topics.map(({ name, partitions: facts }): TopicOverview => {
-    const ownSizes = facts.flatMap((_, partition) => sizes.get(partitionName(name, partition)) ?? []);
-    const { entries = [], error } = survey.configs.get(name) ?? {};
+  const logsByTopic = byTopic(sizedLogs);
+  const producers = byTopic(transactionalAmong(sizedLogs, logMetadata.producers));
+  const overviews = topics.map(({ name, partitions: partitionInfos }): TopicOverview => {
+    const partitionSizes = partitionInfos.flatMap((_, partition) => sizes.get(partitionName(name, partition)) ?? []);
+    const { entries = [], error } = logMetadata.configs.get(name) ?? {};
     const open = producers.has(name) ? openTransactions(producers.get(name) ?? []) : undefined;
-    const own = logsByTopic.get(name) ?? [];
-    const { count, isExact } = counter.total(own);
-    const [recordGap] = facts.flatMap((_, partition) => {
-      const result = survey.offsets.get(partitionName(name, partition));
-      return missingOffsetsReason({ topic: name, partition }, result, look, silent) ?? [];
+    const topicLogs = logsByTopic.get(name) ?? [];
+    const { count, isExact } = counter.total(topicLogs);
+    const [recordError] = partitionInfos.flatMap((_, partition) => {
+      const result = logMetadata.offsets.get(partitionName(name, partition));
+      return missingOffsetsReason({ topic: name, partition }, result, metadata, unresponsive) ?? [];
     });
-    const hasSize = ownSizes.length === facts.length;
+    const hasSize = partitionSizes.length === partitionInfos.length;
     return {
       topic: name,
-      partitions: facts.length,
-      replicationFactor: facts[0]?.replicas.length ?? 0,
-      records: own.length === facts.length ? count : null,
+      partitions: partitionInfos.length,
+      replicationFactor: partitionInfos[0]?.replicas.length ?? 0,
+      records: topicLogs.length === partitionInfos.length ? count : null,
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
       ...(isExact && !open?.length ? {} : { isEstimate: true as const }),
-      sizeBytes: hasSize ? sumOf(ownSizes, (size) => size) : null,
+      sizeBytes: hasSize ? sumOf(partitionSizes, (size) => size) : null,
       ...retentionOf(entries),
       readBy: topicGroups.get(name) ?? [],
       ...unavailableField({
-        records: recordGap,
-        size: hasSize ? undefined : (sizeGap ?? recordGap ?? 'no broker reports it'),
+        records: recordError,
+        size: hasSize ? undefined : (sizeError ?? recordError ?? 'no broker reports it'),
         configs: error && reasonOf(error, 'DescribeConfigs'),
-        groups: groupGap,
+        groups: groupError,
       }),
     };
   });
-  return { overviews, survey };
+  return { overviews, logMetadata };
 }

@@ -12,12 +12,12 @@ import {
   type TopicPartition,
 } from '../client/index.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../client/metadata.ts';
-import { succeeded } from '../client/results.ts';
+import { successfulResults } from '../client/results.ts';
 import { errorOf } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { Decoded } from '../protocol/schema.ts';
 
-export interface PartitionFacts {
+export interface PartitionInfo {
   /** -1 = none. */
   readonly leader: number;
   readonly replicas: readonly number[];
@@ -25,12 +25,12 @@ export interface PartitionFacts {
 }
 
 /** A topic of a broker's metadata image has this form, too. */
-export interface TopicFacts {
+export interface TopicInfo {
   readonly name: string;
   readonly id: string;
   readonly isInternal?: boolean;
   /** By partition number. */
-  readonly partitions: readonly PartitionFacts[];
+  readonly partitions: readonly PartitionInfo[];
 }
 
 export interface LogOffsets {
@@ -40,13 +40,13 @@ export interface LogOffsets {
 }
 
 /** The offsets of partitions by `topic-partition`. */
-export type Logs = ReadonlyMap<string, LogOffsets>;
+export type LogOffsetsByPartition = ReadonlyMap<string, LogOffsets>;
 
 /** The topics that exist and that the user may describe, by name. */
 export async function readAllTopics(
   client: KafkaClient,
   { timeoutMs }: CallOptions = {},
-): Promise<Map<string, TopicFacts>> {
+): Promise<Map<string, TopicInfo>> {
   const response = await client.request({
     name: 'listTopics',
     node: 'any',
@@ -58,13 +58,13 @@ export async function readAllTopics(
   });
   const error = errorOf(response.errorCode);
   if (error !== undefined) throw error;
-  client.takeMetadata(response);
-  return topicFactsOf(response);
+  client.updateMetadata(response);
+  return topicInfosOf(response);
 }
 
 /** The topics of a response that exist, by name. */
-export function topicFactsOf(response: Decoded<typeof metadataResponse>): Map<string, TopicFacts> {
-  const topics = new Map<string, TopicFacts>();
+export function topicInfosOf(response: Decoded<typeof metadataResponse>): Map<string, TopicInfo> {
+  const topics = new Map<string, TopicInfo>();
   for (const { name, topicId: id, isInternal, ...topic } of response.topics) {
     if (name === null || topic.partitions.length === 0) continue;
     const partitions = topic.partitions
@@ -83,9 +83,11 @@ export async function readTopics(
   client: KafkaClient,
   names: readonly string[],
   options: CallOptions = {},
-): Promise<Map<string, TopicFacts>> {
-  const topics = new Map<string, TopicFacts>();
-  for (const [name, { topicId: id, isInternal, ...topic }] of succeeded(await describeTopics(client, names, options))) {
+): Promise<Map<string, TopicInfo>> {
+  const topics = new Map<string, TopicInfo>();
+  for (const [name, { topicId: id, isInternal, ...topic }] of successfulResults(
+    await describeTopics(client, names, options),
+  )) {
     const partitions = topic.partitions.map(({ leader, replicas, isr }) => {
       return { leader: leader?.id ?? -1, replicas: replicas.map((node) => node.id), isr: isr.map((node) => node.id) };
     });
@@ -129,7 +131,7 @@ export async function readReplicaSizes(
 /** The bytes of the replicas in the results of DescribeLogDirs, by `topic-partition` and broker id. */
 export function replicaSizesOf(results: Results<number, LogDirDescription[]>): Map<string, Map<number, number>> {
   const sizes = new Map<string, Map<number, number>>();
-  for (const [brokerId, directories] of succeeded(results)) {
+  for (const [brokerId, directories] of successfulResults(results)) {
     for (const { topic, partition, sizeBytes, isFuture } of directories.flatMap(({ replicas }) => replicas)) {
       if (!isFuture) getOrInsert(sizes, partitionName(topic, partition), () => new Map()).set(brokerId, sizeBytes);
     }

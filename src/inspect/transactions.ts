@@ -2,7 +2,7 @@
 
 import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { describeProducers, type ProducerState } from '../client/admin/producers.ts';
-import { timeLimitMs } from '../client/admin/snapshot.ts';
+import { effectiveTimeoutMs } from '../client/admin/snapshot.ts';
 import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
 import {
   type CallOptions,
@@ -11,11 +11,11 @@ import {
   type Results,
   type TopicPartition,
 } from '../client/index.ts';
-import { ifAnswered, succeeded } from '../client/results.ts';
+import { ignoreKafkaError, successfulResults } from '../client/results.ts';
 
 /** For best-effort requests that only refine a result. */
-export function quickly(client: KafkaClient): { readonly timeoutMs: number } {
-  return { timeoutMs: timeLimitMs(client, 2000) };
+export function shortTimeout(client: KafkaClient): { readonly timeoutMs: number } {
+  return { timeoutMs: effectiveTimeoutMs(client, 2000) };
 }
 
 export type PartitionProducer = TopicPartition & ProducerState;
@@ -24,9 +24,9 @@ export type PartitionProducer = TopicPartition & ProducerState;
 export interface OpenTransaction extends TopicPartition {
   readonly producerId: ExactInt64;
   readonly startOffset: number;
-  /** The time of the producer's last record, until {@link withOwners} finds the start of the transaction. */
+  /** The time of the producer's last record, until {@link withTransactionalIds} finds the start of the transaction. */
   readonly startedMs: number;
-  /** Set by {@link withOwners}; stays null when no coordinator knows the transaction: it hangs. */
+  /** Set by {@link withTransactionalIds}; stays null when no coordinator knows the transaction: it hangs. */
   readonly transactionalId: string | null;
 }
 
@@ -34,7 +34,7 @@ export interface OpenTransaction extends TopicPartition {
 export async function transactionalProducers(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
-  options: CallOptions = quickly(client),
+  options: CallOptions = shortTimeout(client),
 ): Promise<PartitionProducer[]> {
   return transactionalAmong(partitions, await describeProducers(client, partitions, options));
 }
@@ -45,7 +45,7 @@ export function transactionalAmong(
   results: Results<string, ProducerState[]>,
 ): PartitionProducer[] {
   const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
-  const producers = succeeded(results);
+  const producers = successfulResults(results);
   return [...unique].flatMap(([name, { topic, partition }]) =>
     (producers.get(name) ?? [])
       // Only a marker gives a producer the epoch of a coordinator.
@@ -69,21 +69,21 @@ export async function transactionalIds(
   client: KafkaClient,
   options: Parameters<typeof listTransactions>[1],
 ): Promise<string[]> {
-  const listings = [...succeeded(await listTransactions(client, options)).values()].flat();
+  const listings = [...successfulResults(await listTransactions(client, options)).values()].flat();
   return listings.map(({ transactionalId }) => transactionalId);
 }
 
 /** Asks the coordinators for the transactional ids and the starts of open transactions. */
-export async function withOwners(
+export async function withTransactionalIds(
   client: KafkaClient,
   open: readonly OpenTransaction[],
-  options: CallOptions = quickly(client),
+  options: CallOptions = shortTimeout(client),
 ): Promise<OpenTransaction[]> {
   if (open.length === 0) return [];
   const producerIds = [...new Set(open.map(({ producerId }) => producerId))];
-  const ids = (await ifAnswered(transactionalIds(client, { ...options, producerIds }))) ?? [];
+  const ids = (await ignoreKafkaError(transactionalIds(client, { ...options, producerIds }))) ?? [];
   const owners = new Map<ExactInt64, Pick<OpenTransaction, 'transactionalId' | 'startedMs'>>();
-  for (const [transactionalId, description] of succeeded(await describeTransactions(client, ids, options))) {
+  for (const [transactionalId, description] of successfulResults(await describeTransactions(client, ids, options))) {
     const { producerId, transactionStartTimeMs: startedMs } = description;
     // Without a start, the coordinator knows of no open transaction.
     if (startedMs > 0) owners.set(producerId, { transactionalId, startedMs });

@@ -1,7 +1,7 @@
 /** The reasons why a view could not read a value. Such a value is unknown, and must not look empty. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { TopicPartition } from '../client/index.ts';
-import type { FirstLook } from './silent-brokers.ts';
+import type { InitialMetadata } from './silent-brokers.ts';
 
 /** The reason for each part of a topic or group that could not be read. */
 export type Unavailable<Part extends string> = Readonly<Partial<Record<Part, string>>>;
@@ -10,8 +10,8 @@ export type Unavailable<Part extends string> = Readonly<Partial<Record<Part, str
 export function unavailableField<Part extends string>(
   reasons: Record<Part, string | undefined>,
 ): { unavailable?: Unavailable<Part> } {
-  const given = Object.entries(reasons).filter(([, reason]) => reason !== undefined);
-  return given.length === 0 ? {} : { unavailable: Object.fromEntries(given) as Unavailable<Part> };
+  const entries = Object.entries(reasons).filter(([, reason]) => reason !== undefined);
+  return entries.length === 0 ? {} : { unavailable: Object.fromEntries(entries) as Unavailable<Part> };
 }
 
 /** @param permission such as `DescribeConfigs on the topic` */
@@ -36,12 +36,12 @@ export function reasonOf(error: Error, operation = 'Describe'): string {
 export function missingOffsetsReason(
   { topic, partition }: TopicPartition,
   result: unknown,
-  { topics }: FirstLook,
-  silent: ReadonlySet<number>,
+  { topics }: InitialMetadata,
+  unresponsive: ReadonlySet<number>,
 ): string | undefined {
   if (result instanceof KafkaError) return reasonOf(result);
   const leader = topics.get(topic)?.partitions[partition]?.leader;
   if (result !== undefined || leader === undefined) return undefined;
   if (leader < 0) return 'a partition has no leader';
-  return silent.has(leader) ? `broker ${leader} does not answer` : undefined;
+  return unresponsive.has(leader) ? `broker ${leader} does not answer` : undefined;
 }

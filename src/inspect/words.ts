@@ -1,6 +1,6 @@
-import { count } from '../base/text/counts.ts';
+import { formatCount } from '../base/text/counts.ts';
 import { safeLine } from '../base/text/escape.ts';
-import { offeredCommand } from '../base/text/offered-command.ts';
+import { suggestedCommand } from '../base/text/offered-command.ts';
 
 /** Clients choose the names of groups, members and topics. A name with other characters is quoted, so that it cannot confuse. */
 const PLAIN_NAME = /^[\w.:/-]+$/;
@@ -14,9 +14,9 @@ export function nameText(name: string): string {
 }
 
 /** `a, b and c`; of a long list the first items and the number of the others. */
-export function listed<T>(items: readonly T[], textOf: (item: T) => string = String): string {
+export function formatList<T>(items: readonly T[], textOf: (item: T) => string = String): string {
   const texts = items.slice(0, MAX_LISTED).map(textOf);
-  if (items.length > MAX_LISTED) return `${texts.join(', ')} and ${count(items.length - MAX_LISTED)} more`;
+  if (items.length > MAX_LISTED) return `${texts.join(', ')} and ${formatCount(items.length - MAX_LISTED)} more`;
   return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
 }
 
@@ -36,7 +36,7 @@ export interface CommandPrefix {
 
 /** The options with which a tool reaches the cluster, quoted for a shell. */
 export function connectOptions({ bootstrapServers, options = [] }: CommandPrefix): string {
-  return offeredCommand('--bootstrap-server', [bootstrapServers, ...options]);
+  return suggestedCommand('--bootstrap-server', [bootstrapServers, ...options]);
 }
 
 /** A command line to paste. `tool` may include a subcommand, as in `acls create`. */
@@ -44,7 +44,7 @@ export function commandLine(prefix: CommandPrefix, ...[tool = '', ...args]: read
   const { command, bootstrapServers, options = [], shortOptions } = prefix;
   const target =
     shortOptions && !tool.startsWith('kafka-') ? shortOptions : ['--bootstrap-server', bootstrapServers, ...options];
-  return offeredCommand(command, [...tool.split(' '), ...target, ...args]);
+  return suggestedCommand(command, [...tool.split(' '), ...target, ...args]);
 }
 
 /**
@@ -58,9 +58,9 @@ export function subcommandLine(
   name: string,
   ...args: readonly string[]
 ): string {
-  const named = /^(?:\w[\w.-]*)?$/.test(name) ? [name] : [`--${noun}`, name];
+  const nameArgs = /^(?:\w[\w.-]*)?$/.test(name) ? [name] : [`--${noun}`, name];
   const target = shortOptions ?? ['-b', bootstrapServers, ...options];
-  return offeredCommand(command, [`${noun}s`, subcommand, ...named, ...args, ...target]);
+  return suggestedCommand(command, [`${noun}s`, subcommand, ...nameArgs, ...args, ...target]);
 }
 
 /** A line that shows records of a topic. The name of a topic may begin with a dash, like an option. */

@@ -1,5 +1,5 @@
 import type { ContainerAddresses } from '../cluster/container-addresses.ts';
-import type { ClientAccess, protectionJson } from './client-access.ts';
+import type { ClientAccess, securityJson } from './client-access.ts';
 export interface ReadyEvent {
   readonly event: 'ready';
   readonly nodeId: number;
@@ -12,7 +12,7 @@ export interface ReadyEvent {
   readonly pid: number;
   /** The name in `ottla ps`. */
   readonly name?: string | undefined;
-  readonly security?: ReturnType<typeof protectionJson> | undefined;
+  readonly security?: ReturnType<typeof securityJson> | undefined;
   readonly containers?: ContainerAddresses | undefined;
   /** Set when the broker was already running. */
   readonly wasRunning?: true;
@@ -24,7 +24,7 @@ export interface ReadyEvent {
  * Everything that is printed at startup, as plain data without passwords. With `--detach`, the launcher prints it for
  * the broker.
  */
-export interface Announcement {
+export interface StartupInfo {
   readonly ready: ReadyEvent;
   readonly clientAccess?: ClientAccess | undefined;
   /** The lines about the web UI, the registry and containers. */

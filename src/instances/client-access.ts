@@ -1,10 +1,10 @@
 /** The startup output of a broker or cluster secured with `--user` or `--tls`. It never contains a password. */
 import { setVariableLine, shellWord } from '../base/system/shell-word.ts';
-import type { Access } from '../security/setup/client-settings.ts';
+import type { ListenerSecurity } from '../security/setup/client-settings.ts';
 import { CLIENT_MECHANISM, clientFilesIn } from '../security/setup/client-settings.ts';
 import { protocolName } from '../security/setup/node-properties.ts';
 
-export interface ClientAccess extends Access {
+export interface ClientAccess extends ListenerSecurity {
   /** The directory of the files for clients. */
   readonly directory: string;
   readonly bootstrapServers: string;
@@ -12,7 +12,7 @@ export interface ClientAccess extends Access {
 }
 
 /** A one-line summary of the security settings. */
-export function protectionText({ users, tls, acls, caFile }: ClientAccess): string {
+export function securityText({ users, tls, acls, caFile }: ClientAccess): string {
   const names = users.map(({ name }, i) => (acls && i === 0 ? `${name} (super user)` : name));
   return [
     users.length === 0 ? 'no authentication' : `SASL users: ${names.join(', ')}`,
@@ -22,7 +22,7 @@ export function protectionText({ users, tls, acls, caFile }: ClientAccess): stri
 }
 
 /** The `security` of the ready event in JSON. */
-export function protectionJson({ users, tls, acls, caFile, directory }: ClientAccess) {
+export function securityJson({ users, tls, acls, caFile, directory }: ClientAccess) {
   const protocol = protocolName(users.length > 0, tls);
   return { protocol, users: users.map(({ name }) => name), acls, caFile, ...clientFilesIn(directory) };
 }

@@ -6,7 +6,7 @@ import { ottlaCommand } from '../cluster/processes/ottla-command.ts';
 import { clusterVariablesIn } from '../configs/variables.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
-import { readRecords, recordedSpelling } from './instance-records.ts';
+import { canonicalDirectory, readInstanceRecords } from './instance-records.ts';
 import { checkNotReserved } from './ports.ts';
 /** The dependencies of the instance lifecycle code, which never prints or prompts by itself. */
 export interface LifecycleContext {
@@ -36,7 +36,8 @@ export function clusterEnvironment({
     random,
     command: ottlaCommand(),
     variables: clusterVariablesIn(env),
-    lineFor: (directory, words) => clusterCommand(directory, words, env),
-    checkPorts: (ports, path) => checkNotReserved(ports, { directory: recordedSpelling(path, readRecords(env)) }, env),
+    formatCommand: (directory, args) => clusterCommand(directory, args, env),
+    checkPorts: (ports, path) =>
+      checkNotReserved(ports, { directory: canonicalDirectory(path, readInstanceRecords(env)) }, env),
   };
 }

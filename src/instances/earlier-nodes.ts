@@ -9,17 +9,17 @@ import { attempt } from '../base/errors.ts';
 import { defaultDirectory } from '../base/system/files/user-directories.ts';
 import { holdsLock } from '../base/system/processes/lock-proof.ts';
 import { bootId, pidNamespace } from '../base/system/processes/proc-files.ts';
-import { isIdInUse, type ProcessIdentity } from '../base/system/processes/process-identity.ts';
+import { isPidInUse, type ProcessIdentity } from '../base/system/processes/process-identity.ts';
 import type { ClusterSpec } from '../cluster/layout.ts';
 
 /** The process of an earlier release that uses a data directory. */
-export interface EarlierNode extends ProcessIdentity {
+export interface LegacyNode extends ProcessIdentity {
   readonly dataDir: string;
 }
 
-type LockText = ProcessIdentity & Partial<Record<'version' | 'boot' | 'pidNamespace', string>>;
+type LockFile = ProcessIdentity & Partial<Record<'version' | 'boot' | 'pidNamespace', string>>;
 
-const jsonIn = <T>(path: string): T | undefined => attempt((): T => JSON.parse(readFileSync(path, 'utf8')));
+const readJson = <T>(path: string): T | undefined => attempt((): T => JSON.parse(readFileSync(path, 'utf8')));
 
 function childrenOf(directory: string | undefined): string[] {
   if (directory === undefined) return [];
@@ -30,11 +30,11 @@ function childrenOf(directory: string | undefined): string[] {
  * @param recordedClusters the directories of clusters outside the data home
  * @param knownPids the processes that need not be looked at
  */
-export function earlierNodes(
+export function findLegacyNodes(
   env: NodeJS.ProcessEnv,
   recordedClusters: readonly string[],
   knownPids: readonly number[],
-): EarlierNode[] {
+): LegacyNode[] {
   const clusters = [
     defaultDirectory('cluster', env),
     ...childrenOf(defaultDirectory('compose', env)),
@@ -43,18 +43,18 @@ export function earlierNodes(
   const nodes = [...new Set(clusters)].flatMap(childrenOf).filter((path) => /[\\/]node-\d+$/.test(path));
   return [defaultDirectory('broker', env) ?? [], nodes.map((node) => join(node, 'data'))].flat().flatMap((dataDir) => {
     const path = join(dataDir, '.lock');
-    const lock = jsonIn<LockText>(path);
-    if (!lock || lock.version !== undefined || knownPids.includes(lock.pid) || !isIdInUse(lock.pid)) return [];
+    const lock = readJson<LockFile>(path);
+    if (!lock || lock.version !== undefined || knownPids.includes(lock.pid) || !isPidInUse(lock.pid)) return [];
     if (lock.boot !== bootId() || lock.pidNamespace !== pidNamespace() || !holdsLock(lock.pid, path)) return [];
     return { pid: lock.pid, startedAt: lock.startedAt, dataDir };
   });
 }
 
 /** The fields of a node's entry that its cluster.json provides; undefined for a single broker. */
-export function fieldsFromCluster({ dataDir }: EarlierNode) {
+export function fieldsFromCluster({ dataDir }: LegacyNode) {
   const directory = dirname(dirname(dataDir));
   return attempt(() => {
-    const spec = jsonIn<ClusterSpec>(join(directory, 'cluster.json'));
+    const spec = readJson<ClusterSpec>(join(directory, 'cluster.json'));
     const node = spec?.nodes.find(({ id }) => join(directory, `node-${id}`, 'data') === dataDir);
     if (spec === undefined || node === undefined) return undefined;
     const { id, roles, host, port, controllerPort, internalPort } = node;
@@ -73,7 +73,7 @@ export function fieldsFromCluster({ dataDir }: EarlierNode) {
  * The fields of a single broker's entry. Its address is not on disk, so it gets no role: it can only be listed and
  * stopped.
  */
-export function fieldsFromDataDir({ dataDir }: EarlierNode) {
+export function fieldsFromDataDir({ dataDir }: LegacyNode) {
   const text = attempt(() => readFileSync(join(dataDir, 'meta.properties'), 'latin1')) ?? '';
   const [, clusterId] = /^cluster\.id=(\S+)/m.exec(text) ?? [];
   const nodeId = Number(/^node\.id=(\d+)/m.exec(text)?.[1] ?? 0);

@@ -21,6 +21,6 @@ export class InstanceError extends Error {
 }
 
 /** The error of a call that has changed nothing. */
-export function rejection(message: string, hint?: string, code = 'INSTANCE_ERROR'): InstanceError {
+export function rejectionError(message: string, hint?: string, code = 'INSTANCE_ERROR'): InstanceError {
   return new InstanceError(code, safeLine(message), { hint: hint && safeLine(hint), outcome: 'refused' });
 }

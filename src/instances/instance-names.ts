@@ -3,19 +3,33 @@ import { join, resolve } from 'node:path';
 import { safeLine } from '../base/text/escape.ts';
 import { requireDefaultDirectory } from '../cluster/layout.ts';
 import type { LifecycleContext } from './context.ts';
-import { InstanceError, rejection } from './error.ts';
+import { InstanceError, rejectionError } from './error.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
-import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isEphemeral, isGone, titleOf, withMembers } from './instance.ts';
-import { damagedRecords, digestOf, INSTANCE_NAME, readRecords, recordedSpelling } from './instance-records.ts';
+import {
+  clustersOf,
+  DEFAULT_BROKER,
+  DEFAULT_CLUSTER,
+  instanceLabel,
+  isEphemeral,
+  isStaleInstance,
+  withNamedNodes,
+} from './instance.ts';
+import {
+  canonicalDirectory,
+  damagedRecords,
+  digestOf,
+  INSTANCE_NAME,
+  readInstanceRecords,
+} from './instance-records.ts';
 import { localInstances, nameOfDirectory } from './instances.ts';
 import { profileNames } from './profile-directory.ts';
-import { followMove } from './registry.ts';
+import { relocateInstance } from './registry.ts';
 
 /** Windows has no files with these names. */
 const DEVICE_NAME = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
 /** The error for a name or a directory that belongs to another instance or profile. */
-function takenError(message: string, hint = 'Choose another name.'): InstanceError {
+function alreadyExistsError(message: string, hint = 'Choose another name.'): InstanceError {
   return new InstanceError('ALREADY_EXISTS', safeLine(message), { hint: safeLine(hint) });
 }
 
@@ -23,26 +37,26 @@ function takenError(message: string, hint = 'Choose another name.'): InstanceErr
 export function checkNewName(
   name: string,
   kind: 'broker' | 'cluster',
-  all: readonly LocalInstance[],
+  instances: readonly LocalInstance[],
   replacesMissing: boolean,
   env: NodeJS.ProcessEnv,
 ): void {
-  const shown = safeLine(JSON.stringify(name));
+  const quotedName = safeLine(JSON.stringify(name));
   const rule = 'Use up to 64 letters, digits, dots, - and _, with a letter or digit first and no dot last.';
-  if (!INSTANCE_NAME.test(name)) throw rejection(`invalid ${kind} name ${shown}`, rule, 'USAGE_ERROR');
-  const own = kind === 'broker' ? DEFAULT_BROKER : DEFAULT_CLUSTER;
-  const isReserved = [DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name.toLowerCase()) && name !== own;
+  if (!INSTANCE_NAME.test(name)) throw rejectionError(`invalid ${kind} name ${quotedName}`, rule, 'USAGE_ERROR');
+  const defaultName = kind === 'broker' ? DEFAULT_BROKER : DEFAULT_CLUSTER;
+  const isReserved = [DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name.toLowerCase()) && name !== defaultName;
   if (isReserved || DEVICE_NAME.test(name))
-    throw rejection(`the name ${shown} is reserved`, 'Choose another name.', 'USAGE_ERROR');
-  const found = all.find(
-    (instance) => instance.name.toLowerCase() === name.toLowerCase() && !(replacesMissing && isGone(instance)),
+    throw rejectionError(`the name ${quotedName} is reserved`, 'Choose another name.', 'USAGE_ERROR');
+  const found = instances.find(
+    (instance) => instance.name.toLowerCase() === name.toLowerCase() && !(replacesMissing && isStaleInstance(instance)),
   );
   if (found !== undefined)
-    throw takenError(
-      `${titleOf(found)} already exists`,
+    throw alreadyExistsError(
+      `${instanceLabel(found)} already exists`,
       `Choose another name, or start it with: ${found.startCommand}`,
     );
-  if (profileNames(env).includes(name)) throw takenError(`profile "${name}" already exists`);
+  if (profileNames(env).includes(name)) throw alreadyExistsError(`profile "${name}" already exists`);
 }
 
 /**
@@ -53,42 +67,42 @@ export function checkNewName(
 export function checkDirectory(
   name: string,
   directory: string | undefined,
-  all: readonly LocalInstance[],
+  instances: readonly LocalInstance[],
   env: NodeJS.ProcessEnv,
 ): void {
-  const named = all.find((instance) => instance.name === name);
-  if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isGone(named))
-    throw takenError(
-      `${titleOf(named)} keeps its data in ${named.directory}`,
+  const named = instances.find((instance) => instance.name === name);
+  if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isStaleInstance(named))
+    throw alreadyExistsError(
+      `${instanceLabel(named)} keeps its data in ${named.directory}`,
       `Use that directory, also in log.dirs. For other data, choose another name, or remove that ${named.kind} with: ottla purge ${name}`,
     );
-  const ofDirectory = directory && nameOfDirectory(directory, env);
-  if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && ofDirectory !== name)
-    throw takenError(
+  const derivedName = directory && nameOfDirectory(directory, env);
+  if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && derivedName !== name)
+    throw alreadyExistsError(
       `the name "${name}" is reserved for the ${name === DEFAULT_BROKER ? 'broker' : 'cluster'} in the default directory`,
     );
-  const inDirectory = all.findLast((instance) => instance.directory === directory && !isGone(instance));
-  const owner = inDirectory?.name ?? ofDirectory ?? name;
-  const isMadeUp = owner === ofDirectory && owner.endsWith(`-${digestOf(directory ?? '').slice(0, 4)}`);
-  if (owner !== name && !isMadeUp)
-    throw takenError(
-      `${directory} belongs to ${inDirectory ? titleOf(inDirectory) : `"${owner}"`}`,
+  const inDirectory = instances.findLast((instance) => instance.directory === directory && !isStaleInstance(instance));
+  const owner = inDirectory?.name ?? derivedName ?? name;
+  const isGenerated = owner === derivedName && owner.endsWith(`-${digestOf(directory ?? '').slice(0, 4)}`);
+  if (owner !== name && !isGenerated)
+    throw alreadyExistsError(
+      `${directory} belongs to ${inDirectory ? instanceLabel(inDirectory) : `"${owner}"`}`,
       'Use that name, or another --data-dir.',
     );
 }
 
 /** A directory has one record, so it cannot hold both a broker and a cluster. Throws InstanceError. */
-export function checkKindIn(
+export function checkDirectoryKind(
   directory: string | undefined,
   kind: 'broker' | 'cluster',
-  all: readonly LocalInstance[],
+  instances: readonly LocalInstance[],
 ): void {
   const isOtherKind = (node: InstanceNode): boolean =>
     !node.isMissing && (node.cluster ? 'cluster' : 'broker') !== kind;
-  const owner = all.find(({ nodes }) => nodes.some((node) => node.directory === directory && isOtherKind(node)));
+  const owner = instances.find(({ nodes }) => nodes.some((node) => node.directory === directory && isOtherKind(node)));
   if (owner === undefined) return;
-  throw takenError(
-    `${directory} belongs to ${titleOf(owner)}`,
+  throw alreadyExistsError(
+    `${directory} belongs to ${instanceLabel(owner)}`,
     `Use another --data-dir, or start it with: ${owner.startCommand}`,
   );
 }
@@ -104,18 +118,18 @@ export function directoryOfCluster(
   dataDir: string | undefined,
   { env, cwd, warn }: LifecycleContext,
 ): string {
-  const given = dataDir && resolve(cwd, dataDir);
-  if (given) followMove(name, given, env);
-  const all = withMembers(localInstances(env));
-  const known = all.find((instance) => instance.name === name && isManagedCluster(instance));
-  if (known === undefined) checkNewName(name, 'cluster', all, given !== undefined, env);
-  if (given) checkDirectory(name, recordedSpelling(given, readRecords(env)), all, env);
-  else if (known === undefined) for (const text of damagedRecordsText(env)) warn(text);
-  const usual = (): string =>
+  const explicitDir = dataDir && resolve(cwd, dataDir);
+  if (explicitDir) relocateInstance(name, explicitDir, env);
+  const instances = withNamedNodes(localInstances(env));
+  const existing = instances.find((instance) => instance.name === name && isManagedCluster(instance));
+  if (existing === undefined) checkNewName(name, 'cluster', instances, explicitDir !== undefined, env);
+  if (explicitDir) checkDirectory(name, canonicalDirectory(explicitDir, readInstanceRecords(env)), instances, env);
+  else if (existing === undefined) for (const text of damagedRecordsText(env)) warn(text);
+  const defaultDir = (): string =>
     name === DEFAULT_CLUSTER
       ? requireDefaultDirectory('cluster', env)
       : join(requireDefaultDirectory('clusters', env), name);
-  return given || (known?.dataDirs[0] ?? usual());
+  return explicitDir || (existing?.dataDirs[0] ?? defaultDir());
 }
 
 /** An instance outside the data home is only known by its record. */

@@ -46,7 +46,7 @@ export function digestOf(text: string): string {
 }
 
 /** The entries of a directory in alphabetical order; none when it cannot be read. */
-export function entriesOf(parent: string | undefined): string[] {
+export function listDirectory(parent: string | undefined): string[] {
   if (parent === undefined) return [];
   return (attempt(() => readdirSync(parent)) ?? []).sort().map((name) => join(parent, name));
 }
@@ -67,7 +67,7 @@ function readRecord(file: string): InstanceRecord | undefined {
 }
 
 const jsonFiles = (env: NodeJS.ProcessEnv): string[] =>
-  entriesOf(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
+  listDirectory(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
 
 /** The record files that are truncated or otherwise unreadable. */
 export function damagedRecords(env: NodeJS.ProcessEnv): string[] {
@@ -87,7 +87,7 @@ function recordFiles(env: NodeJS.ProcessEnv): { file: string; record: InstanceRe
 }
 
 /** The cluster id in meta.properties; undefined when that file is missing or truncated. */
-export function clusterIdIn(dataDir: string): string | undefined {
+export function readClusterId(dataDir: string): string | undefined {
   const meta = metaPropertiesIn(dataDir);
   // A broker that used ZooKeeper may have written no id.
   const id = meta?.get('cluster.id')?.trim() ?? (meta?.get('version') === '0' ? '' : undefined);
@@ -98,24 +98,24 @@ export function clusterIdIn(dataDir: string): string | undefined {
  * True when a data directory is one of this cluster, or of any. Apache Kafka or a later broker may have formatted it anew.
  * Without meta.properties, a partition is enough.
  */
-export function holdsCluster(dataDir: string, clusterId: string | undefined): boolean {
-  const found = clusterIdIn(dataDir);
+export function containsClusterData(dataDir: string, clusterId: string | undefined): boolean {
+  const found = readClusterId(dataDir);
   if (found !== undefined) return found === (clusterId ?? found);
-  return entriesOf(dataDir).some(
-    (path) => /-\d+$/.test(path) && entriesOf(path).some((file) => /\d{20}\.log$/.test(file)),
+  return listDirectory(dataDir).some(
+    (path) => /-\d+$/.test(path) && listDirectory(path).some((file) => /\d{20}\.log$/.test(file)),
   );
 }
 
 /** True while the directory of a record holds its broker or cluster. It may be unmounted, renamed or deleted. */
 export function hasData({ directory, node, cluster }: InstanceRecord): boolean {
-  if (node !== undefined) return holdsCluster(directory, node.clusterId);
+  if (node !== undefined) return containsClusterData(directory, node.clusterId);
   const isNode = (path: string): boolean =>
-    /node-\d+$/.test(path) && holdsCluster(join(path, 'data'), cluster?.clusterId);
-  return existsSync(join(directory, 'cluster.json')) || entriesOf(directory).some(isNode);
+    /node-\d+$/.test(path) && containsClusterData(join(path, 'data'), cluster?.clusterId);
+  return existsSync(join(directory, 'cluster.json')) || listDirectory(directory).some(isNode);
 }
 
 /** One record for each directory, also for a missing one. */
-export function readRecords(env: NodeJS.ProcessEnv): InstanceRecord[] {
+export function readInstanceRecords(env: NodeJS.ProcessEnv): InstanceRecord[] {
   const all = recordFiles(env).map(({ record }) => record);
   return all.filter((record) => all.find(({ directory }) => directory === record.directory) === record);
 }
@@ -130,25 +130,25 @@ function inodeOf(directory: string): string | undefined {
  * The real path of a directory, as its record has it. A bind mount gives a directory a second real path, and so does a
  * case-insensitive file system on Linux.
  */
-export function recordedSpelling(path: string, records: readonly InstanceRecord[]): string {
+export function canonicalDirectory(path: string, records: readonly InstanceRecord[]): string {
   const real = realDirectory(path);
   const inode = records.some(({ directory }) => directory === real) ? undefined : inodeOf(real);
   return (inode && records.find(({ directory }) => inodeOf(directory) === inode)?.directory) ?? real;
 }
 
-export function recordOf(directory: string, env: NodeJS.ProcessEnv): InstanceRecord | undefined {
-  return readRecords(env).find((record) => record.directory === directory);
+export function findInstanceRecord(directory: string, env: NodeJS.ProcessEnv): InstanceRecord | undefined {
+  return readInstanceRecords(env).find((record) => record.directory === directory);
 }
 
 /** Returns false after a failure. A broker must also run with a read-only home directory; it is then listed only while it runs. */
-export function writeRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): boolean {
+export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): boolean {
   const path = recordPath(record.directory, env);
   if (path === undefined) return false;
   try {
     nodeFileSystem.makeDirectory(dirname(path));
     writeFileSync(`${path}.${process.pid}`, JSON.stringify(record), { mode: OWNER_ONLY });
     renameSync(`${path}.${process.pid}`, path);
-    removeRecord(record.directory, env, path);
+    removeInstanceRecord(record.directory, env, path);
     return true;
   } catch {
     attempt(() => rmSync(`${path}.${process.pid}`));
@@ -157,7 +157,7 @@ export function writeRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): boo
 }
 
 /** @param except a file that stays */
-export function removeRecord(directory: string, env: NodeJS.ProcessEnv, except?: string): void {
+export function removeInstanceRecord(directory: string, env: NodeJS.ProcessEnv, except?: string): void {
   for (const file of jsonFiles(env))
     if (file !== except && (file === recordPath(directory, env) || readRecord(file)?.directory === directory))
       rmSync(file, { force: true });

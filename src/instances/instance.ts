@@ -79,7 +79,7 @@ export const DEFAULT_CLUSTER = 'cluster';
 export const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
 
 /** Such as `broker "shop"`. */
-export function titleOf({ kind, name }: LocalInstance): string {
+export function instanceLabel({ kind, name }: LocalInstance): string {
   return `${KIND_TEXT[kind]} "${name}"`;
 }
 
@@ -88,7 +88,7 @@ export const isAlive = ({ state }: InstanceNode): boolean => state !== 'stopped'
 export const isEphemeral = ({ nodes }: LocalInstance): boolean => nodes.some(({ entry }) => entry?.isEphemeral);
 
 /** True when only the record of an instance is left. Its name is free for other data. */
-export const isGone = ({ isMissing, isRunning }: LocalInstance): boolean => isMissing && !isRunning;
+export const isStaleInstance = ({ isMissing, isRunning }: LocalInstance): boolean => isMissing && !isRunning;
 
 export function clustersOf({ nodes }: Pick<LocalInstance, 'nodes'>): LocalCluster[] {
   return [...new Set(nodes.flatMap(({ cluster }) => cluster ?? []))];
@@ -115,7 +115,7 @@ export function instanceOf(name: string, kind: LocalInstance['kind'], nodes: rea
 }
 
 /** The instances, each followed by those of its nodes that have a name of their own, as instances of one node. */
-export function withMembers(instances: readonly LocalInstance[]): LocalInstance[] {
+export function withNamedNodes(instances: readonly LocalInstance[]): LocalInstance[] {
   return instances.flatMap((instance) => [
     instance,
     ...instance.nodes.flatMap((node) =>
@@ -125,15 +125,15 @@ export function withMembers(instances: readonly LocalInstance[]): LocalInstance[
 }
 
 /** The nodes with these ids; by default all. Throws ClusterError for an unknown id. */
-export function nodesWith(ids: readonly number[] | undefined, { nodes }: LocalInstance): InstanceNode[] {
-  const unknown = ids?.find((wanted) => nodes.every(({ id }) => id !== wanted));
+export function selectNodes(ids: readonly number[] | undefined, { nodes }: LocalInstance): InstanceNode[] {
+  const unknown = ids?.find((requestedId) => nodes.every(({ id }) => id !== requestedId));
   if (unknown !== undefined)
     throw new ClusterError(`there is no node ${unknown}; the cluster has ${nodes.map(({ id }) => id).join(', ')}`);
   return nodes.filter(({ id = -1 }) => ids?.includes(id) ?? true);
 }
 
 /** An instance with only its nodes in one directory. */
-export function partOf({ name, kind, nodes }: LocalInstance, directory: string): LocalInstance {
+export function restrictToDirectory({ name, kind, nodes }: LocalInstance, directory: string): LocalInstance {
   return instanceOf(
     name,
     kind,

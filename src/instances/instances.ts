@@ -9,17 +9,17 @@ import { withClassicClusters } from './classic-clusters.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceOf, isAlive } from './instance.ts';
 import {
+  canonicalDirectory,
+  containsClusterData,
   digestOf,
-  entriesOf,
-  holdsCluster,
   INSTANCE_NAME,
   type InstanceRecord,
-  readRecords,
-  recordedSpelling,
+  listDirectory,
+  readInstanceRecords,
 } from './instance-records.ts';
-import { clusterNodesIn, nodeIn } from './nodes.ts';
+import { readClusterNodes, readNode } from './nodes.ts';
 import { profileNames } from './profile-directory.ts';
-import { clusterDirectoryOf, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
+import { clusterDirectoryOf, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 
 /** Generic directory names. The instance is named after the parent directory instead. */
 const COMMON_DIRECTORY = /^(?:\..*|data|kafka|ottla|broker|cluster|logs|(?:kafka|ottla)[-_](?:data|logs))$/i;
@@ -37,13 +37,15 @@ export function nameOfDirectory(directory: string, env: NodeJS.ProcessEnv): stri
   const isIn = (dir: string | undefined, path: string): boolean => !!dir && realDirectory(dir) === path;
   if (isIn(defaultDirectory('broker', env), directory)) return DEFAULT_BROKER;
   if (isIn(defaultDirectory('cluster', env), directory)) return DEFAULT_CLUSTER;
-  const own = basename(directory);
+  const baseName = basename(directory);
   const isNamed = (['brokers', 'clusters'] as const).some((kind) =>
     isIn(defaultDirectory(kind, env), dirname(directory)),
   );
-  if (isNamed && INSTANCE_NAME.test(own)) return own;
-  const isTemporary = /^ottla-broker-\d+-\w{6}$/.test(own);
-  const label = isTemporary ? 'ephemeral' : asName(COMMON_DIRECTORY.test(own) ? basename(dirname(directory)) : own);
+  if (isNamed && INSTANCE_NAME.test(baseName)) return baseName;
+  const isTemporary = /^ottla-broker-\d+-\w{6}$/.test(baseName);
+  const label = isTemporary
+    ? 'ephemeral'
+    : asName(COMMON_DIRECTORY.test(baseName) ? basename(dirname(directory)) : baseName);
   return `${label || 'data'}-${digestOf(directory).slice(0, 4)}`;
 }
 
@@ -55,7 +57,7 @@ interface Candidate extends Pick<LocalInstance, 'kind' | 'nodes'> {
 }
 
 /** Leaves out the items for which `read` throws: their files are unreadable, or were removed just now. */
-function readable<T, R>(items: Iterable<T>, read: (item: T) => R | R[]): R[] {
+function flatMapReadable<T, R>(items: Iterable<T>, read: (item: T) => R | R[]): R[] {
   return [...items].flatMap((item) => attempt(() => read(item)) ?? []);
 }
 
@@ -66,34 +68,36 @@ function brokers(
   records: readonly InstanceRecord[],
   env: NodeJS.ProcessEnv,
 ): Candidate[] {
-  const usual = [defaultDirectory('broker', env) ?? [], entriesOf(defaultDirectory('brokers', env))].flat();
+  const defaultDirs = [defaultDirectory('broker', env) ?? [], listDirectory(defaultDirectory('brokers', env))].flat();
   const all = [
-    ...readable(running, (entry) => {
-      const directory = entry.dataDir ? recordedSpelling(entry.dataDir, records) : '';
-      return nodeIn(
+    ...flatMapReadable(running, (entry) => {
+      const directory = entry.dataDir ? canonicalDirectory(entry.dataDir, records) : '';
+      return readNode(
         directory,
         entry,
         true,
         records.find((record) => record.directory === directory),
       );
     }),
-    ...readable(records, (record) => {
+    ...flatMapReadable(records, (record) => {
       const { directory, node } = record;
       // A broker writes its record before it is ready, and its entry afterwards.
-      const isRunning = node !== undefined && stillRuns(node);
+      const isRunning = node !== undefined && isStillRunning(node);
       if (node === undefined || (node.isEphemeral && !isRunning)) return [];
       // A symlink in the path may point elsewhere by now.
-      const isMoved = recordedSpelling(node.dataDir ?? '', records) !== directory;
-      return nodeIn(directory, isMoved ? { ...node, dataDirs: [directory] } : node, isRunning, record);
+      const isMoved = canonicalDirectory(node.dataDir ?? '', records) !== directory;
+      return readNode(directory, isMoved ? { ...node, dataDirs: [directory] } : node, isRunning, record);
     }),
-    ...readable(usual, (directory) => (holdsCluster(directory, undefined) ? nodeIn(directory) : [])),
+    ...flatMapReadable(defaultDirs, (directory) =>
+      containsClusterData(directory, undefined) ? readNode(directory) : [],
+    ),
   ];
   // A release without records may have created new data in the place of a missing broker.
   return [...all.filter(exists), ...all.filter((node) => !exists(node))]
     .filter(({ directory }, i, sorted) => directory === '' || sorted.findIndex((b) => b.directory === directory) === i)
     .map((node) => {
-      const ofDirectory = node.directory === '' ? `broker-${node.pid}` : nameOfDirectory(node.directory, env);
-      return { kind: 'broker', nodes: [node], names: [node.name ?? ofDirectory, ofDirectory], isNamed: !!node.name };
+      const derivedName = node.directory === '' ? `broker-${node.pid}` : nameOfDirectory(node.directory, env);
+      return { kind: 'broker', nodes: [node], names: [node.name ?? derivedName, derivedName], isNamed: !!node.name };
     });
 }
 
@@ -111,15 +115,24 @@ function clusters(
   const recorded = new Map(records.flatMap((record) => (record.node ? [] : [[record.directory, record]])));
   const projects = defaultDirectory('compose', env);
   const paths = [
-    ...[defaultDirectory('cluster', env), ...entriesOf(defaultDirectory('clusters', env)), ...entriesOf(projects)],
+    ...[
+      defaultDirectory('cluster', env),
+      ...listDirectory(defaultDirectory('clusters', env)),
+      ...listDirectory(projects),
+    ],
     ...[...recorded.values()].map(({ path }) => path),
     ...newPaths,
     ...new Set(running.map(clusterPathOf)),
   ].filter((path) => path !== undefined);
-  const realPaths = paths.map((path) => recordedSpelling(path, records));
-  const all = readable(new Set([...realPaths, ...recorded.keys()].sort()), (directory) => {
-    const own = running.filter((entry) => realPaths[paths.indexOf(clusterPathOf(entry) ?? '')] === directory);
-    return clusterNodesIn(directory, paths[realPaths.indexOf(directory)] ?? directory, recorded.get(directory), own);
+  const realPaths = paths.map((path) => canonicalDirectory(path, records));
+  const all = flatMapReadable(new Set([...realPaths, ...recorded.keys()].sort()), (directory) => {
+    const entries = running.filter((entry) => realPaths[paths.indexOf(clusterPathOf(entry) ?? '')] === directory);
+    return readClusterNodes(
+      directory,
+      paths[realPaths.indexOf(directory)] ?? directory,
+      recorded.get(directory),
+      entries,
+    );
   });
   const isCompose = ({ cluster, directory, isMissing }: InstanceNode): boolean =>
     cluster?.composeNotes !== undefined ||
@@ -128,22 +141,22 @@ function clusters(
   // The further clusters of a project add `.SERVICE` to the directory of its first.
   const keyOf = (node: InstanceNode): string =>
     isCompose(node) ? join(dirname(node.directory), basename(node.directory).replace(/\..*/, '')) : node.directory;
-  const bornMs = (directory: string): number => attempt(() => statSync(directory).birthtimeMs) ?? 0;
+  const createdAtMs = (directory: string): number => attempt(() => statSync(directory).birthtimeMs) ?? 0;
   const reserved = [DEFAULT_BROKER, DEFAULT_CLUSTER, ...profileNames(env)];
   // When two projects without a record have one name, the older gets it.
   return [...groupBy(all, keyOf)]
-    .sort(([a], [b]) => bornMs(a) - bornMs(b))
-    .map(([key, own]) => {
-      const nodes = own.every(({ isMissing }) => isMissing) ? own : own.filter(exists);
-      const given = own.flatMap(({ directory }) => recorded.get(directory)?.name ?? []).slice(0, 1);
-      const shared = { nodes, isNamed: given.length > 0 };
+    .sort(([a], [b]) => createdAtMs(a) - createdAtMs(b))
+    .map(([key, groupNodes]) => {
+      const nodes = groupNodes.every(({ isMissing }) => isMissing) ? groupNodes : groupNodes.filter(exists);
+      const recordedNames = groupNodes.flatMap(({ directory }) => recorded.get(directory)?.name ?? []).slice(0, 1);
+      const shared = { nodes, isNamed: recordedNames.length > 0 };
       const { name: first = '' } = nodes[0]?.cluster?.spec ?? {};
       const stored = INSTANCE_NAME.test(first) && !reserved.includes(first) ? [first] : [];
-      if (!own.some(isCompose))
-        return { ...shared, kind: 'cluster', names: [...given, ...stored, nameOfDirectory(key, env)] };
+      if (!groupNodes.some(isCompose))
+        return { ...shared, kind: 'cluster', names: [...recordedNames, ...stored, nameOfDirectory(key, env)] };
       const label = asName(String(nodes[0]?.cluster?.composeNotes?.['project'] ?? basename(key))) || 'compose';
       const names = [label, `${label}-${digestOf(key).slice(0, 4)}`].filter((name) => !reserved.includes(name));
-      return { ...shared, kind: 'compose', names: [...given, ...names] };
+      return { ...shared, kind: 'compose', names: [...recordedNames, ...names] };
     });
 }
 
@@ -152,12 +165,14 @@ function clusters(
  * @param newClusters the directories of clusters that may have no record yet
  */
 export function localInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
-  const [records, running] = [readRecords(env), startedNodes(env)];
-  const ofClusters = clusters(newClusters, running, records, env);
-  const alone = running.filter((entry) => !ofClusters.some(({ nodes }) => nodes.some((node) => node.entry === entry)));
+  const [records, running] = [readInstanceRecords(env), startedNodes(env)];
+  const clusterCandidates = clusters(newClusters, running, records, env);
+  const standalone = running.filter(
+    (entry) => !clusterCandidates.some(({ nodes }) => nodes.some((node) => node.entry === entry)),
+  );
   const rankOf = ({ isNamed, nodes }: Candidate): number => 2 * Number(isNamed) + Number(nodes.some(exists));
   const taken = new Set<string>();
-  const named = [...brokers(alone, records, env), ...ofClusters]
+  const named = [...brokers(standalone, records, env), ...clusterCandidates]
     .sort((a, b) => rankOf(b) - rankOf(a))
     .map(({ names, kind, nodes }) => {
       const name =

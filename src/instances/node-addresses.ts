@@ -3,13 +3,13 @@
  * ways.
  */
 import type { Clock } from '../base/clock.ts';
-import { within } from '../base/waiting/deadline.ts';
+import { withTimeout } from '../base/waiting/deadline.ts';
 import { resolveHost } from '../client/connections/bootstrap.ts';
 import { listOf } from '../configs/properties.ts';
 import { isThisMachine } from '../network/this-machine.ts';
 
 export const ZOOKEEPER_PORT = 2181;
-const LOOKUP_MS = 2000;
+const LOOKUP_TIMEOUT_MS = 2000;
 
 export interface Address {
   readonly host: string;
@@ -25,9 +25,9 @@ export function addressOf(text: string, defaultPort = 0): Address {
 
 /** A DNS lookup that times out counts as failed. */
 export async function resolvesToThisMachine(name: string, clock: Clock): Promise<boolean> {
-  const addresses = await within(
+  const addresses = await withTimeout(
     clock,
-    LOOKUP_MS,
+    LOOKUP_TIMEOUT_MS,
     resolveHost(name).catch(() => []),
   );
   return addresses?.some(isThisMachine) === true;
@@ -38,7 +38,7 @@ export function hostAndPort(host: string, port: number | string): string {
 }
 
 /** The canonical form of an address. */
-export function keyOf({ host, port }: Address): string {
+export function addressKey({ host, port }: Address): string {
   return hostAndPort(isThisMachine(host) ? 'localhost' : host, port);
 }
 
@@ -57,5 +57,5 @@ export function parseConnect(text: string): ZooKeeperConnect {
     addressOf(server, ZOOKEEPER_PORT),
   );
   const chroot = path.flatMap((part) => (part === '' ? [] : `/${part}`)).join('');
-  return { servers, chroot, keys: servers.map((server) => keyOf(server) + chroot) };
+  return { servers, chroot, keys: servers.map((server) => addressKey(server) + chroot) };
 }

@@ -5,19 +5,19 @@ import { systemClock } from '../base/clock.ts';
 import { attempt } from '../base/errors.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { realDirectory } from '../base/system/files/real-directory.ts';
-import { isForeignFile, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
+import { isUserFile, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import { findProcess } from '../base/system/processes/process-identity.ts';
-import { readPermission } from '../cluster/control-permission.ts';
-import { ClusterLayout, launcherAddress, pageUrlOf, portsOf } from '../cluster/layout.ts';
+import { readTestApiPermission } from '../cluster/control-permission.ts';
+import { ClusterLayout, launcherAddress, portsOf, webUiUrlOf } from '../cluster/layout.ts';
 import { NodeProcess } from '../cluster/processes/node-process.ts';
 import type { ClusterOptions, InstanceNode } from './instance.ts';
 import type { InstanceRecord } from './instance-records.ts';
-import { hasData, holdsCluster } from './instance-records.ts';
+import { containsClusterData, hasData } from './instance-records.ts';
 import type { RunningNode } from './running-nodes.ts';
 
-function ownClientFile(directory: string): string | undefined {
+function generatedClientFile(directory: string): string | undefined {
   const path = join(directory, SECURITY_FILE_NAMES.client);
-  return directory !== '' && existsSync(path) && !isForeignFile(nodeFileSystem, path) ? path : undefined;
+  return directory !== '' && existsSync(path) && !isUserFile(nodeFileSystem, path) ? path : undefined;
 }
 
 function stateOf(entry: RunningNode | undefined): InstanceNode['state'] {
@@ -25,10 +25,10 @@ function stateOf(entry: RunningNode | undefined): InstanceNode['state'] {
   return findProcess(entry)?.isSuspended ? 'paused' : entry.isStarting ? 'starting' : 'running';
 }
 
-export const portIn = (address = ''): number | undefined => Number(/:(\d+)$/.exec(address)?.[1]) || undefined;
+export const portOfAddress = (address = ''): number | undefined => Number(/:(\d+)$/.exec(address)?.[1]) || undefined;
 
 /** A node with its own options. */
-export function nodeIn(path: string, entry?: RunningNode, isRunning = false, record?: InstanceRecord): InstanceNode {
+export function readNode(path: string, entry?: RunningNode, isRunning = false, record?: InstanceRecord): InstanceNode {
   const directory = path && realDirectory(path);
   // The entries of releases before 0.6.0 have no ports.
   const addresses = [entry?.bootstrapServers, ...(entry?.addresses ?? []), entry?.registryUrl];
@@ -42,12 +42,13 @@ export function nodeIn(path: string, entry?: RunningNode, isRunning = false, rec
     state: stateOf(isRunning ? entry : undefined),
     pid: isRunning ? entry?.pid : undefined,
     address: entry?.roles.includes('broker') ? entry.bootstrapServers : undefined,
-    ports: entry?.ports ?? addresses.flatMap((address) => portIn(address) ?? []),
-    commandConfig: entry === undefined || entry.commandConfig !== undefined ? ownClientFile(directory) : undefined,
+    ports: entry?.ports ?? addresses.flatMap((address) => portOfAddress(address) ?? []),
+    commandConfig:
+      entry === undefined || entry.commandConfig !== undefined ? generatedClientFile(directory) : undefined,
     url: entry?.url,
     directory,
     dataDirs: entry?.dataDirs ?? (path === '' ? [] : [path]),
-    isMissing: directory !== '' && entry !== undefined && !holdsCluster(directory, entry.clusterId),
+    isMissing: directory !== '' && entry !== undefined && !containsClusterData(directory, entry.clusterId),
     logPath: entry?.logPath,
     entry,
     lastStart: isOutdated ? undefined : record?.start,
@@ -55,27 +56,30 @@ export function nodeIn(path: string, entry?: RunningNode, isRunning = false, rec
 }
 
 /** The options in a cluster's files. Falls back to the record for a file that is missing or truncated. */
-function optionsIn(layout: ClusterLayout, record: InstanceRecord | undefined): ClusterOptions {
+function readClusterOptions(layout: ClusterLayout, record: InstanceRecord | undefined): ClusterOptions {
   const spec = attempt(() => layout.readSpec()) ?? record?.clusterOptions?.spec;
-  const copy = spec?.clusterId === record?.clusterOptions?.spec?.clusterId ? record?.clusterOptions : undefined;
-  const notes = layout.readComposeNotes();
-  const composeNotes = notes?.['serviceNames'] ? notes : (copy?.composeNotes ?? notes);
-  return { spec, composeNotes, allowControl: readPermission(layout)?.isForAll ?? copy?.allowControl };
+  const recordedOptions =
+    spec?.clusterId === record?.clusterOptions?.spec?.clusterId ? record?.clusterOptions : undefined;
+  const storedMetadata = layout.readComposeState();
+  const composeNotes = storedMetadata?.['serviceNames']
+    ? storedMetadata
+    : (recordedOptions?.composeNotes ?? storedMetadata);
+  return { spec, composeNotes, allowControl: readTestApiPermission(layout)?.isForAll ?? recordedOptions?.allowControl };
 }
 
 /** The nodes of a cluster's directory. Throws ClusterError when it neither has nor had a cluster. */
-export function clusterNodesIn(
+export function readClusterNodes(
   directory: string,
   path: string,
   record: InstanceRecord | undefined,
   running: readonly RunningNode[],
 ): InstanceNode[] {
   const layout = new ClusterLayout(directory, nodeFileSystem);
-  if (record === undefined || layout.exists()) layout.checkIsOwn();
+  if (record === undefined || layout.exists()) layout.checkIsOttlaCluster();
   const isMissing = record !== undefined && !hasData(record);
-  const cluster = { path, layout, ...optionsIn(layout, record) };
+  const cluster = { path, layout, ...readClusterOptions(layout, record) };
   const { spec, composeNotes } = cluster;
-  const commandConfig = spec?.security && ownClientFile(directory);
+  const commandConfig = spec?.security && generatedClientFile(directory);
   const shared = {
     cluster,
     directory,
@@ -83,20 +87,23 @@ export function clusterNodesIn(
     commandConfig,
     clusterId: spec?.clusterId ?? record?.cluster?.clusterId,
   };
-  const listed = spec?.nodes.map(({ id }) => id) ?? (isMissing ? [] : layout.nodeIds());
-  const ids = [...new Set([...listed, ...running.map(({ nodeId }) => nodeId)])];
-  if (ids.length === 0) return [{ ...nodeIn(''), ...shared, address: record?.cluster?.bootstrapServers }];
+  const knownIds = spec?.nodes.map(({ id }) => id) ?? (isMissing ? [] : layout.nodeIds());
+  const ids = [...new Set([...knownIds, ...running.map(({ nodeId }) => nodeId)])];
+  if (ids.length === 0) return [{ ...readNode(''), ...shared, address: record?.cluster?.bootstrapServers }];
   return ids.map((id) => {
     const entry = running.find(({ nodeId }) => nodeId === id);
-    const own = spec?.nodes.find((node) => node.id === id);
+    const nodeSpec = spec?.nodes.find((node) => node.id === id);
     const process = new NodeProcess(id, layout, nodeFileSystem, systemClock);
     const state = process.state();
     return {
-      ...nodeIn('', entry, entry !== undefined),
+      ...readNode('', entry, entry !== undefined),
       ...shared,
       ...(state !== 'stopped' && { state, pid: process.identity()?.pid }),
-      ...(spec && own && { roles: own.roles, ports: portsOf(own), url: pageUrlOf(spec, [own]) }),
-      ...(own?.port && { address: `${own.host}:${own.port}`, internalAddress: commandConfig && launcherAddress(own) }),
+      ...(spec && nodeSpec && { roles: nodeSpec.roles, ports: portsOf(nodeSpec), url: webUiUrlOf(spec, [nodeSpec]) }),
+      ...(nodeSpec?.port && {
+        address: `${nodeSpec.host}:${nodeSpec.port}`,
+        internalAddress: commandConfig && launcherAddress(nodeSpec),
+      }),
       id,
       name: Object(composeNotes?.['serviceNames'])[id],
       dataDirs: [layout.dataDir(id)],

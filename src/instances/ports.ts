@@ -3,17 +3,19 @@ import { safeLine } from '../base/text/escape.ts';
 import { PortError } from '../cluster/layout.ts';
 import { isZooKeeperNode } from './classic-clusters.ts';
 import { clusterCommand } from './cluster-command.ts';
-import { InstanceError, rejection } from './error.ts';
+import { InstanceError, rejectionError } from './error.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
-import { isAlive, titleOf, withMembers } from './instance.ts';
+import { instanceLabel, isAlive, withNamedNodes } from './instance.ts';
 import { localInstances } from './instances.ts';
 import { startedNodes } from './running-nodes.ts';
 
 function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): string {
   if (isMissing) return `process ${pid}, whose data directory ${directory} is gone`;
   if (cluster === undefined) return `process ${pid}`;
-  const notes = cluster.composeNotes;
-  return name === undefined ? `data in ${directory}` : `service ${name} of ${notes?.['folder'] ?? notes?.['project']}`;
+  const composeMetadata = cluster.composeNotes;
+  return name === undefined
+    ? `data in ${directory}`
+    : `service ${name} of ${composeMetadata?.['folder'] ?? composeMetadata?.['project']}`;
 }
 
 /**
@@ -21,33 +23,33 @@ function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): s
  * process.
  * @param alternative a second hint, appended after "or"
  */
-export function heldPortError(
+export function portInUseError(
   port: number,
   alternative: string | undefined,
   env: NodeJS.ProcessEnv,
 ): InstanceError | undefined {
-  const holds = (node: InstanceNode): boolean => isAlive(node) && node.ports.includes(port);
-  const [instance, member] = withMembers(localInstances(env)).filter(({ nodes }) => nodes.some(holds));
-  const node = instance?.nodes.find(holds);
+  const listensOnPort = (node: InstanceNode): boolean => isAlive(node) && node.ports.includes(port);
+  const [instance, member] = withNamedNodes(localInstances(env)).filter(({ nodes }) => nodes.some(listensOnPort));
+  const node = instance?.nodes.find(listensOnPort);
   if (instance === undefined || node === undefined) return undefined;
-  const holder = `${titleOf(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${titleOf(instance)}` : ''}`;
+  const owner = `${instanceLabel(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${instanceLabel(instance)}` : ''}`;
   // The nodes of a missing cluster are of no use without each other.
   const { name } = instance.isMissing ? instance : (member ?? instance);
   const hint = `Stop it with "ottla stop ${name}"${alternative === undefined ? '' : `, or ${alternative}`}.`;
-  return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${holder}`, { hint });
+  return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${owner}`, { hint });
 }
 
 /**
  * Rethrows an error, and adds the port's owner to a PortError. A node keeps its port while other nodes of its cluster
  * run.
  */
-export function throwWithHolder(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
+export function rethrowWithPortOwner(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
   if (!(error instanceof PortError)) throw error;
-  const { port, message, remedy } = error;
+  const { port, message, hint: remedy } = error;
   const canChoose = !hasFixedPorts && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
   const hint = canChoose ? 'Choose other ports with --port, or free ones with --port 0.' : 'The node needs it.';
-  const held = heldPortError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
-  throw held ?? new InstanceError('PORT_IN_USE', message, remedy ? {} : { hint });
+  const inUseError = portInUseError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
+  throw inUseError ?? new InstanceError('PORT_IN_USE', message, remedy ? {} : { hint });
 }
 
 /** The stopped nodes of running clusters. Nodes with their own KRaft files are separate instances that share a quorum. */
@@ -74,17 +76,17 @@ function reservingNodes(env: NodeJS.ProcessEnv): { instance: LocalInstance; node
  */
 export function checkNotReserved(
   ports: readonly number[],
-  own: { readonly directory: string; readonly clusterId?: string | undefined },
+  claimant: { readonly directory: string; readonly clusterId?: string | undefined },
   env: NodeJS.ProcessEnv,
 ): void {
   if (ports.length === 0 || startedNodes(env).length === 0) return;
   for (const { instance, node } of reservingNodes(env)) {
     const port = ports.find((each) => node.ports.includes(each));
-    const isSame = [node.directory, ...node.dataDirs].includes(own.directory);
-    if (port === undefined || isSame || (!node.cluster && node.clusterId === own.clusterId)) continue;
+    const isSame = [node.directory, ...node.dataDirs].includes(claimant.directory);
+    if (port === undefined || isSame || (!node.cluster && node.clusterId === claimant.clusterId)) continue;
     const command = nodeStartCommand(instance, node, env);
-    const message = `port ${port} belongs to the stopped node ${node.id} of ${instance.kind === 'broker' ? 'a cluster' : titleOf(instance)}, which is running`;
-    throw rejection(message, `Choose another port, or start that node with: ${command}`, 'PORT_IN_USE');
+    const message = `port ${port} belongs to the stopped node ${node.id} of ${instance.kind === 'broker' ? 'a cluster' : instanceLabel(instance)}, which is running`;
+    throw rejectionError(message, `Choose another port, or start that node with: ${command}`, 'PORT_IN_USE');
   }
 }
 
@@ -98,6 +100,6 @@ export function nodeStartCommand(
 }
 
 /** The ports of all other instances, also of stopped ones. */
-export function portsOfOthers(name: string, env: NodeJS.ProcessEnv): number[] {
+export function portsOfOtherInstances(name: string, env: NodeJS.ProcessEnv): number[] {
   return localInstances(env).flatMap((each) => (each.name === name ? [] : each.nodes.flatMap(({ ports }) => ports)));
 }

@@ -6,7 +6,7 @@ import { readTextFile } from '../base/text/decode.ts';
 
 /** A name is also the name of a file on every system, and needs no quotes in a shell. */
 export const PROFILE_NAME = /^[a-zA-Z0-9][\w.-]{0,63}$/;
-const ENDING = '.properties';
+const EXTENSION = '.properties';
 
 /** The directory with a file for each profile; undefined when the user has no home directory. */
 export function profileDirectory(env: NodeJS.ProcessEnv): string | undefined {
@@ -15,7 +15,7 @@ export function profileDirectory(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** The file with the name of the profile that `ottla profile use` has chosen. */
-export function rememberedProfilePath(directory: string): string {
+export function savedProfilePath(directory: string): string {
   return join(directory, 'current');
 }
 
@@ -23,15 +23,15 @@ export function rememberedProfilePath(directory: string): string {
  * The name of that profile. Throws TextError when it cannot be read, because the command would otherwise use another
  * cluster.
  */
-export function rememberedProfile(env: NodeJS.ProcessEnv): string | undefined {
+export function savedProfile(env: NodeJS.ProcessEnv): string | undefined {
   const directory = profileDirectory(env);
-  const path = directory && rememberedProfilePath(directory);
+  const path = directory && savedProfilePath(directory);
   return path && existsSync(path) ? readTextFile(path).trim() || undefined : undefined;
 }
 
 /** The profile or instance of OTTLA_PROFILE, else the saved one. Throws TextError. */
 export function selectedProfile(env: NodeJS.ProcessEnv): string | undefined {
-  return env['OTTLA_PROFILE'] || rememberedProfile(env);
+  return env['OTTLA_PROFILE'] || savedProfile(env);
 }
 
 export function selectionOrigin(env: NodeJS.ProcessEnv): 'OTTLA_PROFILE' | 'ottla profile use' {
@@ -39,14 +39,14 @@ export function selectionOrigin(env: NodeJS.ProcessEnv): 'OTTLA_PROFILE' | 'ottl
 }
 
 export function profilePath(directory: string, name: string): string {
-  return join(directory, name + ENDING);
+  return join(directory, name + EXTENSION);
 }
 
 export function profileNames(env: NodeJS.ProcessEnv): string[] {
   const directory = profileDirectory(env);
   try {
-    const files = directory === undefined ? [] : readdirSync(directory).filter((file) => file.endsWith(ENDING));
-    const names = files.map((file) => file.slice(0, -ENDING.length));
+    const files = directory === undefined ? [] : readdirSync(directory).filter((file) => file.endsWith(EXTENSION));
+    const names = files.map((file) => file.slice(0, -EXTENSION.length));
     return names.filter((name) => PROFILE_NAME.test(name)).sort();
   } catch {
     // The directory is created with the first profile.

@@ -14,20 +14,20 @@ import { readTextFile } from '../base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
 import { brokerVariablesIn, clusterVariablesIn } from '../configs/variables.ts';
 import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
-import { clustersOf, partOf } from './instance.ts';
+import { clustersOf, restrictToDirectory } from './instance.ts';
 import {
-  clusterIdIn,
+  canonicalDirectory,
+  findInstanceRecord,
   hasData,
   type InstanceRecord,
-  readRecords,
-  recordedSpelling,
-  recordOf,
-  removeRecord,
-  writeRecord,
+  readClusterId,
+  readInstanceRecords,
+  removeInstanceRecord,
+  writeInstanceRecord,
 } from './instance-records.ts';
 import { localInstances, nameOfDirectory } from './instances.ts';
-import { keptVariables, lacksVariables } from './options/last-start.ts';
-import { adoptNode, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
+import { lacksVariables, variablesToStore } from './options/last-start.ts';
+import { adoptNode, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 
 function logOfName(name: string, env: NodeJS.ProcessEnv): string | undefined {
   const parent = defaultDirectory('logs', env);
@@ -40,38 +40,42 @@ function isOwnLog(path: string | undefined, env: NodeJS.ProcessEnv): path is str
 }
 
 /** The log of a broker; undefined without a home directory. It keeps its last one, unless 0.6.0 has given that to another broker too. */
-export function logOf(name: string, last: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
-  const isKept = isOwnLog(last, env) && readRecords(env).filter(({ node }) => node?.logPath === last).length < 2;
-  return isKept ? last : logOfName(name, env);
+export function brokerLogPath(name: string, last: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
+  const canReuse =
+    isOwnLog(last, env) && readInstanceRecords(env).filter(({ node }) => node?.logPath === last).length < 2;
+  return canReuse ? last : logOfName(name, env);
 }
 
 /** Removes a record, and the logs of its broker that no other broker has taken over. */
-export function forget({ name, directory, node }: InstanceRecord, env: NodeJS.ProcessEnv): void {
-  removeRecord(directory, env);
-  const used = readRecords(env).map((record) => record.node?.logPath);
+export function unregisterInstance({ name, directory, node }: InstanceRecord, env: NodeJS.ProcessEnv): void {
+  removeInstanceRecord(directory, env);
+  const used = readInstanceRecords(env).map((record) => record.node?.logPath);
   for (const path of [node?.logPath, logOfName(name, env)])
     if (isOwnLog(path, env) && !used.includes(path)) removeLog(path);
 }
 
 /** Removes the records with this name whose data is missing, so that the name can be reused. */
-export function forgetMissing(name: string, env: NodeJS.ProcessEnv): void {
-  for (const record of readRecords(env))
-    if (record.name === name && !hasData(record)) attempt(() => forget(record, env));
+export function unregisterMissing(name: string, env: NodeJS.ProcessEnv): void {
+  for (const record of readInstanceRecords(env))
+    if (record.name === name && !hasData(record)) attempt(() => unregisterInstance(record, env));
 }
 
 /** Gives a name to the directory that now holds its instance's data, after the user has moved or renamed the former one. */
-export function followMove(name: string, path: string, env: NodeJS.ProcessEnv): void {
-  const record = readRecords(env).find((other) => other.name === name && !hasData(other));
+export function relocateInstance(name: string, path: string, env: NodeJS.ProcessEnv): void {
+  const record = readInstanceRecords(env).find((other) => other.name === name && !hasData(other));
   if (record === undefined) return;
   const { node, cluster } = record;
   const directory = realDirectory(path);
   const spec = attempt(() => new ClusterLayout(directory, nodeFileSystem).readSpec());
-  const isSame = node ? clusterIdIn(directory) === node.clusterId : spec && spec.clusterId === cluster?.clusterId;
+  const isSame = node ? readClusterId(directory) === node.clusterId : spec && spec.clusterId === cluster?.clusterId;
   // The nodes of one cluster share its id.
-  if (!isSame || recordOf(directory, env) !== undefined) return;
+  if (!isSame || findInstanceRecord(directory, env) !== undefined) return;
   const dataDirs = [path, ...(node?.dataDirs?.slice(1) ?? [])];
-  writeRecord({ ...record, directory, ...(node ? { node: { ...node, dataDir: path, dataDirs } } : { path }) }, env);
-  removeRecord(record.directory, env);
+  writeInstanceRecord(
+    { ...record, directory, ...(node ? { node: { ...node, dataDir: path, dataDirs } } : { path }) },
+    env,
+  );
+  removeInstanceRecord(record.directory, env);
 }
 
 /** True while a node has an entry, which may be one of another machine or container. */
@@ -83,14 +87,14 @@ function hasEntry({ scope, pid }: RunningNode, env: NodeJS.ProcessEnv): boolean 
  * Removes the records of ephemeral brokers that were killed. All other instances stay until they are purged. Never
  * throws.
  */
-export function forgetEphemeral(env: NodeJS.ProcessEnv): void {
+export function unregisterDeadEphemeral(env: NodeJS.ProcessEnv): void {
   removeAbandonedScopes(env, systemClock.nowMs());
-  const ephemeral = readRecords(env).filter(({ node }) => node?.isEphemeral);
+  const ephemeral = readInstanceRecords(env).filter(({ node }) => node?.isEphemeral);
   const running = ephemeral.length === 0 ? [] : startedNodes(env);
   const runs = (node: RunningNode): boolean =>
-    running.some(({ pid }) => pid === node.pid) || hasEntry(node, env) || stillRuns(node);
+    running.some(({ pid }) => pid === node.pid) || hasEntry(node, env) || isStillRunning(node);
   // In a read-only home directory the record stays, and the list leaves it out.
-  for (const record of ephemeral) if (record.node && !runs(record.node)) attempt(() => forget(record, env));
+  for (const record of ephemeral) if (record.node && !runs(record.node)) attempt(() => unregisterInstance(record, env));
 }
 
 /**
@@ -107,17 +111,17 @@ function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env:
   const { name = '', directory, entry, lastStart } = node;
   if (!entry?.dataDir || entry.roles.length === 0 || entry.isStarting) return false;
   if (record === undefined)
-    return !entry.isEphemeral && writeRecord({ name, directory, node: { ...entry, name } }, env);
+    return !entry.isEphemeral && writeInstanceRecord({ name, directory, node: { ...entry, name } }, env);
   const variables = lastStart && !lastStart.environment && variablesOf([node]);
   if (!variables || lacksVariables(lastStart, variables)) return false;
-  const environment = keptVariables(variables, lastStart.hasSecrets);
-  return writeRecord({ ...record, start: { ...lastStart, environment } }, env);
+  const environment = variablesToStore(variables, lastStart.hasSecrets);
+  return writeInstanceRecord({ ...record, start: { ...lastStart, environment } }, env);
 }
 
 /**
  * True for a JSON file that is missing, zeroed or truncated. A user's edit with a syntax error must not be overwritten.
  */
-function isLost(file: string): boolean {
+function isMissingOrTruncated(file: string): boolean {
   const text = attempt(() => readTextFile(file)) ?? '';
   return parseObject(text) === undefined && !/\n\}\s*$/.test(text);
 }
@@ -129,11 +133,14 @@ function syncCluster(
   former: InstanceRecord | undefined,
   env: NodeJS.ProcessEnv,
 ): void {
-  const { name, kind, clusterId, bootstrapServers, isMissing, nodes } = partOf(instance, cluster.layout.directory);
+  const { name, kind, clusterId, bootstrapServers, isMissing, nodes } = restrictToDirectory(
+    instance,
+    cluster.layout.directory,
+  );
   const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
   if (isMissing || kind === 'broker') return;
-  const earlier = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
-  const variables = clusterVariablesIn(variablesOf(earlier) ?? {});
+  const legacyNodes = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
+  const variables = clusterVariablesIn(variablesOf(legacyNodes) ?? {});
   // Earlier releases stored neither of these in cluster.json.
   const added = {
     ...(!stored?.variables && Object.keys(variables).length > 0 && { variables }),
@@ -143,16 +150,17 @@ function syncCluster(
   // A purge removes the data first, and is not undone here.
   if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
     attempt(() => {
-      if (spec && (spec !== stored || isLost(layout.specPath))) layout.writeSpec(spec);
-      if (composeNotes?.['serviceNames'] && isLost(layout.composeNotesPath))
-        nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(composeNotes));
+      if (spec && (spec !== stored || isMissingOrTruncated(layout.specPath))) layout.writeSpec(spec);
+      if (composeNotes?.['serviceNames'] && isMissingOrTruncated(layout.composeStatePath))
+        nodeFileSystem.writeFileAtomically(layout.composeStatePath, JSON.stringify(composeNotes));
     });
   const clusterOptions = { spec, composeNotes, allowControl };
   const isOutdated = former
     ? spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(clusterOptions)
     : layout.exists();
   const summary = { kind, clusterId, bootstrapServers };
-  if (isOutdated) writeRecord({ name, directory: layout.directory, path, cluster: summary, clusterOptions }, env);
+  if (isOutdated)
+    writeInstanceRecord({ name, directory: layout.directory, path, cluster: summary, clusterOptions }, env);
 }
 
 /**
@@ -160,10 +168,10 @@ function syncCluster(
  * @param newClusters the directories of clusters that may not be known yet
  */
 export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
-  forgetEphemeral(env);
+  unregisterDeadEphemeral(env);
   for (const node of startedNodes(env)) adoptNode(node, env);
   const all = localInstances(env, newClusters);
-  const records = new Map(readRecords(env).map((record) => [record.directory, record]));
+  const records = new Map(readInstanceRecords(env).map((record) => [record.directory, record]));
   for (const instance of all)
     for (const cluster of clustersOf(instance))
       syncCluster(instance, cluster, records.get(cluster.layout.directory), env);
@@ -175,18 +183,18 @@ export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly stri
 
 /** The instance of a cluster's directory, with only the nodes there. The cluster of a test gets no record by this. */
 export function findInstanceIn(path: string, env: NodeJS.ProcessEnv): LocalInstance | undefined {
-  const directory = recordedSpelling(path, readRecords(env));
+  const directory = canonicalDirectory(path, readInstanceRecords(env));
   const isThere = ({ nodes }: LocalInstance): boolean =>
     nodes.some((node) => node.cluster && node.directory === directory);
   const instance =
     syncInstances(env).find(isThere) ?? (existsSync(path) ? localInstances(env, [path]).find(isThere) : undefined);
-  return instance && partOf(instance, directory);
+  return instance && restrictToDirectory(instance, directory);
 }
 
 /** Like {@link findInstanceIn}, but throws ClusterError. */
 export function instanceIn(path: string, env: NodeJS.ProcessEnv): LocalInstance {
   const instance = findInstanceIn(path, env);
   if (instance !== undefined) return instance;
-  new ClusterLayout(path, nodeFileSystem).checkIsOwn();
+  new ClusterLayout(path, nodeFileSystem).checkIsOttlaCluster();
   throw new ClusterError(`the cluster in ${path} cannot be read`);
 }

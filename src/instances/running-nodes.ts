@@ -31,12 +31,12 @@ import { networkNamespace } from '../base/system/processes/proc-files.ts';
 import {
   findProcess,
   identifySelf,
-  isIdInUse,
+  identityAt,
+  isPidInUse,
   isSameProcess,
   type ProcessIdentity,
-  seenAt,
 } from '../base/system/processes/process-identity.ts';
-import { type EarlierNode, earlierNodes, fieldsFromCluster, fieldsFromDataDir } from './earlier-nodes.ts';
+import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './earlier-nodes.ts';
 
 /** A node that runs on this machine, described by the entry that its own process wrote. */
 export interface RunningNode extends ProcessIdentity {
@@ -143,12 +143,12 @@ function isRunning(node: RunningNode, env: NodeJS.ProcessEnv): boolean | undefin
   if (node.network === '' && (node.host ?? hostname()) !== hostname())
     return (isBrokerProcess(node) && isSameProcess(node)) || undefined;
   const found = findProcess(node);
-  if (found === undefined || found.isProven) return found !== undefined;
+  if (found === undefined || found.isVerified) return found !== undefined;
   if (found.commandLine !== undefined) {
     if (!BROKER_COMMAND.test(found.commandLine)) return false;
     // A broker with this id is the entry's broker when it started before the entry was written.
-    const writer = findProcess(seenAt(node.pid, node.startedAtMs));
-    if (writer === undefined || writer.isProven) return writer !== undefined;
+    const writer = findProcess(identityAt(node.pid, node.startedAtMs));
+    if (writer === undefined || writer.isVerified) return writer !== undefined;
   }
   return dataDirsOf(node, env).some((directory) => holdsLock(node.pid, join(directory, '.lock'))) || undefined;
 }
@@ -166,8 +166,8 @@ export function isBrokerProcess(node: RunningNode): boolean {
  * True when the node in an instance's record is verified to be running. A record outlives its process, and may be from
  * another machine.
  */
-export function stillRuns(node: RunningNode): boolean {
-  return isVisible(node) && isIdInUse(node.pid) && holdsLock(node.pid, join(node.dataDir ?? '', '.lock'));
+export function isStillRunning(node: RunningNode): boolean {
+  return isVisible(node) && isPidInUse(node.pid) && holdsLock(node.pid, join(node.dataDir ?? '', '.lock'));
 }
 
 /** The directory of the cluster to which a node's data directory would belong by its name. */
@@ -187,14 +187,18 @@ export function nodeOnPort(port: number, env: NodeJS.ProcessEnv): RunningNode | 
   );
 }
 
-const OWN_PATH = /^(.+[\\/]ottla)[\\/](?:broker$|(?:brokers|cluster|compose|logs)[\\/])/;
+const DATA_HOME_PATTERN = /^(.+[\\/]ottla)[\\/](?:broker$|(?:brokers|cluster|compose|logs)[\\/])/;
 
 /** False for the node of another data home. An entry of an earlier release shows its data home only in its paths. */
 function belongsTo(home: string, node: RunningNode): boolean {
   if (node.home !== undefined) return node.home === home;
-  const [, own] = OWN_PATH.exec(node.logPath ?? node.dataDir ?? '') ?? [];
-  const hasRegistry = own !== undefined && /[\\/]\.local[\\/]share[\\/]ottla$/.test(own);
-  return own === undefined || realDirectory(own) === home || !(hasRegistry || existsSync(join(own, 'instances')));
+  const [, nodeHome] = DATA_HOME_PATTERN.exec(node.logPath ?? node.dataDir ?? '') ?? [];
+  const hasRegistry = nodeHome !== undefined && /[\\/]\.local[\\/]share[\\/]ottla$/.test(nodeHome);
+  return (
+    nodeHome === undefined ||
+    realDirectory(nodeHome) === home ||
+    !(hasRegistry || existsSync(join(nodeHome, 'instances')))
+  );
 }
 
 /** The entries of this data home that this process can check, the copies last. */
@@ -205,10 +209,10 @@ function visibleEntries(env: NodeJS.ProcessEnv): [path: string, entry: RunningNo
 }
 
 /** The entry of a node of an earlier release: its own, if it was started without TMPDIR, or else one from the files in its directory. */
-function entryOfEarlier(node: EarlierNode): RunningNode | [] {
+function legacyEntry(node: LegacyNode): RunningNode | [] {
   const inTmp = entriesIn(userTemporaryDirectory('running', { TMPDIR: '/tmp' }));
-  const [, own] = inTmp.find(([, { pid, startedAt }]) => pid === node.pid && startedAt === node.startedAt) ?? [];
-  if (own !== undefined) return isVisible(own) ? { dataDir: node.dataDir, ...own } : [];
+  const [, entry] = inTmp.find(([, { pid, startedAt }]) => pid === node.pid && startedAt === node.startedAt) ?? [];
+  if (entry !== undefined) return isVisible(entry) ? { dataDir: node.dataDir, ...entry } : [];
   const fields = fieldsFromCluster(node) ?? fieldsFromDataDir(node);
   return fields === undefined
     ? []
@@ -233,15 +237,18 @@ export function startedNodes(env: NodeJS.ProcessEnv): RunningNode[] {
   const records = objectsIn<{ directory: string; node: RunningNode }>(defaultDirectory('instances', env));
   const isUnknown = ({ pid }: ProcessIdentity): boolean => !nodes.some((known) => known.pid === pid);
   for (const [, { node }] of records)
-    if (isNodeEntry(node) && node.isStarting !== true && isUnknown(node) && stillRuns(node)) nodes.push(node);
+    if (isNodeEntry(node) && node.isStarting !== true && isUnknown(node) && isStillRunning(node)) nodes.push(node);
   const clusters = records.flatMap(([, { directory, node }]) =>
     node || typeof directory !== 'string' ? [] : directory,
   );
   const completePids = nodes.flatMap(({ pid, dataDir }) => (dataDir === undefined ? [] : pid));
-  const earlier = earlierNodes(env, clusters, completePids);
+  const legacyNodes = findLegacyNodes(env, clusters, completePids);
   // The entries of releases before 0.3.0 lack the data directory.
-  const completed = (node: RunningNode): RunningNode => ({ ...earlier.find(({ pid }) => pid === node.pid), ...node });
-  return [...nodes.map(completed), ...earlier.filter(isUnknown).flatMap(entryOfEarlier)];
+  const completed = (node: RunningNode): RunningNode => ({
+    ...legacyNodes.find(({ pid }) => pid === node.pid),
+    ...node,
+  });
+  return [...nodes.map(completed), ...legacyNodes.filter(isUnknown).flatMap(legacyEntry)];
 }
 
 function writeEntry(directory: string, node: RunningNode): string {
@@ -279,7 +286,7 @@ export function registerNode(env: NodeJS.ProcessEnv, node: NodeFields): () => vo
   ];
   // Only the pids are checked here, because full verification may spawn a process and slow down startup.
   for (const [path, { pid, host = entry.host }] of visibleEntries(env))
-    if (host === entry.host && !isIdInUse(pid)) attempt(() => rmSync(path, { force: true }));
+    if (host === entry.host && !isPidInUse(pid)) attempt(() => rmSync(path, { force: true }));
   return () => {
     for (const path of paths) if (path !== undefined) attempt(() => removeRuntimeFile(path));
     // This fails while other nodes have entries there.

@@ -3,7 +3,7 @@ import { firstBatchSize } from '../records/batch-validator.ts';
 import * as batch from '../records/record-batch.ts';
 import type { VerificationGuard } from './partition-log-types.ts';
 import type { CompletedTransaction, ProducerAppend, ProducerAppendContext } from './producers/producer-append.ts';
-import type { ProducerStates } from './producers/producer-state.ts';
+import type { ProducerStateManager } from './producers/producer-state.ts';
 import type { BatchMetadata } from './producers/producer-state-entry.ts';
 
 /** The data that an append will write; nothing has changed yet. */
@@ -28,7 +28,7 @@ export function wholeBatchesWithin(records: Buffer, maxBytes: number): number {
 }
 
 /** The sender of batches that already have offsets. */
-export interface SentFrom {
+export interface BatchSource {
   readonly origin: 'replication' | 'raftLeader';
   readonly leaderEpoch: number;
   readonly topicPartition: string;
@@ -38,18 +38,18 @@ export interface SentFrom {
  * Checks batches that already have offsets: size, magic, CRC and rising offsets. Adds them to the plan and returns their
  * size in bytes. A follower stops at a partial batch and at a leader epoch above its own.
  */
-export function planSentBatches(plan: AppendPlan, records: Buffer, from: SentFrom): number {
+export function planBatchesWithOffsets(plan: AppendPlan, records: Buffer, source: BatchSource): number {
   let at = 0;
   for (let size = firstBatchSize(records); size > 0; size = firstBatchSize(records, at)) {
     const epoch = batch.partitionLeaderEpoch(records, at);
-    if (from.origin === 'replication' && epoch > from.leaderEpoch) break;
-    checkSentBatch(records, at, size, from);
+    if (source.origin === 'replication' && epoch > source.leaderEpoch) break;
+    validateBatch(records, at, size, source);
     const first = batch.baseOffset(records, at);
     const last = batch.lastOffset(records, at);
     if (first <= plan.lastOffset || last < first) {
       throw new KafkaError(
         'UNKNOWN_SERVER_ERROR',
-        `Unexpected offset in append to ${from.topicPartition}. Batch [${first}, ${last}] does not follow offset ${plan.lastOffset}.`,
+        `Unexpected offset in append to ${source.topicPartition}. Batch [${first}, ${last}] does not follow offset ${plan.lastOffset}.`,
       );
     }
     plan.lastOffset = last;
@@ -60,28 +60,28 @@ export function planSentBatches(plan: AppendPlan, records: Buffer, from: SentFro
   return at;
 }
 
-function checkSentBatch(records: Buffer, at: number, size: number, from: SentFrom): void {
+function validateBatch(records: Buffer, at: number, size: number, source: BatchSource): void {
   if (size < batch.BATCH_HEADER_SIZE || batch.magic(records, at) !== batch.CURRENT_MAGIC) {
-    throw new KafkaError('CORRUPT_MESSAGE', `invalid batch of ${size} bytes in the append to ${from.topicPartition}`);
+    throw new KafkaError('CORRUPT_MESSAGE', `invalid batch of ${size} bytes in the append to ${source.topicPartition}`);
   }
   const epoch = batch.partitionLeaderEpoch(records, at);
-  if (from.origin === 'raftLeader' && epoch !== from.leaderEpoch) {
+  if (source.origin === 'raftLeader' && epoch !== source.leaderEpoch) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `Append from Raft leader did not set the batch epoch correctly, expected ${from.leaderEpoch} but the batch has ${epoch}`,
+      `Append from Raft leader did not set the batch epoch correctly, expected ${source.leaderEpoch} but the batch has ${epoch}`,
     );
   }
   if (!batch.hasValidCrc(records, at)) {
     throw new KafkaError(
       'CORRUPT_MESSAGE',
-      `Record is corrupt (stored crc = ${batch.storedCrc(records, at)}) in topic partition ${from.topicPartition}.`,
+      `Record is corrupt (stored crc = ${batch.storedCrc(records, at)}) in topic partition ${source.topicPartition}.`,
     );
   }
 }
 
 /** Checks the producers of all batches in one append, and keeps their new states until the batches are written. */
 export class ProducerPlanner {
-  readonly #producers: ProducerStates;
+  readonly #producers: ProducerStateManager;
   readonly #context: ProducerAppendContext;
   readonly #verifiesTransactions: () => boolean;
   readonly #guard: VerificationGuard | undefined;
@@ -90,7 +90,7 @@ export class ProducerPlanner {
   #verified: number[] | undefined;
 
   constructor(
-    producers: ProducerStates,
+    producers: ProducerStateManager,
     context: ProducerAppendContext,
     verifiesTransactions: () => boolean,
     guard: VerificationGuard | undefined,
@@ -159,8 +159,8 @@ export class ProducerPlanner {
   }
 
   /** Cancels the new states, because the append failed and nothing of it is in the log. */
-  notWritten(): void {
-    for (const append of this.#appends?.values() ?? []) this.#producers.notWritten(append);
+  onWriteFailed(): void {
+    for (const append of this.#appends?.values() ?? []) this.#producers.onWriteFailed(append);
   }
 
   /** Applies the new states. `onCompleted` gets each transaction that ended, and the last stable offset after it. */

@@ -1,5 +1,5 @@
 import type { FileSystem } from '../base/system/files/file-system.ts';
-import { overwriteFile, parseLines, replaceFile } from './directories/text-file.ts';
+import { overwriteFile, parseCheckpointRows, replaceFile } from './directories/text-file.ts';
 import type { EpochAndOffset } from './partition-log-types.ts';
 
 /** A leader epoch, and the offset of its first record. */
@@ -35,7 +35,7 @@ export class LeaderEpochCache {
 
   /** Reads the file; undefined when its content is invalid. */
   static read(fileSystem: FileSystem, path: string): LeaderEpochCache | undefined {
-    const rows = parseLines(fileSystem.readFile(path).toString(), 2);
+    const rows = parseCheckpointRows(fileSystem.readFile(path).toString(), 2);
     if (rows === undefined) return undefined;
     const entries = rows.map((row) => ({ epoch: Number(row[0]), startOffset: Number(row[1]) }));
     if (entries.some((entry) => !Number.isSafeInteger(entry.epoch) || !Number.isSafeInteger(entry.startOffset))) {
@@ -50,11 +50,11 @@ export class LeaderEpochCache {
    * Sets a check for entries that were already on the disk. `correct` compares them with the records and returns new entries
    * if they are wrong. It runs before the first result that depends on more than the newest entry.
    */
-  checkLater(correct: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
+  validateLazily(correct: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
     this.#correct = correct;
   }
 
-  #check(): void {
+  #validate(): void {
     const correct = this.#correct;
     this.#correct = undefined;
     const entries = correct?.(this.#entries);
@@ -70,7 +70,7 @@ export class LeaderEpochCache {
   }
 
   get earliest(): EpochEntry | undefined {
-    this.#check();
+    this.#validate();
     return this.#entries[0];
   }
 
@@ -104,12 +104,12 @@ export class LeaderEpochCache {
   /**
    * Syncs the file to the disk, now and after each change. Compacted logs need this, because their records no longer show
    * where an epoch began.
-   * @param isThere true when an earlier process has already synced the file
+   * @param isAlreadySynced true when an earlier process has already synced the file
    */
-  keepOnDisk(isThere = false): void {
+  enableFsync(isAlreadySynced = false): void {
     if (this.#isSynced) return;
     this.#isSynced = true;
-    if (!isThere) this.replace(this.#entries);
+    if (!isAlreadySynced) this.replace(this.#entries);
   }
 
   /** Writes the file if it is out of date. */
@@ -121,21 +121,21 @@ export class LeaderEpochCache {
   endOffsetFor(epoch: number, logEndOffset: number): EpochAndOffset | undefined {
     if (epoch < 0) return undefined;
     if (this.latestEpoch === epoch) return { leaderEpoch: epoch, endOffset: logEndOffset };
-    this.#check();
-    const higherAt = this.#entries.findIndex((entry) => entry.epoch > epoch);
-    const higher = this.#entries[higherAt];
+    this.#validate();
+    const higherIndex = this.#entries.findIndex((entry) => entry.epoch > epoch);
+    const higher = this.#entries[higherIndex];
     if (higher === undefined) return undefined;
-    return { leaderEpoch: this.#entries[higherAt - 1]?.epoch ?? epoch, endOffset: higher.startOffset };
+    return { leaderEpoch: this.#entries[higherIndex - 1]?.epoch ?? epoch, endOffset: higher.startOffset };
   }
 
   epochForOffset(offset: number): number | undefined {
-    this.#check();
+    this.#validate();
     return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch;
   }
 
   truncateFromEnd(endOffset: number): void {
-    const kept = this.#entries.filter((entry) => entry.startOffset < endOffset);
-    if (kept.length < this.#entries.length) this.replace(kept);
+    const retained = this.#entries.filter((entry) => entry.startOffset < endOffset);
+    if (retained.length < this.#entries.length) this.replace(retained);
   }
 
   truncateFromStart(startOffset: number): void {

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { validateAndAssign } from '../records/batch-validator.ts';
 import * as batch from '../records/record-batch.ts';
-import { type AppendPlan, ProducerPlanner, planSentBatches, wholeBatchesWithin } from './append-plan.ts';
+import { type AppendPlan, ProducerPlanner, planBatchesWithOffsets, wholeBatchesWithin } from './append-plan.ts';
 import type { LogCore } from './log-core.ts';
 import type { AppendOptions, AppendResult } from './partition-log-types.ts';
 import type { ProducerOrigin } from './producers/producer-append.ts';
@@ -24,7 +24,7 @@ export class LogAppender {
   /** Does the same as appendAsLeader for several small batches that this broker made, in one write. */
   appendBatchesAsLeader(batches: readonly Buffer[], leaderEpoch: number, options: AppendOptions = {}): AppendResult {
     const origin = options.origin ?? 'client';
-    if (origin === 'raftLeader') return this.#appendSent(batches, leaderEpoch, origin);
+    if (origin === 'raftLeader') return this.#appendUnmodified(batches, leaderEpoch, origin);
     const rules = origin === 'client' ? this.#core.clientRules : this.#core.coordinatorRules;
     const nowMs = this.#core.environment.clock.nowMs();
     const planner = this.#createPlanner(origin, options);
@@ -55,9 +55,9 @@ export class LogAppender {
   /** Writes batches that a leader sent, with their own offsets and epochs. A partial batch at the end is ignored. */
   appendAsFollower(records: Buffer, leaderEpoch: number): AppendResult {
     const firstBytes = wholeBatchesWithin(records, this.#core.config.segmentBytes);
-    if (firstBytes >= records.length) return this.#appendSent([records], leaderEpoch, 'replication');
+    if (firstBytes >= records.length) return this.#appendUnmodified([records], leaderEpoch, 'replication');
     // The records do not fit into one segment, because a leader may send from several of its segments at once.
-    const first = this.#appendSent([records.subarray(0, firstBytes)], leaderEpoch, 'replication');
+    const first = this.#appendUnmodified([records.subarray(0, firstBytes)], leaderEpoch, 'replication');
     if (first.sizeBytes < firstBytes) return first;
     const rest = this.appendAsFollower(records.subarray(firstBytes), leaderEpoch);
     return { ...first, lastOffset: rest.lastOffset, sizeBytes: first.sizeBytes + rest.sizeBytes };
@@ -76,13 +76,17 @@ export class LogAppender {
     );
   }
 
-  #appendSent(buffers: readonly Buffer[], leaderEpoch: number, origin: 'replication' | 'raftLeader'): AppendResult {
+  #appendUnmodified(
+    buffers: readonly Buffer[],
+    leaderEpoch: number,
+    origin: 'replication' | 'raftLeader',
+  ): AppendResult {
     const planner = this.#createPlanner(origin, {});
     const chunks: Buffer[] = [];
     const nowMs = this.#core.environment.clock.nowMs();
     const plan: AppendPlan = { chunks, sizeBytes: 0, lastOffset: this.#core.logEndOffset - 1, maxTimestamp: -1, nowMs };
     for (const buffer of buffers) {
-      const sizeBytes = planSentBatches(plan, buffer, {
+      const sizeBytes = planBatchesWithOffsets(plan, buffer, {
         leaderEpoch,
         origin,
         topicPartition: this.#core.topicPartition,
@@ -99,9 +103,9 @@ export class LogAppender {
     const baseOffset = first === undefined ? this.#core.logEndOffset : batch.baseOffset(first, 0);
     if (first !== undefined) {
       try {
-        this.#core.guarded('appending records', () => this.#append(plan, baseOffset));
+        this.#core.withStorageErrors('appending records', () => this.#append(plan, baseOffset));
       } catch (error) {
-        planner.notWritten();
+        planner.onWriteFailed();
         throw error;
       }
       this.#applyProducers(plan, planner);
@@ -124,7 +128,7 @@ export class LogAppender {
         `Message batch size is ${plan.sizeBytes} bytes in append to partition ${this.#core.topicPartition}, which exceeds the maximum configured segment size of ${this.#core.config.segmentBytes}.`,
       );
     }
-    this.#core.makeFolder();
+    this.#core.ensureDirectory();
     this.#core.metadata.sync();
     if (this.#core.segments.active.shouldRoll(this.#core.config, plan)) {
       // The earliest possible start: otherwise a gap from the leader's compaction would look like lost records.
@@ -136,8 +140,8 @@ export class LogAppender {
     segment.preallocateIndexes(this.#core.config.segmentIndexBytes);
     segment.append(plan.chunks, plan.sizeBytes);
     this.#core.logEndOffset = plan.lastOffset + 1;
-    this.#core.flusher.appended(plan.nowMs);
-    this.#core.isChanged = true;
+    this.#core.flusher.onAppend(plan.nowMs);
+    this.#core.isDirty = true;
     const { indexIntervalBytes } = this.#core.config;
     for (const chunk of plan.chunks) {
       for (let at = 0; at < chunk.length; ) {
@@ -167,7 +171,7 @@ export class LogAppender {
     if (planner.isEmpty) return;
     planner.apply((completed, lastStableOffset) => {
       if (!completed.isAborted) return;
-      this.#core.guarded('writing the transaction index', () => {
+      this.#core.withStorageErrors('writing the transaction index', () => {
         this.#core.segments.active.transactionIndex.append({ ...completed, lastStableOffset });
       });
     });

@@ -9,9 +9,9 @@ import { LogFlusher } from './log-flusher.ts';
 import { SegmentReader } from './log-reader.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import type { ProducerAppendContext } from './producers/producer-append.ts';
-import type { ProducerStates } from './producers/producer-state.ts';
+import type { ProducerStateManager } from './producers/producer-state.ts';
 import { DamageRegistry, type DamageReport } from './recovery/damage-registry.ts';
-import { areEpochsRight, epochsInRecords } from './recovery/epoch-check.ts';
+import { areEpochsConsistent, epochsInRecords } from './recovery/epoch-check.ts';
 import type { LoadedLog } from './recovery/log-loader.ts';
 import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
 import type { LogSegment } from './segments/log-segment.ts';
@@ -36,7 +36,7 @@ export class LogCore {
   readonly segments: SegmentList;
   readonly flusher: LogFlusher;
   readonly epochs: LeaderEpochCache;
-  readonly producers: ProducerStates;
+  readonly producers: ProducerStateManager;
   readonly reader = new SegmentReader();
   readonly replication: ProducerAppendContext;
   directory: string;
@@ -48,14 +48,14 @@ export class LogCore {
   highWatermark: number;
   firstUnstableOffset: number | undefined;
   /** True when the files have changed since the last clean shutdown. */
-  isChanged: boolean;
+  isDirty: boolean;
   isClosed = false;
   /** True when a scan has encountered a transaction. Its producer may have expired. */
   hasSeenTransactions = false;
-  readonly #wasKilled: boolean;
-  #directory: DirectoryState;
+  readonly #hadUncleanShutdown: boolean;
+  #directoryState: DirectoryState;
   onDamage: (() => void) | undefined;
-  onStartMoved: (() => void) | undefined;
+  onLogStartAdvanced: (() => void) | undefined;
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;
@@ -64,7 +64,7 @@ export class LogCore {
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
-  isWatched = true;
+  reportsNextChange = true;
   onChanged: (() => void) | undefined;
 
   constructor(options: OpenLogOptions, loaded: LoadedLog, directory: DirectoryState, metadata: PartitionMetadata) {
@@ -77,7 +77,7 @@ export class LogCore {
     this.directory = options.directory;
     this.config = options.config;
     this.metadata = metadata;
-    this.#directory = directory;
+    this.#directoryState = directory;
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
     this.onRecordsDeleted = options.onRecordsDeleted;
     this.syncRecoveryPoint = options.syncRecoveryPoint;
@@ -85,7 +85,7 @@ export class LogCore {
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
     this.damageRegistry = options.damageRegistry ?? new DamageRegistry(environment);
-    this.damageRegistry.forget(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
+    this.damageRegistry.remove(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
     const report = (damage: DamageReport): void =>
       this.damageRegistry.report(
         this,
@@ -94,34 +94,34 @@ export class LogCore {
       );
     loaded.damage.forEach(report);
     this.segments = new SegmentList(environment, options.directory, loaded.segments, active, report);
-    this.segments.onDamage = (segment, stretch) => {
-      const isAtEnd = stretch.nextOffset === undefined && segment === this.segments.active;
-      if (isAtEnd) segment.health.endAt(stretch, this.logEndOffset);
+    this.segments.onDamage = (segment, range) => {
+      const isAtEnd = range.nextOffset === undefined && segment === this.segments.active;
+      if (isAtEnd) segment.health.setNextOffset(range, this.logEndOffset);
       this.reportChange();
       this.onDamage?.();
     };
     this.flusher = new LogFlusher(this, loaded.recoveryPoint);
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
-    if (directory === 'found') this.epochs.checkLater((entries) => this.#correctEpochs(entries));
+    if (directory === 'found') this.epochs.validateLazily((entries) => this.#correctEpochs(entries));
     this.replication = { topicPartition: this.topicPartition, origin: 'replication', transactionVersion: 0 };
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
     this.highWatermark = loaded.logStartOffset;
     this.firstUnstableOffset = loaded.producers.firstUnstableOffset;
-    this.#wasKilled = !options.hadCleanShutdown;
-    this.isChanged = directory === 'new' || !options.hadCleanShutdown;
+    this.#hadUncleanShutdown = !options.hadCleanShutdown;
+    this.isDirty = directory === 'new' || !options.hadCleanShutdown;
     // After an unclean shutdown, the directory entries of new files may not be synced yet.
-    if (this.#wasKilled && this.logEndOffset > loaded.recoveryPoint) this.flusher.filesChanged();
+    if (this.#hadUncleanShutdown && this.logEndOffset > loaded.recoveryPoint) this.flusher.markDirectoryDirty();
   }
 
   #correctEpochs(entries: readonly EpochEntry[]): readonly EpochEntry[] | undefined {
     const { logStartOffset, logEndOffset, environment, directory } = this;
     const source = { segments: this.segments.all, logStartOffset, logEndOffset };
-    if (areEpochsRight(entries, source)) return undefined;
+    if (areEpochsConsistent(entries, source)) return undefined;
     const text = `${directory}/${LEADER_EPOCH_CHECKPOINT} contradicts the records and was rebuilt`;
     // A process that was killed may have written this file before it changed the records.
-    if (this.#wasKilled) environment.logger.info(text);
+    if (this.#hadUncleanShutdown) environment.logger.info(text);
     else environment.logger.warn(text);
     // A leader's own epoch may have no records yet, so its entry is kept.
     return [...epochsInRecords(source), ...entries.filter(({ startOffset }) => startOffset >= logEndOffset)];
@@ -132,8 +132,8 @@ export class LogCore {
    * at logs that have called it.
    */
   reportChange(): void {
-    if (!this.isWatched) return;
-    this.isWatched = false;
+    if (!this.reportsNextChange) return;
+    this.reportsNextChange = false;
     this.onChanged?.();
   }
 
@@ -142,17 +142,19 @@ export class LogCore {
   }
 
   /** Makes read_committed fetches fail within a transaction whose outcome is lost. */
-  markUndecided(producerId: number, firstOffset: number, nextOffset: number): void {
-    const known = this.damageRegistry.of(this).find((it) => it.kind === 'undecided' && it.nextOffset === nextOffset);
+  markUnknownOutcome(producerId: number, firstOffset: number, nextOffset: number): void {
+    const known = this.damageRegistry
+      .entriesOf(this)
+      .find((it) => it.kind === 'undecided' && it.nextOffset === nextOffset);
     if (known !== undefined && known.firstOffset <= firstOffset) return;
-    this.damageRegistry.forget(this, (entry) => entry === known);
+    this.damageRegistry.remove(this, (entry) => entry === known);
     const message = `${this.directory} has no marker for the transaction of producer ${producerId} at offsets ${firstOffset} to ${nextOffset - 1}, and its outcome is unknown`;
     this.damageRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
   }
 
   /** Removes the recorded damage that was repaired, truncated or deleted. */
-  forgetObsoleteDamage(): void {
-    this.damageRegistry.forget(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
+  clearObsoleteDamage(): void {
+    this.damageRegistry.remove(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
       if (kind === 'damaged' || kind === 'missing')
         return !this.segments.damage.some((damage) => damage.kind === kind && damage.firstOffset === firstOffset);
       return nextOffset < this.logStartOffset || (kind === 'undecided' && nextOffset > this.logEndOffset);
@@ -196,29 +198,29 @@ export class LogCore {
   }
 
   get hasDirectory(): boolean {
-    return this.#directory !== 'deferred';
+    return this.#directoryState !== 'deferred';
   }
 
   get #hasFiles(): boolean {
-    return this.#directory === 'found' || this.#directory === 'new';
+    return this.#directoryState === 'found' || this.#directoryState === 'new';
   }
 
   /** Creates a deferred directory and its files. Must be called before an empty log writes anything. */
-  makeFolder(): void {
+  ensureDirectory(): void {
     if (this.#hasFiles) return;
     const { fileSystem } = this.environment;
-    this.guarded('creating the directory', () => {
-      if (this.#directory === 'deferred') {
+    this.withStorageErrors('creating the directory', () => {
+      if (this.#directoryState === 'deferred') {
         // It may belong to a topic whose name differs only in letter case.
         if (fileSystem.exists(this.directory)) throw new Error('another directory has taken its name');
         fileSystem.makeDirectory(this.directory);
-        this.#directory = 'partial';
+        this.#directoryState = 'partial';
       }
       this.segments.active.file.handle();
       this.metadata.write();
     });
-    this.#directory = 'new';
-    this.isChanged = true;
+    this.#directoryState = 'new';
+    this.isDirty = true;
   }
 
   /** True when the log has traces of transactions. */
@@ -235,10 +237,10 @@ export class LogCore {
     if (!this.#hasFiles) return;
     const baseOffset = Math.max(offset, this.logEndOffset);
     // A full disk may stop the next lines after some files were created.
-    this.flusher.filesChanged();
-    this.isChanged = true;
-    const former = this.segments.roll(baseOffset, this.config);
-    if (former === undefined) return;
+    this.flusher.markDirectoryDirty();
+    this.isDirty = true;
+    const previous = this.segments.roll(baseOffset, this.config);
+    if (previous === undefined) return;
     this.reportChange();
     this.producers.mapEndOffset = baseOffset;
     this.producers.takeSnapshot();
@@ -257,13 +259,13 @@ export class LogCore {
   /** Syncs the log when `flush.messages` requires it. */
   flushIfDue(): void {
     if (this.logEndOffset - this.flusher.recoveryPoint < this.config.flushMessages) return;
-    this.guarded('flushing', () => this.flusher.flush(this.logEndOffset));
+    this.withStorageErrors('flushing', () => this.flusher.flush(this.logEndOffset));
   }
 
   /** Flushes the log, and writes the indexes and the producer snapshot, for a clean shutdown. */
   writeState(recoveryPoint: number): void {
     // The files of an unchanged log are already on the disk.
-    if (!this.isChanged) return;
+    if (!this.isDirty) return;
     this.segments.active.seal();
     if (this.logEndOffset > recoveryPoint) this.flusher.flush(this.logEndOffset, true);
     this.producers.mapEndOffset = this.logEndOffset;
@@ -271,20 +273,20 @@ export class LogCore {
   }
 
   /** Renames the producer snapshots of removed segments. The files are removed later. */
-  retireSnapshots(segments: readonly LogSegment[]): void {
-    const paths = segments.flatMap((segment) => this.producers.retireSnapshot(segment.baseOffset) ?? []);
+  deleteProducerSnapshots(segments: readonly LogSegment[]): void {
+    const paths = segments.flatMap((segment) => this.producers.markSnapshotForDeletion(segment.baseOffset) ?? []);
     this.segments.removeLater(paths, this.config.fileDeleteDelayMs);
   }
 
   /** Runs an operation on the disk. Disk errors, and calls after the log was closed, become KAFKA_STORAGE_ERROR. */
-  guarded<T>(action: string, run: () => T): T {
+  withStorageErrors<T>(action: string, run: () => T): T {
     if (this.isClosed) throw new KafkaError('KAFKA_STORAGE_ERROR', `The log for ${this.topicPartition} is closed`);
-    return guarded(`${action} for ${this.topicPartition} in ${this.directory}`, run);
+    return withStorageErrors(`${action} for ${this.topicPartition} in ${this.directory}`, run);
   }
 }
 
 /** Turns disk errors into KAFKA_STORAGE_ERROR. */
-export function guarded<T>(action: string, run: () => T): T {
+export function withStorageErrors<T>(action: string, run: () => T): T {
   try {
     return run();
   } catch (error) {

@@ -18,7 +18,7 @@ export class LogFlusher {
   readonly #segments: SegmentList;
   #recoveryPoint: number;
   #unflushedSinceMs: number | undefined;
-  #hasNewFiles = false;
+  #isDirectoryDirty = false;
   #isClosed = false;
   // A sync that started before a truncation does not cover what was written afterwards.
   #generation = 0;
@@ -40,23 +40,23 @@ export class LogFlusher {
     return since === undefined ? 0 : Math.max(0, this.#environment.clock.nowMs() - since);
   }
 
-  appended(nowMs: number): void {
+  onAppend(nowMs: number): void {
     this.#unflushedSinceMs ??= nowMs;
     this.#log.reportChange();
   }
 
   /** Must be called after files were created or removed, because the directory must be synced too. */
-  filesChanged(): void {
-    this.#hasNewFiles = true;
+  markDirectoryDirty(): void {
+    this.#isDirectoryDirty = true;
   }
 
-  logStartMoved(offset: number): void {
+  onLogStartAdvanced(offset: number): void {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);
   }
 
-  truncated(logEndOffset: number): void {
+  onTruncate(logEndOffset: number): void {
     this.#generation++;
-    this.#hasNewFiles = true;
+    this.#isDirectoryDirty = true;
     // The recovery point goes below the new end. So the truncated segment is synced too, even if new records go to another.
     this.#recoveryPoint = Math.max(0, Math.min(this.#recoveryPoint, logEndOffset - 1));
   }
@@ -76,10 +76,10 @@ export class LogFlusher {
 
   /** Syncs everything up to the log end before it returns. `isFinal` includes the indexes of the active segment. */
   flush(logEndOffset: number, isFinal = false): void {
-    if (logEndOffset <= this.#recoveryPoint && !this.#hasNewFiles) return;
-    for (const segment of this.#unflushed()) segment.sync(isFinal || segment !== this.#segments.active);
+    if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
+    for (const segment of this.#unflushedSegments()) segment.sync(isFinal || segment !== this.#segments.active);
     this.#syncDirectory();
-    this.#flushedUpTo(logEndOffset, logEndOffset);
+    this.#markFlushed(logEndOffset, logEndOffset);
   }
 
   /** Syncs everything before `endOffset` without blocking the event loop. `isFinal` includes the indexes of the active segment. */
@@ -89,7 +89,7 @@ export class LogFlusher {
     done: ((error: Error | undefined) => void) | undefined,
     isFinal = false,
   ): void {
-    const segments = this.#unflushed().filter((segment) => segment.baseOffset < endOffset);
+    const segments = this.#unflushedSegments().filter((segment) => segment.baseOffset < endOffset);
     const generation = this.#generation;
     const next = (error: Error | undefined): void => {
       const segment = segments.shift();
@@ -99,7 +99,7 @@ export class LogFlusher {
       }
       const failure = runUnlessFailed(error, () => {
         if (!this.#isClosed) this.#syncDirectory();
-        if (generation === this.#generation) this.#flushedUpTo(endOffset, logEndOffset());
+        if (generation === this.#generation) this.#markFlushed(endOffset, logEndOffset());
       });
       if (done !== undefined) done(failure);
       else if (failure !== undefined)
@@ -109,17 +109,17 @@ export class LogFlusher {
   }
 
   #syncDirectory(): void {
-    if (!this.#hasNewFiles) return;
+    if (!this.#isDirectoryDirty) return;
     this.#environment.fileSystem.syncDirectory(this.#segments.directory);
-    this.#hasNewFiles = false;
+    this.#isDirectoryDirty = false;
   }
 
   // Starts with the segment of the last synced record: it may have been sealed since, and then its indexes are new.
-  #unflushed(): LogSegment[] {
+  #unflushedSegments(): LogSegment[] {
     return this.#segments.all.slice(this.#segments.floorIndex(this.#recoveryPoint - 1));
   }
 
-  #flushedUpTo(endOffset: number, logEndOffset: number): void {
+  #markFlushed(endOffset: number, logEndOffset: number): void {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, endOffset);
     if (this.#recoveryPoint >= logEndOffset) this.#unflushedSinceMs = undefined;
     this.#log.reportChange();

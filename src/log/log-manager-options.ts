@@ -35,7 +35,7 @@ export interface LogManagerOptions {
   /**
    * Registers a callback that runs repeatedly while a disk is full, so that retention does not wait for its interval.
    */
-  readonly whileDiskIsFull?: (makeRoom: () => void) => void;
+  readonly setLowSpaceHandler?: (reclaimSpace: () => void) => void;
   /** `log.initial.task.delay.ms`, default 30 s. */
   readonly initialTaskDelayMs?: number;
   /** `log.flush.scheduler.interval.ms`, default never. Without it `flush.ms` has no effect, as in Kafka. */

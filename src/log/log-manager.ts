@@ -10,17 +10,17 @@ import { DataDirectories } from './directories/data-directories.ts';
 import type { DataDirectory } from './directories/data-directory.ts';
 import { isDiskFailure } from './directories/disk-watch.ts';
 import { LostLogs } from './directories/lost-logs.ts';
-import { removeLater, removeLeftover } from './directories/retired-directory.ts';
+import { removeLater, removeStaleDirectory } from './directories/retired-directory.ts';
 import { SyncQueue } from './directories/sync-queue.ts';
-import { guarded } from './log-core.ts';
+import { withStorageErrors } from './log-core.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 import { DamageRegistry } from './recovery/damage-registry.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
-import { syncForStop } from './upkeep/last-syncs.ts';
-import { LogUpkeep } from './upkeep/log-upkeep.ts';
+import { flushForShutdown } from './upkeep/last-syncs.ts';
+import { LogMaintenance } from './upkeep/log-upkeep.ts';
 
 /**
  * Manages a broker's partition logs across its data directories: loading, creation, deletion, checkpoints, retention
@@ -29,17 +29,17 @@ import { LogUpkeep } from './upkeep/log-upkeep.ts';
 export class LogManager {
   readonly #options: LogManagerOptions;
   readonly #directories: DataDirectories;
-  readonly #logs = new Map<string, { readonly log: PartitionLog; readonly home: DataDirectory }>();
+  readonly #logs = new Map<string, { readonly log: PartitionLog; readonly dataDir: DataDirectory }>();
   readonly #logsByTopic = new Map<string, Set<PartitionLog>>();
-  readonly #upkeep: LogUpkeep;
-  readonly #syncs: SyncQueue;
+  readonly #maintenance: LogMaintenance;
+  readonly #syncQueue: SyncQueue;
   readonly #environment: LogEnvironment;
-  readonly #mustCheckpoint = new Set<DataDirectory>();
+  readonly #pendingCheckpoints = new Set<DataDirectory>();
   #isClosed = false;
   /** Compacts logs in the background after {@link LogManager.start}. */
   readonly cleaner: LogCleaner;
-  readonly futures: FutureLogs;
-  readonly lost: LostLogs;
+  readonly futureLogs: FutureLogs;
+  readonly lostLogs: LostLogs;
   readonly damage: DamageRegistry;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
@@ -49,10 +49,12 @@ export class LogManager {
     try {
       for (const path of options.directories) directories.open(path);
       if (directories.first !== undefined) manager.damage.load(directories.first.path);
-      manager.cleaner.adopt(directories.online.flatMap((directory) => [...directory.found.cleanerOffsets]));
-      for (const directory of [...directories.online]) manager.#openAllOrNone(directory);
-      manager.lost.find(directories.online, (name) => manager.#logs.get(name)?.log);
-      manager.#writeLosses();
+      manager.cleaner.loadCheckpoints(
+        directories.online.flatMap((directory) => [...directory.initialOffsets.cleanerOffsets]),
+      );
+      for (const directory of [...directories.online]) manager.#loadLogsOrTakeOffline(directory);
+      manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
+      manager.#persistDataLoss();
       return manager;
     } catch (error) {
       manager.damage.close();
@@ -63,51 +65,51 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options;
-    this.#directories = new DataDirectories(options, (...failure) => this.#directoryFailed(...failure));
+    this.#directories = new DataDirectories(options, (...failure) => this.#handleLogDirFailure(...failure));
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
     this.damage = new DamageRegistry(this.#environment);
-    this.lost = new LostLogs(this.#environment, options.directories[0] ?? '');
-    this.#syncs = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
-    this.#upkeep = new LogUpkeep(options, {
-      attempt: (action, run) => this.#attempt(action, run),
+    this.lostLogs = new LostLogs(this.#environment, options.directories[0] ?? '');
+    this.#syncQueue = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
+    this.#maintenance = new LogMaintenance(options, {
+      runLoggingErrors: (action, run) => this.#runLoggingErrors(action, run),
       forEachDirectory: (run) => this.#forEachDirectory(run),
     });
     this.cleaner = new LogCleaner({
       environment: this.#environment,
       // Compaction would replace segments that a move has copied.
-      isHeld: (log) => this.futures.get(log) !== undefined,
+      isPaused: (log) => this.futureLogs.get(log) !== undefined,
       bytesPerSecond: options.cleanerBytesPerSecond,
       onCheckpoint: (log) => {
-        this.#changed(log);
-        this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home);
+        this.#onLogChanged(log);
+        this.#scheduleCheckpoint(this.#logs.get(log.topicPartition)?.dataDir);
       },
-      syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.home.checkpointRecoveryPoints(),
+      syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.dataDir.checkpointRecoveryPoints(),
       ...(options.cleanerBackoffMs === undefined ? {} : { backoffMs: options.cleanerBackoffMs }),
       ...(options.cleanerDedupeBufferBytes === undefined
         ? {}
         : { dedupeBufferBytes: options.cleanerDedupeBufferBytes }),
     });
-    this.futures = new FutureLogs({
+    this.futureLogs = new FutureLogs({
       directories: this.#directories,
       cleaner: this.cleaner,
-      onMoved: (home, log) => {
-        this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home);
-        this.#adopt(home, log);
+      onMoved: (dataDir, log) => {
+        this.#scheduleCheckpoint(this.#logs.get(log.topicPartition)?.dataDir);
+        this.#register(dataDir, log);
       },
     });
   }
 
-  #openAllOrNone(directory: DataDirectory): void {
+  #loadLogsOrTakeOffline(directory: DataDirectory): void {
     try {
-      this.#openAll(directory);
+      this.#loadLogs(directory);
     } catch (error) {
       if (directory === this.#directories.first || systemErrorOf(error) === undefined) throw error;
       this.#takeOffline(directory, error);
     }
   }
 
-  #directoryFailed(directory: DataDirectory, error: SystemError): void {
+  #handleLogDirFailure(directory: DataDirectory, error: SystemError): void {
     if (this.#isClosed) return;
     const { path, directoryId } = directory;
     const isFirst = directory === this.#directories.first;
@@ -118,19 +120,19 @@ export class LogManager {
   #takeOffline(directory: DataDirectory, error: unknown): void {
     this.#directories.takeOffline(directory, error);
     for (const log of [...directory.logs.values()]) {
-      this.cleaner.giveUp(log);
-      this.#forget(log);
-      this.#attempt(`closing ${log.topicPartition}`, () => log.close(false));
+      this.cleaner.abortCleaning(log);
+      this.#unregister(log);
+      this.#runLoggingErrors(`closing ${log.topicPartition}`, () => log.close(false));
     }
     directory.closeUncleanly();
   }
 
-  #openAll(directory: DataDirectory): void {
+  #loadLogs(directory: DataDirectory): void {
     const environment = this.#environment;
     const { fileSystem, logger } = environment;
     const configs = new Map<string, LogConfig>();
     for (const name of fileSystem.list(directory.path)) {
-      const recoveredName = this.futures.recover(directory, name);
+      const recoveredName = this.futureLogs.recover(directory, name);
       const path = `${directory.path}/${recoveredName ?? name}`;
       if (isDeleteDirectory(name)) {
         directory.deletedLogs.add(name.slice(0, name.lastIndexOf('.')));
@@ -144,7 +146,7 @@ export class LogManager {
       configs.set(topic, config);
       const isClean = directory.hadCleanShutdown && recoveredName === undefined;
       const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
-      log.updateHighWatermark(directory.foundHighWatermark(log));
+      log.updateHighWatermark(directory.initialHighWatermark(log));
       const other = this.#logs.get(log.topicPartition);
       if (other !== undefined) {
         throw new KafkaError(
@@ -152,10 +154,10 @@ export class LogManager {
           `Duplicate log directories for ${log.topicPartition} are found in both ${other.log.directory} and ${log.directory}`,
         );
       }
-      this.#adopt(directory, log);
+      this.#register(directory, log);
     }
     logger.info(`Loaded ${directory.logs.size} logs from ${directory.path}`);
-    if (!directory.hadCleanShutdown) this.#syncs.addRecovered(directory.logs.values());
+    if (!directory.hadCleanShutdown) this.#syncQueue.addRecovered(directory.logs.values());
   }
 
   #openLog(
@@ -168,7 +170,7 @@ export class LogManager {
   ): PartitionLog {
     const name = `${topic}-${partition}`;
     const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
-    const checkpointSoon = (): void => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory);
+    const scheduleCheckpoint = (): void => this.#scheduleCheckpoint(this.#logs.get(name)?.dataDir ?? directory);
     return PartitionLog.open({
       directory: `${directory.path}/${name}`,
       topic,
@@ -177,18 +179,18 @@ export class LogManager {
       config,
       hadCleanShutdown,
       defersDirectory: directory.logs.size >= maxEagerLogs && !directory.hadRecords(name),
-      recoveryPoint: directory.found.recoveryPoints.get(name) ?? 0,
-      logStartOffset: directory.found.logStartOffsets.get(name) ?? 0,
-      highWatermark: directory.found.highWatermarks.get(name) ?? 0,
-      cleanedOffset: directory.found.cleanerOffsets.get(name) ?? 0,
-      onRecoveryPointLowered: checkpointSoon,
-      onRecordsDeleted: checkpointSoon,
-      syncRecoveryPoint: () => this.#logs.get(name)?.home.checkpointRecoveryPoints(),
+      recoveryPoint: directory.initialOffsets.recoveryPoints.get(name) ?? 0,
+      logStartOffset: directory.initialOffsets.logStartOffsets.get(name) ?? 0,
+      highWatermark: directory.initialOffsets.highWatermarks.get(name) ?? 0,
+      cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name) ?? 0,
+      onRecoveryPointLowered: scheduleCheckpoint,
+      onRecordsDeleted: scheduleCheckpoint,
+      syncRecoveryPoint: () => this.#logs.get(name)?.dataDir.checkpointRecoveryPoints(),
       onRecordsReplaced: (offset) => {
-        const known = this.#logs.get(name);
-        if (!this.cleaner.rewind(name, offset) || known === undefined) return;
-        this.#changed(known.log);
-        known.home.checkpointAll(this.cleaner.checkpointOf);
+        const existing = this.#logs.get(name);
+        if (!this.cleaner.rewind(name, offset) || existing === undefined) return;
+        this.#onLogChanged(existing.log);
+        existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
       },
       environment: this.#environment,
       damageRegistry: this.damage,
@@ -197,62 +199,62 @@ export class LogManager {
     });
   }
 
-  #adopt(home: DataDirectory, log: PartitionLog): void {
-    home.add(log);
-    this.#logs.set(log.topicPartition, { log, home });
+  #register(dataDir: DataDirectory, log: PartitionLog): void {
+    dataDir.add(log);
+    this.#logs.set(log.topicPartition, { log, dataDir });
     getOrInsert(this.#logsByTopic, log.topic, () => new Set()).add(log);
-    log.onChanged = () => this.#changed(log);
+    log.onChanged = () => this.#onLogChanged(log);
     log.watchChanges();
     // A log that has never had a record needs no maintenance.
-    if (log.logEndOffset > 0) this.#changed(log);
+    if (log.logEndOffset > 0) this.#onLogChanged(log);
   }
 
-  #changed(log: PartitionLog): void {
-    this.#logs.get(log.topicPartition)?.home.changed(log);
-    this.#upkeep.changed(log);
+  #onLogChanged(log: PartitionLog): void {
+    this.#logs.get(log.topicPartition)?.dataDir.markDirty(log);
+    this.#maintenance.onLogChanged(log);
     this.cleaner.changed(log);
   }
 
   // Recovery trusts everything below the recovery point, and a new log must not find the offsets of a deleted one with the
   // same name. One checkpoint serves many changes, because a change of leaders truncates many logs.
-  #checkpointSoon(home: DataDirectory | undefined): void {
-    if (home === undefined || this.#mustCheckpoint.has(home)) return;
-    this.#mustCheckpoint.add(home);
+  #scheduleCheckpoint(dataDir: DataDirectory | undefined): void {
+    if (dataDir === undefined || this.#pendingCheckpoints.has(dataDir)) return;
+    this.#pendingCheckpoints.add(dataDir);
     this.#environment.clock.schedule(0, () => {
-      this.#mustCheckpoint.delete(home);
-      if (this.#isClosed || home.hasFailed) return;
-      this.#writeLosses();
-      this.#attempt(`checkpoint of ${home.path}`, () => home.checkpointAll(this.cleaner.checkpointOf));
+      this.#pendingCheckpoints.delete(dataDir);
+      if (this.#isClosed || dataDir.hasFailed) return;
+      this.#persistDataLoss();
+      this.#runLoggingErrors(`checkpoint of ${dataDir.path}`, () => dataDir.checkpointAll(this.cleaner.checkpointOf));
     });
   }
 
   /** Called when a log that has lost records may lead again, or is no longer needed. */
-  forgetLoss(name: string): void {
-    if (!this.lost.forget(name)) return;
+  clearDataLoss(name: string): void {
+    if (!this.lostLogs.remove(name)) return;
     // With the old checkpoints, the next startup would detect the same loss again.
-    for (const directory of this.#directories.online) this.#checkpointSoon(directory);
+    for (const directory of this.#directories.online) this.#scheduleCheckpoint(directory);
   }
 
-  #writeLosses(): void {
+  #persistDataLoss(): void {
     this.damage.save();
-    this.#attempt('recording the lost logs', () => this.lost.write());
+    this.#runLoggingErrors('recording the lost logs', () => this.lostLogs.write());
   }
 
-  #forget(log: PartitionLog): void {
+  #unregister(log: PartitionLog): void {
     const { topicPartition } = log;
-    const home = this.#logs.get(topicPartition)?.home;
+    const dataDir = this.#logs.get(topicPartition)?.dataDir;
     this.#logs.delete(topicPartition);
     const siblings = this.#logsByTopic.get(log.topic);
     if (siblings?.delete(log) && siblings.size === 0) this.#logsByTopic.delete(log.topic);
     log.onChanged = undefined;
-    this.#upkeep.forget(log);
-    this.cleaner.forget(log);
-    home?.remove(log);
-    this.futures.forget(log);
-    for (const { found } of this.#directories.online) {
-      for (const offsets of Object.values(found)) offsets.delete(topicPartition);
+    this.#maintenance.remove(log);
+    this.cleaner.remove(log);
+    dataDir?.remove(log);
+    this.futureLogs.unregister(log);
+    for (const { initialOffsets } of this.#directories.online) {
+      for (const offsets of Object.values(initialOffsets)) offsets.delete(topicPartition);
     }
-    this.#checkpointSoon(home);
+    this.#scheduleCheckpoint(dataDir);
   }
 
   /**
@@ -287,7 +289,7 @@ export class LogManager {
   }
 
   /** Sets the function that returns the metadata log's recovery point. It is written together with those of the other logs. */
-  noteMetadataLog(recoveryPoint: () => number): void {
+  trackMetadataLog(recoveryPoint: () => number): void {
     const { first } = this.#directories;
     if (first !== undefined) first.metadataRecoveryPoint = recoveryPoint;
   }
@@ -298,7 +300,7 @@ export class LogManager {
   }
 
   /** The state and the limits of the data directories. */
-  get disks(): Pick<DataDirectories, 'caseIgnoringPath' | 'directoryProblem' | 'isBusy' | 'renames'> {
+  get disks(): Pick<DataDirectories, 'caseInsensitivePath' | 'directoryProblem' | 'isBusy' | 'renames'> {
     return this.#directories;
   }
 
@@ -317,7 +319,7 @@ export class LogManager {
 
   /** The path of the data directory that contains a log; undefined when there is no such log. */
   directoryOf(topic: string, partition: number): string | undefined {
-    return this.#logs.get(`${topic}-${partition}`)?.home.path;
+    return this.#logs.get(`${topic}-${partition}`)?.dataDir.path;
   }
 
   /**
@@ -325,23 +327,23 @@ export class LogManager {
    * INCONSISTENT_TOPIC_ID when the existing log has another topic id, and KAFKA_STORAGE_ERROR when it cannot get a directory.
    */
   getOrCreate(topic: string, partition: number, topicId: Uuid, directory?: string): PartitionLog {
-    this.lost.tell(`${topic}-${partition}`);
-    const known = this.get(topic, partition);
-    if (known !== undefined) {
-      known.assignTopicId(topicId);
-      return known;
+    this.lostLogs.logLoss(`${topic}-${partition}`);
+    const existing = this.get(topic, partition);
+    if (existing !== undefined) {
+      existing.assignTopicId(topicId);
+      return existing;
     }
     if (this.#directories.renames.isWaiting(`${topic}-${partition}`)) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the former directory of ${topic}-${partition} is still in use`);
     }
-    const home = this.#homeFor(topic, partition, directory);
+    const dataDir = this.#chooseDataDir(topic, partition, directory);
     const isInUse = (id: Uuid): boolean => [...this.logs()].some((log) => log.topicId === id);
-    guarded(`opening ${topic}-${partition}`, () =>
-      removeLeftover(this.#environment, home.path, { topic, partition, topicId }, isInUse),
+    withStorageErrors(`opening ${topic}-${partition}`, () =>
+      removeStaleDirectory(this.#environment, dataDir.path, { topic, partition, topicId }, isInUse),
     );
     // A new log needs no recovery.
-    const log = this.#openLog(home, topic, partition, topicId, true);
-    this.#adopt(home, log);
+    const log = this.#openLog(dataDir, topic, partition, topicId, true);
+    this.#register(dataDir, log);
     return log;
   }
 
@@ -349,19 +351,23 @@ export class LogManager {
     return this.#options.isCordoned?.(path) === true;
   }
 
-  #homeFor(topic: string, partition: number, path: string | undefined): DataDirectory {
-    const named = this.#directories.forPartitions.filter((directory) => path === undefined || directory.path === path);
-    if (named.length === 0) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the log directories`);
-    const usable = this.#directories.withRoomFor(topic, partition, named);
-    const open = usable.filter((directory) => !this.isCordoned(directory.path));
-    return (open.length > 0 ? open : usable).reduce((least, next) => (next.logs.size < least.logs.size ? next : least));
+  #chooseDataDir(topic: string, partition: number, path: string | undefined): DataDirectory {
+    const candidates = this.#directories.forPartitions.filter(
+      (directory) => path === undefined || directory.path === path,
+    );
+    if (candidates.length === 0) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the log directories`);
+    const usable = this.#directories.eligibleFor(topic, partition, candidates);
+    const uncordoned = usable.filter((directory) => !this.isCordoned(directory.path));
+    return (uncordoned.length > 0 ? uncordoned : usable).reduce((least, next) =>
+      next.logs.size < least.logs.size ? next : least,
+    );
   }
 
   /** Renames a log's directory for deletion and unregisters the log; false when there is no such log. */
   delete(topic: string, partition: number): boolean {
     const log = this.get(topic, partition);
-    if (log !== undefined) this.#retire(log, 'delete');
-    this.forgetLoss(`${topic}-${partition}`);
+    if (log !== undefined) this.#renameAndUnregister(log, 'delete');
+    this.clearDataLoss(`${topic}-${partition}`);
     return log !== undefined;
   }
 
@@ -369,16 +375,16 @@ export class LogManager {
    * Renames a log's directory to `…-stray` and unregisters the log. Its files are kept, but never loaded. Returns the
    * new path.
    */
-  setAside(log: PartitionLog): string {
-    return this.#retire(log, 'stray');
+  markStray(log: PartitionLog): string {
+    return this.#renameAndUnregister(log, 'stray');
   }
 
-  #retire(log: PartitionLog, kind: 'delete' | 'stray'): string {
-    this.cleaner.giveUp(log);
-    this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
-    const path = log.retireDirectory(kind, this.#directories.renames);
-    this.#forget(log);
-    this.damage.forget(log);
+  #renameAndUnregister(log: PartitionLog, kind: 'delete' | 'stray'): string {
+    this.cleaner.abortCleaning(log);
+    this.#runLoggingErrors(`ending the move of ${log.topicPartition}`, () => this.futureLogs.cancel(log));
+    const path = log.closeAndRenameDirectory(kind, this.#directories.renames);
+    this.#unregister(log);
+    this.damage.remove(log);
     return path;
   }
 
@@ -387,23 +393,23 @@ export class LogManager {
     const logs = this.#logsByTopic.get(topic);
     if (logs === undefined) return;
     const config = this.#options.configOf(topic);
-    for (const log of logs) this.#attempt(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
+    for (const log of logs) this.#runLoggingErrors(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
   }
 
   // ---- periodic work ----
 
   start(): void {
-    this.#upkeep.start();
+    this.#maintenance.start();
     if (this.#options.isCleanerEnabled !== false) this.cleaner.start();
   }
 
   #forEachDirectory(run: (directory: DataDirectory) => void): void {
     for (const directory of this.#directories.online)
-      this.#attempt(`checkpoint of ${directory.path}`, () => run(directory));
+      this.#runLoggingErrors(`checkpoint of ${directory.path}`, () => run(directory));
   }
 
   // Background work must continue after a disk error, because the next attempt may succeed.
-  #attempt(action: string, run: () => void): void {
+  #runLoggingErrors(action: string, run: () => void): void {
     try {
       run();
     } catch (error) {
@@ -423,11 +429,11 @@ export class LogManager {
 
   #stopTimers(): void {
     // The next start removes the files of an unfinished compaction.
-    this.#attempt('stopping the cleaner', () => this.cleaner.stop());
+    this.#runLoggingErrors('stopping the cleaner', () => this.cleaner.stop());
     this.#isClosed = true;
-    this.#syncs.stop();
+    this.#syncQueue.stop();
     this.#directories.renames.stop();
-    this.#upkeep.stop();
+    this.#maintenance.stop();
   }
 
   /** Flushes the logs concurrently, so that {@link close} need not flush them one by one. */
@@ -435,13 +441,13 @@ export class LogManager {
     this.#stopTimers();
     const { fileSystem, logger } = this.#environment;
     if (fileSystem.isEphemeral !== true)
-      await Promise.all(this.#directories.online.map((directory) => syncForStop(directory, logger)));
+      await Promise.all(this.#directories.online.map((directory) => flushForShutdown(directory, logger)));
   }
 
   /** Clean shutdown: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
   close(brokerEpoch: number): void {
     this.#stopTimers();
-    this.#writeLosses();
+    this.#persistDataLoss();
     this.damage.close();
     for (const directory of this.#directories.online) {
       try {
@@ -462,7 +468,8 @@ export class LogManager {
     this.damage.close();
     this.#stopTimers();
     for (const directory of this.#directories.online) {
-      for (const log of directory.logs.values()) this.#attempt(`closing ${log.topicPartition}`, () => log.close(false));
+      for (const log of directory.logs.values())
+        this.#runLoggingErrors(`closing ${log.topicPartition}`, () => log.close(false));
       directory.closeUncleanly();
     }
     this.#logs.clear();

@@ -14,7 +14,7 @@ export interface ReadLimits {
   readonly endOffset: number;
   readonly minOneMessage: boolean;
   /** True to add the start of the next batch, up to `maxBytes`, as Kafka's LogSegment.read does. */
-  readonly cutsLastBatch?: boolean | undefined;
+  readonly includesPartialBatch?: boolean | undefined;
   /** True when missing records count as compacted ones, so that readers do not wait for them. */
   readonly skipsMissing: boolean;
   /** Returns the buffer to read into, which may have been used before. */
@@ -22,13 +22,13 @@ export interface ReadLimits {
 }
 
 /** The file position at which a sequential reader's next read will start. */
-interface Place {
+interface CachedPosition {
   readonly offset: number;
   readonly segment: LogSegment;
   readonly position: number;
 }
 
-const MAX_PLACES = 32;
+const MAX_CACHED_POSITIONS = 32;
 const NO_CHUNKS: readonly Buffer[] = [];
 
 /** Thrown when a read hits a known damaged range. */
@@ -48,11 +48,11 @@ export function emptyRead(fetchOffset: number): ReadResult {
 
 /** Reads from segment files, and caches the positions at which sequential reads ended. */
 export class SegmentReader {
-  #places: Place[] = [];
+  #positionCache: CachedPosition[] = [];
 
   /** Clears the position cache. Must be called when the files have changed. */
   reset(): void {
-    this.#places = [];
+    this.#positionCache = [];
   }
 
   /**
@@ -64,33 +64,35 @@ export class SegmentReader {
       const segment = segments[i];
       if (segment === undefined) break;
       const position = this.#locate(segment, limits.fetchOffset);
-      refuseDamaged(segment, position, limits);
+      throwIfDamaged(segment, position, limits);
       if (position !== undefined) return this.#readAt(segment, position, limits);
     }
     return emptyRead(limits.fetchOffset);
   }
 
   /** Finds the batch that contains `offset`, in `segments[first]` or a later one, and caches its position. */
-  find(segments: readonly LogSegment[], first: number, offset: number): Place | undefined {
-    const known = this.#places.find((place) => place.offset === offset && place.position < place.segment.sizeBytes);
-    if (known !== undefined) return known;
+  find(segments: readonly LogSegment[], first: number, offset: number): CachedPosition | undefined {
+    const cached = this.#positionCache.find(
+      (entry) => entry.offset === offset && entry.position < entry.segment.sizeBytes,
+    );
+    if (cached !== undefined) return cached;
     for (let i = first; i < segments.length; i++) {
       const segment = segments[i];
       const position = segment?.findBatch(offset)?.position;
       if (segment === undefined || position === undefined) continue;
-      const place = { offset, segment, position };
-      this.#remember(place);
-      return place;
+      const entry = { offset, segment, position };
+      this.#cachePosition(entry);
+      return entry;
     }
     return undefined;
   }
 
   #locate(segment: LogSegment, offset: number): number | undefined {
-    const at = this.#places.findIndex((place) => place.offset === offset && place.segment === segment);
-    const place = this.#places[at];
-    if (place !== undefined && place.position < segment.sizeBytes) {
-      this.#places.splice(at, 1);
-      return place.position;
+    const at = this.#positionCache.findIndex((entry) => entry.offset === offset && entry.segment === segment);
+    const entry = this.#positionCache[at];
+    if (entry !== undefined && entry.position < segment.sizeBytes) {
+      this.#positionCache.splice(at, 1);
+      return entry.position;
     }
     return segment.findBatch(offset)?.position;
   }
@@ -98,14 +100,14 @@ export class SegmentReader {
   #readAt(segment: LogSegment, position: number, limits: ReadLimits): ReadResult {
     let available = segment.sizeBytes - position;
     // The header of a trailing partial batch is needed to check it against `endOffset`.
-    const wantedBytes = limits.maxBytes + (limits.cutsLastBatch === true ? batch.BATCH_HEADER_SIZE : 0);
+    const wantedBytes = limits.maxBytes + (limits.includesPartialBatch === true ? batch.BATCH_HEADER_SIZE : 0);
     const length = Math.min(Math.max(wantedBytes, batch.BATCH_HEADER_SIZE), available);
     let buffer = readBytes(segment, position, length, limits);
-    const goodBytes = countGoodBytes(segment, position, buffer, limits.fetchOffset);
-    if (goodBytes < available) {
-      refuseDamaged(segment, position, limits);
-      available = goodBytes;
-      buffer = buffer.subarray(0, goodBytes);
+    const validBytes = countValidBytes(segment, position, buffer, limits.fetchOffset);
+    if (validBytes < available) {
+      throwIfDamaged(segment, position, limits);
+      available = validBytes;
+      buffer = buffer.subarray(0, validBytes);
     }
     if (buffer.length < batch.BATCH_HEADER_SIZE) return emptyRead(limits.fetchOffset);
     const firstSize = batch.batchSizeBytes(buffer, 0);
@@ -116,7 +118,7 @@ export class SegmentReader {
     }
     const limitBytes = Math.min(buffer.length, Math.max(limits.maxBytes, firstSize));
     let at = 0;
-    let isCut = false;
+    let endsWithPartialBatch = false;
     let nextOffset = limits.fetchOffset;
     while (buffer.length - at >= batch.BATCH_HEADER_SIZE) {
       const size = batch.batchSizeBytes(buffer, at);
@@ -124,42 +126,42 @@ export class SegmentReader {
       const last = batch.lastOffset(buffer, at);
       if (last >= limits.endOffset) break;
       if (size > limitBytes - at) {
-        isCut = limits.cutsLastBatch === true;
+        endsWithPartialBatch = limits.includesPartialBatch === true;
         break;
       }
       at += size;
       nextOffset = last + 1;
     }
     if (at === 0) return emptyRead(limits.fetchOffset);
-    this.#remember({ offset: nextOffset, segment, position: position + at });
-    const sizeBytes = isCut ? limitBytes : at;
+    this.#cachePosition({ offset: nextOffset, segment, position: position + at });
+    const sizeBytes = endsWithPartialBatch ? limitBytes : at;
     const chunks = [sizeBytes === buffer.length ? buffer : buffer.subarray(0, sizeBytes)];
     return { chunks, sizeBytes, baseOffset: batch.baseOffset(buffer, 0), nextOffset };
   }
 
-  #remember(place: Place): void {
-    if (this.#places.length === MAX_PLACES) this.#places.shift();
-    this.#places.push(place);
+  #cachePosition(entry: CachedPosition): void {
+    if (this.#positionCache.length === MAX_CACHED_POSITIONS) this.#positionCache.shift();
+    this.#positionCache.push(entry);
   }
 }
 
 // Returns the number of bytes from `position` to the first damage. Checks the bytes in `buffer` if needed.
-function countGoodBytes(segment: LogSegment, position: number, buffer: Buffer, offset: number): number {
+function countValidBytes(segment: LogSegment, position: number, buffer: Buffer, offset: number): number {
   const { health } = segment;
   if (!health.isChecked(position, position + buffer.length)) {
     const scanner = segment.scan(position, 'headers', offset);
     scanner.borrow(buffer);
     while (scanner.next() && scanner.skipped.length === 0 && scanner.isNextLoaded);
   }
-  return (health.nextDamage(position) ?? segment.sizeBytes) - position;
+  return (health.nextDamagePosition(position) ?? segment.sizeBytes) - position;
 }
 
 // Throws if there is damage between the offset and the batch at `position`, because readers must not skip it. The offset
 // may be in a gap that compaction left before the damage.
-function refuseDamaged(segment: LogSegment, position: number | undefined, limits: ReadLimits): void {
-  if (segment.health.stretches.length === 0) return;
+function throwIfDamaged(segment: LogSegment, position: number | undefined, limits: ReadLimits): void {
+  if (segment.health.damagedRanges.length === 0) return;
   const { fetchOffset, skipsMissing } = limits;
-  const damage = segment.health.stretchBetween(fetchOffset, position ?? segment.sizeBytes);
+  const damage = segment.health.firstDamageBetween(fetchOffset, position ?? segment.sizeBytes);
   if (damage === undefined || (skipsMissing && damage.endPosition === damage.position)) return;
   throw new DamagedRecordError(Math.max(fetchOffset, damage.firstOffset), segment.path, damage.position);
 }
@@ -175,7 +177,7 @@ function readBytes(segment: LogSegment, position: number, length: number, { allo
 }
 
 /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset) that starts in `segments[first]`. */
-export function collectAborted(
+export function collectAbortedTransactions(
   segments: readonly LogSegment[],
   first: number,
   fetchOffset: number,

@@ -32,9 +32,9 @@ export class LogTrimmer {
 
   /** Moves the log start, and leaves the files to retention. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
   advanceLogStartOffset(offset: number): boolean {
-    if (!this.#moveStart(offset)) return false;
+    if (!this.#maybeIncrementLogStartOffset(offset)) return false;
     // The write comes last, because the start has moved even when it fails.
-    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
+    this.#core.withStorageErrors('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     return true;
   }
 
@@ -44,9 +44,9 @@ export class LogTrimmer {
    */
   deleteRecordsBefore(offset: number): boolean {
     const core = this.#core;
-    const hasMoved = this.#moveStart(offset);
+    const hasMoved = this.#maybeIncrementLogStartOffset(offset);
     if (hasMoved) core.onRecordsDeleted?.();
-    core.guarded('deleting records', () => {
+    core.withStorageErrors('deleting records', () => {
       // The sealed segments go first, because the steps after that may need their space.
       this.#discardSealed();
       try {
@@ -69,10 +69,10 @@ export class LogTrimmer {
     const count = segments.floorIndex(logStartOffset);
     if (count > 0) {
       this.#core.generation++;
-      this.#core.isChanged = true;
+      this.#core.isDirty = true;
       this.#core.reader.reset();
       this.#core.reportChange();
-      flusher.filesChanged();
+      flusher.markDirectoryDirty();
     }
     segments.discardFirst(count);
     if (count > 0) producers.removeSnapshotsBefore(segments.first.baseOffset);
@@ -87,7 +87,7 @@ export class LogTrimmer {
     this.#discardSealed();
   }
 
-  #moveStart(offset: number): boolean {
+  #maybeIncrementLogStartOffset(offset: number): boolean {
     if (offset > this.#core.highWatermark) {
       throw new KafkaError(
         'OFFSET_OUT_OF_RANGE',
@@ -96,12 +96,12 @@ export class LogTrimmer {
     }
     if (offset <= this.#core.logStartOffset) return false;
     this.#core.logStartOffset = offset;
-    this.#core.flusher.logStartMoved(offset);
+    this.#core.flusher.onLogStartAdvanced(offset);
     this.#core.reportChange();
     this.#core.producers.onLogStartOffset(offset);
-    this.#core.isChanged = true;
+    this.#core.isDirty = true;
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
-    this.#core.onStartMoved?.();
+    this.#core.onLogStartAdvanced?.();
     return true;
   }
 
@@ -109,9 +109,11 @@ export class LogTrimmer {
   truncateTo(offset: number): boolean {
     if (offset < 0)
       throw new RangeError(`cannot truncate ${this.#core.topicPartition} to the negative offset ${offset}`);
-    this.#core.makeFolder();
+    this.#core.ensureDirectory();
     if (offset >= this.#core.logEndOffset) {
-      this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromEnd(this.#core.logEndOffset));
+      this.#core.withStorageErrors('writing the leader epochs', () =>
+        this.#core.epochs.truncateFromEnd(this.#core.logEndOffset),
+      );
       return false;
     }
     if (this.#core.segments.first.baseOffset > offset) {
@@ -119,16 +121,16 @@ export class LogTrimmer {
       return true;
     }
     this.#core.onRewrite?.(offset);
-    const hadNone = this.#core.producers.isEmpty;
-    this.#core.guarded('truncating', () => {
+    const hadNoProducers = this.#core.producers.isEmpty;
+    this.#core.withStorageErrors('truncating', () => {
       this.#core.onRecordsReplaced?.(offset);
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
-      this.#core.retireSnapshots(removed);
+      this.#core.deleteProducerSnapshots(removed);
       this.#core.logEndOffset = endOffset;
       this.#core.epochs.truncateFromEnd(endOffset);
       this.#core.logStartOffset = Math.min(endOffset, this.#core.logStartOffset);
       this.#afterTruncation();
-      this.#rebuildProducers(hadNone);
+      this.#rebuildProducers(hadNoProducers);
       this.#core.flusher.syncTruncation(removed.length > 0);
     });
     // This also marks the replayed transactions as replicated.
@@ -138,8 +140,8 @@ export class LogTrimmer {
 
   /** Removes all records. The log starts again at `offset`. */
   truncateFullyAndStartAt(offset: number, logStartOffset = offset): void {
-    this.#core.makeFolder();
-    this.#core.guarded('truncating', () => {
+    this.#core.ensureDirectory();
+    this.#core.withStorageErrors('truncating', () => {
       this.#core.onRecordsReplaced?.(offset);
       this.#core.metadata.sync();
       this.#core.segments.replaceAll(offset, this.#core.config, this.#core.config.fileDeleteDelayMs);
@@ -154,22 +156,22 @@ export class LogTrimmer {
   }
 
   #afterTruncation(): void {
-    this.#core.forgetObsoleteDamage();
+    this.#core.clearObsoleteDamage();
     this.#core.generation++;
     const { recoveryPoint } = this.#core.flusher;
-    this.#core.flusher.truncated(this.#core.logEndOffset);
+    this.#core.flusher.onTruncate(this.#core.logEndOffset);
     this.#core.reportChange();
     if (this.#core.flusher.recoveryPoint < recoveryPoint) this.#core.onRecoveryPointLowered?.();
     this.#core.reader.reset();
-    this.#core.isChanged = true;
+    this.#core.isDirty = true;
   }
 
-  #rebuildProducers(hadNone: boolean): void {
+  #rebuildProducers(hadNoProducers: boolean): void {
     rebuildProducers(this.#core.segments.all, this.#core.producers, this.#core.replication, {
       logStartOffset: this.#core.logStartOffset,
       logEndOffset: this.#core.logEndOffset,
       nowMs: this.#core.environment.clock.nowMs(),
-      hadNone,
+      hadNoProducers,
     });
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
   }
@@ -186,7 +188,7 @@ export class LogTrimmer {
     if (count === 0) return 0;
     const nextStart = this.#core.segments.all[count]?.baseOffset ?? this.#core.logEndOffset;
     try {
-      this.#retireFirst(count, nextStart);
+      this.#deleteOldestSegments(count, nextStart);
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       this.deleteRecordsBefore(nextStart);
@@ -197,11 +199,11 @@ export class LogTrimmer {
     return count;
   }
 
-  #retireFirst(count: number, nextStart: number): void {
-    this.#core.guarded('deleting segments', () => {
+  #deleteOldestSegments(count: number, nextStart: number): void {
+    this.#core.withStorageErrors('deleting segments', () => {
       if (count === this.#core.segments.all.length) this.#core.rollAt(nextStart);
       this.advanceLogStartOffset(nextStart);
-      this.#core.retireSnapshots(this.#core.segments.removeFirst(count, this.#core.config.fileDeleteDelayMs));
+      this.#core.deleteProducerSnapshots(this.#core.segments.removeFirst(count, this.#core.config.fileDeleteDelayMs));
     });
   }
 }

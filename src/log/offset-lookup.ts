@@ -76,11 +76,11 @@ function findMaxTimestamp(segments: readonly LogSegment[]): TimestampAndOffset |
   return undefined;
 }
 
-function findRecord(buffer: Buffer, at: number, isWanted: () => boolean): TimestampAndOffset | undefined {
+function findRecord(buffer: Buffer, at: number, matches: () => boolean): TimestampAndOffset | undefined {
   cursor.open(buffer, at);
   try {
     while (cursor.next()) {
-      if (!isWanted()) continue;
+      if (!matches()) continue;
       const leaderEpoch = batch.partitionLeaderEpoch(buffer, at);
       return { timestamp: cursor.timestamp, offset: cursor.offset, leaderEpoch };
     }

@@ -56,7 +56,7 @@ export interface ReadResult {
 }
 
 /** A position in a log's files. */
-export interface LogPlace {
+export interface LogPosition {
   readonly segmentBaseOffset: number;
   /** The distance from the segment's start in bytes. */
   readonly position: number;
@@ -144,7 +144,7 @@ export interface OpenLogOptions {
    * Decides whether damaged bytes after the last complete batch may be truncated; default true. After false the files
    * stay as they are, and the log must not be appended to.
    */
-  readonly mayCutAt?: (endOffset: number) => boolean;
+  readonly mayTruncateAt?: (endOffset: number) => boolean;
   /** The current `producer.id.expiration.ms`; default 24 h. */
   readonly producerIdExpirationMs?: (() => number) | undefined;
   /** The current `transaction.partition.verification.enable`; default true. */

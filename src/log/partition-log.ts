@@ -5,10 +5,10 @@ import type { LogConfig } from '../configs/topic-configs.ts';
 import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
 import { retentionDueMs } from './cleaning/retention.ts';
 import type { DirectoryRenames } from './directories/directory-renames.ts';
-import { markedPath, removeLater } from './directories/retired-directory.ts';
+import { removeLater, suffixedLogDirPath } from './directories/retired-directory.ts';
 import { LogAppender } from './log-appender.ts';
 import type { LogCore } from './log-core.ts';
-import { collectAborted, DamagedRecordError, emptyRead } from './log-reader.ts';
+import { collectAbortedTransactions, DamagedRecordError, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
 import { lookUpOffset } from './offset-lookup.ts';
@@ -18,7 +18,7 @@ import type {
   AppendOptions,
   AppendResult,
   EpochAndOffset,
-  LogPlace,
+  LogPosition,
   OngoingTransaction,
   OpenLogOptions,
   ReadResult,
@@ -26,8 +26,8 @@ import type {
   VerificationGuard,
 } from './partition-log-types.ts';
 import type { DamageReport } from './recovery/damage-registry.ts';
-import { findHoles, findRemovedFiles } from './recovery/holes.ts';
-import type { DoubtfulRange, LogDamage } from './recovery/log-damage.ts';
+import { detectMissingRanges, findRemovedFiles } from './recovery/holes.ts';
+import type { InDoubtRange, LogDamage } from './recovery/log-damage.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { openLogCore } from './recovery/open-log.ts';
 
@@ -134,8 +134,8 @@ export class PartitionLog {
   }
 
   /** The offsets at which read_committed fetches fail. */
-  get doubtfulRanges(): readonly DoubtfulRange[] {
-    return this.#repairer.doubtfulRanges;
+  get inDoubtRanges(): readonly InDoubtRange[] {
+    return this.#repairer.inDoubtRanges;
   }
 
   findRemovedFiles(): DamageReport | undefined {
@@ -143,8 +143,9 @@ export class PartitionLog {
   }
 
   /** Looks for lost records between the segments. Must be called when the topic's config is known. */
-  findHoles(cleanedOffset = 0): void {
-    if (this.hasSealedSegments) this.#core.guarded('reading', () => findHoles(this.#core, cleanedOffset));
+  detectMissingRanges(cleanedOffset = 0): void {
+    if (this.hasSealedSegments)
+      this.#core.withStorageErrors('reading', () => detectMissingRanges(this.#core, cleanedOffset));
   }
 
   /**
@@ -167,7 +168,7 @@ export class PartitionLog {
 
   /** Re-arms the change listener. Must be called whenever the log is removed from a list of changed logs. */
   watchChanges(): void {
-    this.#core.isWatched = true;
+    this.#core.reportsNextChange = true;
   }
 
   get isClosed(): boolean {
@@ -175,8 +176,8 @@ export class PartitionLog {
   }
 
   /** Sets a listener for increments of the log start offset, which retention can cause at any time. */
-  set onStartMoved(listener: (() => void) | undefined) {
-    this.#core.onStartMoved = listener;
+  set onLogStartAdvanced(listener: (() => void) | undefined) {
+    this.#core.onLogStartAdvanced = listener;
   }
 
   updateConfig(config: LogConfig): void {
@@ -184,13 +185,13 @@ export class PartitionLog {
   }
 
   /** Tells whether the log belongs to this topic; undefined when it has had records and their topic is no longer known. */
-  isOf(topicId: Uuid): boolean | undefined {
-    return this.#core.guarded('reading partition.metadata', () => this.#core.metadata.isOf(topicId));
+  belongsTo(topicId: Uuid): boolean | undefined {
+    return this.#core.withStorageErrors('reading partition.metadata', () => this.#core.metadata.belongsTo(topicId));
   }
 
   /** Throws INCONSISTENT_TOPIC_ID when the records belong to another topic, KAFKA_STORAGE_ERROR when their topic is unknown. */
   assignTopicId(topicId: Uuid): void {
-    this.#core.guarded('writing partition.metadata', () => this.#core.metadata.assign(topicId));
+    this.#core.withStorageErrors('writing partition.metadata', () => this.#core.metadata.assign(topicId));
   }
 
   // ---- appending ----
@@ -218,7 +219,7 @@ export class PartitionLog {
   /**
    * Reads whole batches from the one that contains `fetchOffset`, up to `maxBytes` and below `maxOffset` (high watermark,
    * last stable offset or log end). With `minOneMessage` the first batch is returned even if it is larger. `allocate`
-   * returns the buffer to read into. With `cutsLastBatch` the start of a batch that does not fit fills up `maxBytes`.
+   * returns the buffer to read into. With `includesPartialBatch` the start of a batch that does not fit fills up `maxBytes`.
    * Throws OFFSET_OUT_OF_RANGE when `fetchOffset` is not within the log.
    */
   read(
@@ -227,7 +228,7 @@ export class PartitionLog {
     maxOffset: number,
     minOneMessage: boolean,
     allocate?: (sizeBytes: number) => Buffer,
-    cutsLastBatch = false,
+    includesPartialBatch = false,
   ): ReadResult {
     if (fetchOffset < this.logStartOffset || fetchOffset > this.logEndOffset) throw this.#core.outOfRange(fetchOffset);
     const endOffset = Math.min(maxOffset, this.#core.logEndOffset);
@@ -239,10 +240,10 @@ export class PartitionLog {
       endOffset,
       minOneMessage,
       allocate,
-      cutsLastBatch,
+      includesPartialBatch,
       skipsMissing: this.#core.config.cleanupPolicy.includes('compact'),
     };
-    return this.#core.guarded('reading', () =>
+    return this.#core.withStorageErrors('reading', () =>
       this.#core.reader.read(this.#core.segments.all, this.#core.segments.floorIndex(fetchOffset), limits),
     );
   }
@@ -263,27 +264,27 @@ export class PartitionLog {
    * Finds the start of the batch that contains `offset`, or the end of the log when there is none. Needs no disk access
    * for the end of the log or for a cached position.
    */
-  placeOf(offset: number): LogPlace {
+  positionOf(offset: number): LogPosition {
     const { segments, reader, logEndOffset } = this.#core;
     const found =
       offset >= logEndOffset
         ? undefined
-        : this.#core.guarded('reading', () => reader.find(segments.all, segments.floorIndex(offset), offset));
+        : this.#core.withStorageErrors('reading', () => reader.find(segments.all, segments.floorIndex(offset), offset));
     if (found !== undefined) return { segmentBaseOffset: found.segment.baseOffset, position: found.position };
     return { segmentBaseOffset: segments.active.baseOffset, position: segments.active.sizeBytes };
   }
 
   /** The limit for a read_committed read of `maxBytes`. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
-  stableEndFrom(fetchOffset: number, maxBytes = 1024 * 1024): number {
-    return this.#repairer.stableEndFrom(fetchOffset, maxBytes);
+  readCommittedEndOffset(fetchOffset: number, maxBytes = 1024 * 1024): number {
+    return this.#repairer.readCommittedEndOffset(fetchOffset, maxBytes);
   }
 
   /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset). */
   abortedTransactions(fetchOffset: number, upperBoundOffset: number): AbortedTransaction[] {
     this.#repairer.outcomes.check(fetchOffset, 0);
     const first = this.#core.segments.floorIndex(fetchOffset);
-    return this.#core.guarded('reading the transaction index', () =>
-      collectAborted(this.#core.segments.all, first, fetchOffset, upperBoundOffset),
+    return this.#core.withStorageErrors('reading the transaction index', () =>
+      collectAbortedTransactions(this.#core.segments.all, first, fetchOffset, upperBoundOffset),
     );
   }
 
@@ -291,7 +292,7 @@ export class PartitionLog {
   offsetForTimestamp(timestamp: number): TimestampAndOffset | undefined {
     const { segments, epochs, logStartOffset, logEndOffset } = this.#core;
     const source = { segments: segments.all, epochs, logStartOffset, logEndOffset };
-    return this.#core.guarded('looking up an offset', () => lookUpOffset(source, timestamp));
+    return this.#core.withStorageErrors('looking up an offset', () => lookUpOffset(source, timestamp));
   }
 
   // ---- epochs ----
@@ -354,18 +355,18 @@ export class PartitionLog {
 
   /** Starts a new segment at the log end. Does nothing when the active one is empty. */
   roll(): void {
-    this.#core.guarded('rolling', () => this.#core.rollAt(this.#core.logEndOffset));
+    this.#core.withStorageErrors('rolling', () => this.#core.rollAt(this.#core.logEndOffset));
   }
 
   /** Syncs everything up to the log end before it returns. */
   flush(): void {
-    this.#core.guarded('flushing', () => this.#core.flusher.flush(this.#core.logEndOffset));
+    this.#core.withStorageErrors('flushing', () => this.#core.flusher.flush(this.#core.logEndOffset));
   }
 
   /** Syncs the leader epochs to the disk, now and after each change. */
-  keepEpochsOnDisk(): void {
-    this.#core.makeFolder();
-    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.keepOnDisk());
+  enableEpochFsync(): void {
+    this.#core.ensureDirectory();
+    this.#core.withStorageErrors('writing the leader epochs', () => this.#core.epochs.enableFsync());
   }
 
   /** Syncs everything before `endOffset` (default: the log end) without blocking the event loop. */
@@ -390,11 +391,11 @@ export class PartitionLog {
     producerEpoch: number,
     supportsEpochBump: boolean,
   ): VerificationGuard | undefined {
-    const known = this.#core.producers.get(producerId);
-    if (known !== undefined && producerEpoch < known.producerEpoch) {
+    const entry = this.#core.producers.get(producerId);
+    if (entry !== undefined && producerEpoch < entry.producerEpoch) {
       throw new KafkaError(
         'INVALID_PRODUCER_EPOCH',
-        `Epoch of producer ${producerId} is ${producerEpoch}, which is smaller than the last seen epoch ${known.producerEpoch}`,
+        `Epoch of producer ${producerId} is ${producerEpoch}, which is smaller than the last seen epoch ${entry.producerEpoch}`,
       );
     }
     if (this.hasOngoingTransaction(producerId, producerEpoch)) return undefined;
@@ -413,8 +414,8 @@ export class PartitionLog {
   }
 
   /** Makes read_committed fetches fail within a transaction whose outcome is lost. */
-  markUndecided({ producerId, firstOffset, nextOffset }: OngoingTransaction): void {
-    this.#core.markUndecided(producerId, firstOffset, nextOffset);
+  markUnknownOutcome({ producerId, firstOffset, nextOffset }: OngoingTransaction): void {
+    this.#core.markUnknownOutcome(producerId, firstOffset, nextOffset);
   }
 
   activeProducers(): ActiveProducer[] {
@@ -432,22 +433,22 @@ export class PartitionLog {
    * Writes the indexes for a clean shutdown. Returns true when the log has records that {@link flushForShutdown} must
    * flush.
    */
-  sealForStop(): boolean {
-    if (this.isClosed || !this.#core.isChanged) return false;
-    this.#core.guarded('closing', () => this.#core.segments.active.seal());
+  sealForShutdown(): boolean {
+    if (this.isClosed || !this.#core.isDirty) return false;
+    this.#core.withStorageErrors('closing', () => this.#core.segments.active.seal());
     return this.logEndOffset > this.recoveryPoint;
   }
 
-  syncForStop(done: (error: Error | undefined) => void): void {
+  flushForShutdown(done: (error: Error | undefined) => void): void {
     this.#core.flusher.flushInBackground(this.logEndOffset, () => this.logEndOffset, done, true);
   }
 
   /** Closes the files. With `isClean` it first syncs the log and writes the indexes and the producer snapshot. */
   close(isClean = true): void {
     if (this.#core.isClosed) return;
-    this.#core.guarded('closing', () => {
+    this.#core.withStorageErrors('closing', () => {
       if (isClean) this.#core.writeState(this.recoveryPoint);
-      for (const segment of this.#core.segments.all) segment.giveUp();
+      for (const segment of this.#core.segments.all) segment.close();
     });
     this.#core.isClosed = true;
     this.#core.flusher.close();
@@ -457,13 +458,13 @@ export class PartitionLog {
    * Closes the log and renames its directory, so that the next start does not load it. A `…-delete` directory is removed after
    * `file.delete.delay.ms`. Returns the new path.
    */
-  retireDirectory(kind: 'delete' | 'stray', renames: DirectoryRenames): string {
-    const { environment, directory: former, config } = this.#core;
-    const directory = markedPath(environment, dirname(former), this, kind);
-    this.#core.guarded(`renaming the directory to ${directory}`, () => {
+  closeAndRenameDirectory(kind: 'delete' | 'stray', renames: DirectoryRenames): string {
+    const { environment, directory: oldDirectory, config } = this.#core;
+    const directory = suffixedLogDirPath(environment, dirname(oldDirectory), this, kind);
+    this.#core.withStorageErrors(`renaming the directory to ${directory}`, () => {
       this.close(kind !== 'delete');
       if (!this.#core.hasDirectory) return;
-      renames.rename(this.topicPartition, former, directory, () => {
+      renames.rename(this.topicPartition, oldDirectory, directory, () => {
         this.#core.moveTo(directory);
         if (kind === 'delete') removeLater(environment, directory, config.fileDeleteDelayMs);
       });
@@ -472,7 +473,7 @@ export class PartitionLog {
   }
 
   copyTo(directory: string): LogCopy {
-    this.#core.makeFolder();
-    return this.#core.guarded(`creating ${directory}`, () => new LogCopy(this.#core, directory));
+    this.#core.ensureDirectory();
+    return this.#core.withStorageErrors(`creating ${directory}`, () => new LogCopy(this.#core, directory));
   }
 }

@@ -59,7 +59,7 @@ export class MetadataImage {
   #topicsById = new Map<Uuid, MutableTopic>();
   #partitionCount = 0;
   /** Topic id -> the number of its partitions that their preferred replica does not lead, if there are any. */
-  #unsettled = new Map<Uuid, number>();
+  #imbalancedCounts = new Map<Uuid, number>();
   /** The names of all topics by {@link similarNameKey}; made when it is first needed. */
   #similarNames: Map<string, readonly string[]> | undefined;
   #brokers = new Map<number, BrokerRegistration>();
@@ -84,20 +84,20 @@ export class MetadataImage {
   }
 
   /** The topics with a partition that has no leader, or another leader than its preferred replica. */
-  *unsettledTopics(): IterableIterator<TopicImage> {
-    for (const id of this.#unsettled.keys()) yield this.#topicOrThrow(id);
+  *imbalancedTopics(): IterableIterator<TopicImage> {
+    for (const id of this.#imbalancedCounts.keys()) yield this.#topicOrThrow(id);
   }
 
   /** The names of the topics that differ from `name` at most in letter case, periods and underscores. */
   similarNames(name: string): readonly string[] {
     if (this.#similarNames === undefined) {
       this.#similarNames = new Map();
-      for (const known of this.#topicsByName.keys()) this.#noteName(known, true);
+      for (const topicName of this.#topicsByName.keys()) this.#updateSimilarNames(topicName, true);
     }
     return this.#similarNames.get(similarNameKey(name)) ?? [];
   }
 
-  #noteName(name: string, exists: boolean): void {
+  #updateSimilarNames(name: string, exists: boolean): void {
     if (this.#similarNames === undefined) return;
     const others = this.similarNames(name).filter((other) => other !== name);
     const names = exists ? [...others, name] : others;
@@ -170,12 +170,12 @@ export class MetadataImage {
   /** An independent copy. */
   clone(): MetadataImage {
     const copy = new MetadataImage();
-    copy.become(this);
+    copy.copyFrom(this);
     return copy;
   }
 
   /** Takes over the state of another image. The other image must not be used afterwards, unless it was cloned before. */
-  become(other: MetadataImage): void {
+  copyFrom(other: MetadataImage): void {
     this.#topicsById = new Map();
     this.#topicsByName = new Map();
     for (const topic of other.#topicsById.values()) {
@@ -184,7 +184,7 @@ export class MetadataImage {
       this.#topicsByName.set(topic.name, copy);
     }
     this.#partitionCount = other.#partitionCount;
-    this.#unsettled = new Map(other.#unsettled);
+    this.#imbalancedCounts = new Map(other.#imbalancedCounts);
     this.#similarNames = undefined;
     this.#brokers = new Map(other.#brokers);
     this.#controllers = new Map(other.#controllers);
@@ -262,7 +262,7 @@ export class MetadataImage {
     const topic: MutableTopic = { name: record.name, id: record.topicId, partitions: [] };
     this.#topicsByName.set(topic.name, topic);
     this.#topicsById.set(topic.id, topic);
-    this.#noteName(topic.name, true);
+    this.#updateSimilarNames(topic.name, true);
     changes.topicCreated(topic.id);
   }
 
@@ -292,20 +292,20 @@ export class MetadataImage {
   }
 
   #setPartition(topic: MutableTopic, index: number, partition: PartitionRegistration): void {
-    const change = Number(isUnsettled(partition)) - Number(isUnsettled(topic.partitions[index]));
+    const change = Number(isImbalanced(partition)) - Number(isImbalanced(topic.partitions[index]));
     topic.partitions[index] = partition;
     if (change === 0) return;
-    const count = (this.#unsettled.get(topic.id) ?? 0) + change;
-    if (count === 0) this.#unsettled.delete(topic.id);
-    else this.#unsettled.set(topic.id, count);
+    const count = (this.#imbalancedCounts.get(topic.id) ?? 0) + change;
+    if (count === 0) this.#imbalancedCounts.delete(topic.id);
+    else this.#imbalancedCounts.set(topic.id, count);
   }
 
   #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, changes: MetadataChanges): void {
     const topic = this.#topicOrThrow(record.topicId);
     this.#topicsById.delete(topic.id);
     this.#topicsByName.delete(topic.name);
-    this.#noteName(topic.name, false);
-    this.#unsettled.delete(topic.id);
+    this.#updateSimilarNames(topic.name, false);
+    this.#imbalancedCounts.delete(topic.id);
     this.#partitionCount -= topic.partitions.length;
     if (this.#configs.get(RESOURCE_TOPIC)?.delete(topic.name)) changes.configChanged(RESOURCE_TOPIC, topic.name);
     changes.topicDeleted(topic);
@@ -397,7 +397,7 @@ export class MetadataImage {
   }
 }
 
-function isUnsettled(partition: PartitionRegistration | undefined): boolean {
+function isImbalanced(partition: PartitionRegistration | undefined): boolean {
   return partition !== undefined && partition.leader !== partition.replicas[0];
 }
 

@@ -24,7 +24,7 @@ export class MetadataLoader {
   /** The state of the committed log. It is always the same object. */
   readonly image = new MetadataImage();
   readonly #publishers: MetadataPublisher[] = [];
-  #withheld: MetadataRecord[] | undefined;
+  #transactionRecords: MetadataRecord[] | undefined;
   #lastAppliedOffset = -1;
   #lastAppliedEpoch = -1;
 
@@ -39,7 +39,7 @@ export class MetadataLoader {
 
   /** True while a transaction is open. No snapshot can be taken then. */
   get isInTransaction(): boolean {
-    return this.#withheld !== undefined;
+    return this.#transactionRecords !== undefined;
   }
 
   /** Publishers are called in the order in which they were added. */
@@ -73,8 +73,8 @@ export class MetadataLoader {
     const next = new MetadataImage();
     for (const value of values) next.apply(decodeMetadataRecord(value));
     const changes = changesBetween(this.image, next);
-    this.image.become(next);
-    this.#withheld = undefined;
+    this.image.copyFrom(next);
+    this.#transactionRecords = undefined;
     this.#lastAppliedOffset = endOffset - 1;
     this.#lastAppliedEpoch = epoch;
     this.#publish(changes);
@@ -82,27 +82,28 @@ export class MetadataLoader {
 
   /** The record values for a snapshot of the current image. Throws Error while a transaction is open. */
   snapshotValues(): Buffer[] {
-    if (this.#withheld !== undefined) throw new Error('a snapshot cannot be taken while a transaction is open');
+    if (this.#transactionRecords !== undefined)
+      throw new Error('a snapshot cannot be taken while a transaction is open');
     return this.image.toRecords().map(encodeMetadataRecord);
   }
 
   #handleRecord(record: MetadataRecord, changes: MetadataChanges): void {
     switch (record.type) {
       case 'BeginTransactionRecord':
-        if (this.#withheld !== undefined) throw misplaced(record);
-        this.#withheld = [];
+        if (this.#transactionRecords !== undefined) throw unexpectedRecordError(record);
+        this.#transactionRecords = [];
         return;
       case 'EndTransactionRecord':
-        if (this.#withheld === undefined) throw misplaced(record);
-        for (const withheld of this.#withheld) this.image.apply(withheld, changes);
-        this.#withheld = undefined;
+        if (this.#transactionRecords === undefined) throw unexpectedRecordError(record);
+        for (const buffered of this.#transactionRecords) this.image.apply(buffered, changes);
+        this.#transactionRecords = undefined;
         return;
       case 'AbortTransactionRecord':
-        if (this.#withheld === undefined) throw misplaced(record);
-        this.#withheld = undefined;
+        if (this.#transactionRecords === undefined) throw unexpectedRecordError(record);
+        this.#transactionRecords = undefined;
         return;
       default:
-        if (this.#withheld !== undefined) this.#withheld.push(record);
+        if (this.#transactionRecords !== undefined) this.#transactionRecords.push(record);
         else this.image.apply(record, changes);
     }
   }
@@ -112,6 +113,6 @@ export class MetadataLoader {
   }
 }
 
-function misplaced(record: MetadataRecord): KafkaError {
+function unexpectedRecordError(record: MetadataRecord): KafkaError {
   return new KafkaError('UNKNOWN_SERVER_ERROR', `a ${record.type} is at a place where it is not allowed`);
 }

@@ -82,8 +82,8 @@ export function decodeMetadataRecord(value: Buffer): MetadataRecord {
   const reader = new Reader(value);
   const frameVersion = reader.uvarint();
   if (frameVersion !== FRAME_VERSION) {
-    const why = `due to unknown frame version ${frameVersion}(only frame version ${FRAME_VERSION} is supported)`;
-    throw new KafkaError('UNSUPPORTED_VERSION', `Could not deserialize metadata record ${why}`);
+    const reason = `due to unknown frame version ${frameVersion}(only frame version ${FRAME_VERSION} is supported)`;
+    throw new KafkaError('UNSUPPORTED_VERSION', `Could not deserialize metadata record ${reason}`);
   }
   const key = reader.uvarint();
   const version = reader.uvarint();
@@ -108,7 +108,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Buffer {
   writer.uvarint(schema.apiKey);
   writer.uvarint(record.version);
   schema.encode(writer, record.version, record.body as InputFields<Fields>);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** Creates a record. Missing fields get their defaults. record-versions.ts tells which `version` to write. */
@@ -118,9 +118,9 @@ export function metadataRecord<T extends MetadataRecordType>(
   version = 0,
 ): MetadataRecordOf<T> {
   const body = { ...defaultsOf(type) };
-  const given = input as Record<string, unknown>;
-  for (const name in given) {
-    const value = given[name];
+  const inputFields = input as Record<string, unknown>;
+  for (const name in inputFields) {
+    const value = inputFields[name];
     if (value !== undefined) body[name] = value;
   }
   return { type, version, body: body as MetadataRecordBody<T> };

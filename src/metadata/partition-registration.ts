@@ -44,23 +44,23 @@ const FIRST_VERSION_WITH_DIRECTORIES = 1;
 const FIRST_VERSION_WITH_ELR = 2;
 
 const NONE: readonly never[] = [];
-const MAX_SHARED_LISTS = 20_000;
-const sharedLists = new Map<string, readonly (number | string)[]>();
+const MAX_INTERNED_LISTS = 20_000;
+const internedLists = new Map<string, readonly (number | string)[]>();
 
 // Decoding creates a new array each time, but a cluster has only few different replica lists.
-function shared<T extends number | string>(list: readonly T[] | null): readonly T[] {
+function intern<T extends number | string>(list: readonly T[] | null): readonly T[] {
   if (list === null || list.length === 0) return NONE;
   const key = list.join();
-  const known = sharedLists.get(key);
-  if (known !== undefined && typeof known[0] === typeof list[0]) return known as readonly T[];
-  if (sharedLists.size >= MAX_SHARED_LISTS) sharedLists.clear();
-  sharedLists.set(key, list);
+  const interned = internedLists.get(key);
+  if (interned !== undefined && typeof interned[0] === typeof list[0]) return interned as readonly T[];
+  if (internedLists.size >= MAX_INTERNED_LISTS) internedLists.clear();
+  internedLists.set(key, list);
   return list;
 }
 
 function checkedDirectories(directories: readonly Uuid[] | null, replicaCount: number): readonly Uuid[] {
   if (directories === null || directories.length === 0) {
-    return shared(new Array<Uuid>(replicaCount).fill(MIGRATING_DIRECTORY));
+    return intern(new Array<Uuid>(replicaCount).fill(MIGRATING_DIRECTORY));
   }
   if (directories.length !== replicaCount) {
     throw new KafkaError(
@@ -68,19 +68,19 @@ function checkedDirectories(directories: readonly Uuid[] | null, replicaCount: n
       `a partition record has ${replicaCount} replicas but ${directories.length} directories`,
     );
   }
-  return shared(directories);
+  return intern(directories);
 }
 
 /** The partition that a PartitionRecord creates. */
 export function partitionFromRecord(record: MetadataRecordBody<'PartitionRecord'>): PartitionRegistration {
   return {
-    replicas: shared(record.replicas),
+    replicas: intern(record.replicas),
     directories: checkedDirectories(record.directories, record.replicas.length),
-    isr: shared(record.isr),
-    removingReplicas: shared(record.removingReplicas),
-    addingReplicas: shared(record.addingReplicas),
-    elr: shared(record.eligibleLeaderReplicas),
-    lastKnownElr: shared(record.lastKnownElr),
+    isr: intern(record.isr),
+    removingReplicas: intern(record.removingReplicas),
+    addingReplicas: intern(record.addingReplicas),
+    elr: intern(record.eligibleLeaderReplicas),
+    lastKnownElr: intern(record.lastKnownElr),
     leader: record.leader,
     leaderRecoveryState: record.leaderRecoveryState,
     leaderEpoch: record.leaderEpoch,
@@ -96,19 +96,19 @@ export function changedPartition(
   previous: PartitionRegistration,
   change: MetadataRecordBody<'PartitionChangeRecord'>,
 ): PartitionRegistration {
-  const namesLeader = change.leader !== NO_LEADER_CHANGE;
-  const replicas = change.replicas === null ? previous.replicas : shared(change.replicas);
+  const setsLeader = change.leader !== NO_LEADER_CHANGE;
+  const replicas = change.replicas === null ? previous.replicas : intern(change.replicas);
   return {
     replicas,
     directories: checkedDirectories(change.directories ?? previous.directories, replicas.length),
-    isr: change.isr === null ? previous.isr : shared(change.isr),
-    removingReplicas: change.removingReplicas === null ? previous.removingReplicas : shared(change.removingReplicas),
-    addingReplicas: change.addingReplicas === null ? previous.addingReplicas : shared(change.addingReplicas),
-    elr: change.eligibleLeaderReplicas === null ? previous.elr : shared(change.eligibleLeaderReplicas),
-    lastKnownElr: change.lastKnownElr === null ? previous.lastKnownElr : shared(change.lastKnownElr),
-    leader: namesLeader ? change.leader : previous.leader,
+    isr: change.isr === null ? previous.isr : intern(change.isr),
+    removingReplicas: change.removingReplicas === null ? previous.removingReplicas : intern(change.removingReplicas),
+    addingReplicas: change.addingReplicas === null ? previous.addingReplicas : intern(change.addingReplicas),
+    elr: change.eligibleLeaderReplicas === null ? previous.elr : intern(change.eligibleLeaderReplicas),
+    lastKnownElr: change.lastKnownElr === null ? previous.lastKnownElr : intern(change.lastKnownElr),
+    leader: setsLeader ? change.leader : previous.leader,
     leaderRecoveryState: change.leaderRecoveryState < 0 ? previous.leaderRecoveryState : change.leaderRecoveryState,
-    leaderEpoch: namesLeader ? previous.leaderEpoch + 1 : previous.leaderEpoch,
+    leaderEpoch: setsLeader ? previous.leaderEpoch + 1 : previous.leaderEpoch,
     partitionEpoch: previous.partitionEpoch + 1,
   };
 }

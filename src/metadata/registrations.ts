@@ -125,8 +125,11 @@ export function changedBroker(
 /** Returns the broker. Throws KafkaError UNKNOWN_SERVER_ERROR when it is not registered with this epoch. */
 export function checkEpoch(broker: BrokerRegistration | undefined, id: number, epoch: number): BrokerRegistration {
   if (broker === undefined || broker.epoch !== epoch) {
-    const known = broker === undefined ? 'is not registered' : `has epoch ${broker.epoch}`;
-    throw new KafkaError('UNKNOWN_SERVER_ERROR', `a record changes broker ${id} with epoch ${epoch}, which ${known}`);
+    const actualState = broker === undefined ? 'is not registered' : `has epoch ${broker.epoch}`;
+    throw new KafkaError(
+      'UNKNOWN_SERVER_ERROR',
+      `a record changes broker ${id} with epoch ${epoch}, which ${actualState}`,
+    );
   }
   return broker;
 }

@@ -99,7 +99,7 @@ export class SecurityImage {
         this.#applyQuota(record.body);
         return 'clientQuotas';
       case 'UserScramCredentialRecord':
-        this.#scramCredentials.set(scramKey(record.body.name, record.body.mechanism), ownBytes(record.body));
+        this.#scramCredentials.set(scramKey(record.body.name, record.body.mechanism), copyBuffers(record.body));
         return 'scramCredentials';
       case 'RemoveUserScramCredentialRecord':
         this.#scramCredentials.delete(scramKey(record.body.name, record.body.mechanism));
@@ -166,7 +166,7 @@ function scramKey(user: string, mechanism: number): string {
 }
 
 // Decoded bytes are views into the received frame. The copies let the frame be freed while the credential is kept.
-function ownBytes(credential: ScramCredential): ScramCredential {
+function copyBuffers(credential: ScramCredential): ScramCredential {
   return {
     ...credential,
     salt: Buffer.from(credential.salt),

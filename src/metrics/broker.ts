@@ -33,20 +33,25 @@ export function writeTraffic(exposition: Exposition, traffic: BrokerView['traffi
 
 /** Returns the reason why a broker does not serve its clients as it should; undefined when it does. */
 export function unhealthyReason({ node, metadata, quorum, onlineDataDirs }: BrokerView): string | undefined {
-  const us = metadata.brokers.get(node.nodeId);
+  const registration = metadata.brokers.get(node.nodeId);
   const offline = node.logDirs.filter((directory) => !onlineDataDirs().includes(directory));
   if (offline.length > 0) return `the data directory ${offline.join(', ')} has failed`;
   if (!quorum().hasLeader) return 'the cluster has no active controller';
-  if (us === undefined) return 'the broker is not registered';
-  if (us.inControlledShutdown) return 'the broker is stopping';
-  if (us.fenced) return 'the controller has fenced the broker, because its heartbeats did not arrive';
+  if (registration === undefined) return 'the broker is not registered';
+  if (registration.inControlledShutdown) return 'the broker is stopping';
+  if (registration.fenced) return 'the controller has fenced the broker, because its heartbeats did not arrive';
   return undefined;
 }
 
 /** The state of this broker and its disks. */
 export function writeBroker(exposition: Exposition, { node, metadata, onlineDataDirs }: BrokerView): void {
-  const us = metadata.brokers.get(node.nodeId);
-  const state = us === undefined || us.fenced ? STARTING : us.inControlledShutdown ? CONTROLLED_SHUTDOWN : RUNNING;
+  const registration = metadata.brokers.get(node.nodeId);
+  const state =
+    registration === undefined || registration.fenced
+      ? STARTING
+      : registration.inControlledShutdown
+        ? CONTROLLED_SHUTDOWN
+        : RUNNING;
   exposition.gauge('kafka_server_kafkaserver_brokerstate', '3 while the broker serves clients').add(state);
   exposition
     .gauge('kafka_log_logmanager_offlinelogdirectorycount', 'Offline log directories')
@@ -67,16 +72,16 @@ export function reportsForCluster({ node, metadata, quorum }: BrokerView): boole
 export function writeCluster(
   exposition: Exposition,
   { node, metadata: image, quorum }: BrokerView,
-  isForCluster: boolean,
+  isClusterReporter: boolean,
   uncleanElections: number,
 ): void {
-  const us = image.brokers.get(node.nodeId)?.listeners[0];
-  if (us !== undefined) {
+  const registration = image.brokers.get(node.nodeId)?.listeners[0];
+  if (registration !== undefined) {
     exposition
       .gauge('kafka_broker_info', 'The address of a broker')
-      .add(1, labelsOf({ id: node.nodeId, address: `${us.host}:${us.port}` }));
+      .add(1, labelsOf({ id: node.nodeId, address: `${registration.host}:${registration.port}` }));
   }
-  if (!isForCluster) return;
+  if (!isClusterReporter) return;
   let offline = 0;
   let imbalanced = 0;
   for (const { partitions } of image.topics()) {

@@ -1,12 +1,12 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
-import type { Slices } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/slices.ts';
 import type { ReportingClient } from '../broker/broker-view.ts';
 import { type Exposition, labelsOf, type MetricFamily } from './exposition.ts';
 
 const HELP = 'A metric that clients have sent (KIP-714).';
 
 /** Makes a name that Prometheus accepts. */
-function plainName(name: string): string {
+function sanitizeName(name: string): string {
   return name.replaceAll(/\W/g, '_').replace(/^(?![a-zA-Z])/, 'x');
 }
 
@@ -14,23 +14,23 @@ function plainName(name: string): string {
 export async function writeClients(
   exposition: Exposition,
   clients: readonly ReportingClient[],
-  slices: Slices,
+  timeSlicer: TimeSlicer,
 ): Promise<void> {
   const families = new Map<string, MetricFamily>();
   for (const { id, attributes: client, points } of clients) {
-    const own = [
+    const clientLabels = [
       ['client_id', client.get('client_id') ?? ''],
       ['client_instance_id', id],
     ];
     for (const { name, kind, attributes, value } of [...points.values()]) {
       if (!Number.isFinite(value)) continue;
-      const fullName = `kafka_client_${plainName(name.replace(/^org\.apache\.kafka\./, ''))}`;
+      const fullName = `kafka_client_${sanitizeName(name.replace(/^org\.apache\.kafka\./, ''))}`;
       const family = getOrInsert(families, fullName, () =>
         kind === 'gauge' ? exposition.gauge(fullName, HELP) : exposition.counter(fullName, HELP),
       );
-      const labels = attributes.map(([key, text]) => [plainName(key), text]);
-      family.add(value, labelsOf(Object.fromEntries([...labels, ...own])));
-      if (slices.isOver) await slices.rest();
+      const labels = attributes.map(([key, text]) => [sanitizeName(key), text]);
+      family.add(value, labelsOf(Object.fromEntries([...labels, ...clientLabels])));
+      if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
     }
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import { within } from '../base/waiting/deadline.ts';
-import type { Slices } from '../base/waiting/slices.ts';
+import { withTimeout } from '../base/waiting/deadline.ts';
+import type { TimeSlicer } from '../base/waiting/slices.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
@@ -12,7 +12,7 @@ import { nameText } from '../inspect/words.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
 /** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */
-const LOOKUP_MS = 500;
+const LOOKUP_TIMEOUT_MS = 500;
 /** A share group whose state cannot be read must not hold up the next lookup for long. */
 const SHARE_TIMEOUT_MS = 5000;
 /** The number of offsets between checks whether to yield to the event loop. */
@@ -36,7 +36,7 @@ export class GroupMetrics {
   readonly #context: MetricsContext;
   readonly #broker: BrokerView;
   /** The end offsets of partitions without a replica on this broker, by topic and partition. */
-  #remoteEnds: ReadonlyMap<string, number> = new Map();
+  #remoteEndOffsets: ReadonlyMap<string, number> = new Map();
   #lookup: Promise<void> | undefined;
   /** The positions of share groups by group id. The share coordinators have them. */
   readonly #sharePositions = new Map<string, GroupTopic[]>();
@@ -47,7 +47,7 @@ export class GroupMetrics {
     this.#broker = broker;
   }
 
-  async write(exposition: Exposition, slices: Slices): Promise<void> {
+  async write(exposition: Exposition, timeSlicer: TimeSlicer): Promise<void> {
     const broker = this.#broker;
     const members = exposition.gauge('kafka_consumergroup_members', 'Members of a group');
     const positions: GroupTopic[] = broker.committedOffsets();
@@ -56,7 +56,7 @@ export class GroupMetrics {
       members.add(memberCount, labelsOf({ consumergroup: groupId }));
       if (type === 'share') shareGroupIds.add(groupId);
     }
-    await Promise.all([this.#lookUpEnds(positions), this.#lookUpShareGroups(shareGroupIds)]);
+    await Promise.all([this.#lookUpEndOffsets(positions), this.#lookUpShareGroups(shareGroupIds)]);
     for (const groupId of shareGroupIds) positions.push(...(this.#sharePositions.get(groupId) ?? []));
     const current = exposition.gauge('kafka_consumergroup_current_offset', 'The committed offset');
     const lag = exposition.gauge('kafka_consumergroup_lag', 'Consumer lag');
@@ -68,15 +68,15 @@ export class GroupMetrics {
       let offsetTotal = 0;
       let lagTotal = 0;
       for (const { partition, offset, lag: shareLag } of offsets) {
-        if (++written % OFFSETS_PER_CHECK === 0 && slices.isOver) await slices.rest();
+        if (++written % OFFSETS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
         const labels = `${prefix},partition="${partition}"}`;
         const end =
-          broker.replica(topic, partition)?.log.highWatermark ?? this.#remoteEnds.get(`${topic}-${partition}`);
+          broker.replica(topic, partition)?.log.highWatermark ?? this.#remoteEndOffsets.get(`${topic}-${partition}`);
         current.add(offset, labels);
         offsetTotal += offset;
-        const behind = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
-        if (behind !== undefined) lag.add(behind, labels);
-        lagTotal += behind ?? Number.NaN;
+        const partitionLag = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
+        if (partitionLag !== undefined) lag.add(partitionLag, labels);
+        lagTotal += partitionLag ?? Number.NaN;
       }
       currentSum.add(offsetTotal, `${prefix}}`);
       // A sum over some of the partitions would show too little lag.
@@ -85,7 +85,7 @@ export class GroupMetrics {
   }
 
   // Sends ListOffsets to the leaders of partitions that have no local replica.
-  async #lookUpEnds(positions: readonly GroupTopic[]): Promise<void> {
+  async #lookUpEndOffsets(positions: readonly GroupTopic[]): Promise<void> {
     const missing = new Map<string, TopicPartition>();
     for (const { topic, offsets } of positions) {
       for (const { partition } of offsets) {
@@ -94,7 +94,7 @@ export class GroupMetrics {
       }
     }
     if (missing.size === 0) return;
-    this.#lookup ??= this.#askLeaders([...missing.values()]).finally(() => {
+    this.#lookup ??= this.#fetchEndOffsets([...missing.values()]).finally(() => {
       this.#lookup = undefined;
     });
     await this.#waitBriefly(this.#lookup);
@@ -103,13 +103,13 @@ export class GroupMetrics {
   async #lookUpShareGroups(groupIds: ReadonlySet<string>): Promise<void> {
     for (const groupId of this.#sharePositions.keys()) if (!groupIds.has(groupId)) this.#sharePositions.delete(groupId);
     if (groupIds.size === 0) return;
-    this.#shareLookup ??= Promise.all([...groupIds].map((groupId) => this.#askShareGroup(groupId))).finally(() => {
+    this.#shareLookup ??= Promise.all([...groupIds].map((groupId) => this.#fetchShareOffsets(groupId))).finally(() => {
       this.#shareLookup = undefined;
     });
     await this.#waitBriefly(this.#shareLookup);
   }
 
-  async #askShareGroup(groupId: string): Promise<void> {
+  async #fetchShareOffsets(groupId: string): Promise<void> {
     try {
       const found = await listShareGroupOffsets(await this.#context.admin(), groupId, {
         timeoutMs: SHARE_TIMEOUT_MS,
@@ -126,15 +126,15 @@ export class GroupMetrics {
   }
 
   async #waitBriefly(lookup: Promise<unknown>): Promise<void> {
-    await within(this.#context.clock, LOOKUP_MS, lookup, true);
+    await withTimeout(this.#context.clock, LOOKUP_TIMEOUT_MS, lookup, true);
   }
 
-  async #askLeaders(partitions: readonly TopicPartition[]): Promise<void> {
+  async #fetchEndOffsets(partitions: readonly TopicPartition[]): Promise<void> {
     try {
       const found = await listOffsetsAt(await this.#context.admin(), partitions, OffsetSpec.LATEST);
       const ends = new Map<string, number>();
       for (const [name, result] of found) if (!(result instanceof Error)) ends.set(name, result.offset);
-      this.#remoteEnds = ends;
+      this.#remoteEndOffsets = ends;
     } catch (error) {
       this.#context.logger.warn(`the metrics have no lag of partitions on other brokers: ${error}`);
     }

@@ -1,6 +1,6 @@
-import { Slices } from '../base/waiting/slices.ts';
+import { TimeSlicer } from '../base/waiting/slices.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
-import { type Answer, HttpError, type Route } from '../http/answer.ts';
+import { HttpError, type HttpResult, type Route } from '../http/answer.ts';
 import type { AccessRule, Mount } from '../http/mount.ts';
 import { Router } from '../http/router.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
@@ -30,7 +30,7 @@ const ACCESS: AccessRule = {
   denialOf(_, user) {
     const missing = user.lacks('CLUSTER', CLUSTER_NAME, 'DESCRIBE');
     if (missing.length === 0) return undefined;
-    const text = `${user.name} may not read the metrics: that needs DESCRIBE on the cluster. ${user.remedy('--operation', 'Describe', '--cluster')}`;
+    const text = `${user.name} may not read the metrics: that needs DESCRIBE on the cluster. ${user.aclHint('--operation', 'Describe', '--cluster')}`;
     return { text, request: '/metrics', missing };
   },
 };
@@ -43,7 +43,7 @@ export function metrics(context: MetricsContext & { readonly broker: BrokerView 
     if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
     collect ??= collector(context, broker);
     const all = await collect();
-    const content = permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(clock));
+    const content = permissions === undefined ? all : await visibleMetrics(all, permissions, new TimeSlicer(clock));
     return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
   };
   const handler = new Router([{ method: 'GET', path: '/metrics', handle }]);
@@ -53,11 +53,11 @@ export function metrics(context: MetricsContext & { readonly broker: BrokerView 
 /** The state of the broker, for the health checks of containers. */
 export function health({ broker }: { readonly broker: BrokerView | undefined }): Mount {
   const paths = ['/healthz', '/readyz'];
-  const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthAnswer(broker) })));
+  const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthResponse(broker) })));
   return { owns: ({ path }) => paths.includes(path), access: 'everybody', handler };
 }
 
-function healthAnswer(broker: BrokerView | undefined): Answer {
+function healthResponse(broker: BrokerView | undefined): HttpResult {
   const reason = broker === undefined ? undefined : unhealthyReason(broker);
   if (broker === undefined || reason === undefined) return { content: 'ok\n', contentType: TEXT };
   // The endpoint is unauthenticated, so a secured broker does not reveal the reason.
@@ -70,26 +70,26 @@ function collector(context: MetricsContext, broker: BrokerView): () => Promise<B
   const requests = new RequestMetrics(broker, clock);
   const groups = new GroupMetrics(context, broker);
   const quorum = new QuorumMetrics();
-  const ownProcess = new ProcessMetrics(clock);
+  const processMetrics = new ProcessMetrics(clock);
   const uncleanElections = countUncleanElections(broker);
   context.onClose(() => requests.close());
   const collect = async (): Promise<Buffer> => {
     const exposition = new Exposition();
-    const slices = new Slices(clock);
-    const isForCluster = reportsForCluster(broker);
+    const timeSlicer = new TimeSlicer(clock);
+    const isClusterReporter = reportsForCluster(broker);
     const partitions = [...broker.replicas()];
     writeTraffic(exposition, broker.traffic);
     writeBroker(exposition, broker);
-    writeCluster(exposition, broker, isForCluster, uncleanElections());
+    writeCluster(exposition, broker, isClusterReporter, uncleanElections());
     writeConnections(exposition, broker);
     writeQuotas(exposition, broker);
     requests.write(exposition);
     quorum.write(exposition, broker, clock.monotonicMs());
-    await writeReplicas(exposition, partitions, slices);
-    await writeTopics(exposition, broker, isForCluster, slices);
-    await groups.write(exposition, slices);
-    await writeClients(exposition, broker.clientMetrics(), slices);
-    await ownProcess.write(exposition);
+    await writeReplicas(exposition, partitions, timeSlicer);
+    await writeTopics(exposition, broker, isClusterReporter, timeSlicer);
+    await groups.write(exposition, timeSlicer);
+    await writeClients(exposition, broker.clientMetrics(), timeSlicer);
+    await processMetrics.write(exposition);
     return exposition.content;
   };
   let current: Promise<Buffer> | undefined;

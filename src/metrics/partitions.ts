@@ -1,4 +1,4 @@
-import type { Slices } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/slices.ts';
 import type { BrokerView, ReplicaView } from '../broker/broker-view.ts';
 import type { TopicImage } from '../metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
@@ -12,7 +12,7 @@ const PARTITIONS_PER_CHECK = 64;
 export async function writeReplicas(
   exposition: Exposition,
   partitions: readonly ReplicaView[],
-  slices: Slices,
+  timeSlicer: TimeSlicer,
 ): Promise<void> {
   const size = exposition.gauge('kafka_log_log_size', 'Log size in bytes');
   const start = exposition.gauge('kafka_log_log_logstartoffset', 'The log start offset');
@@ -32,7 +32,7 @@ export async function writeReplicas(
   );
   const counts = { leader: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 };
   for (const [i, { topic, partition, log, leadership, isr, registration }] of partitions.entries()) {
-    if (i % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
+    if (i % PARTITIONS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
     const labels = `{topic="${topic}",partition="${partition}"}`;
     const isLeader = leadership !== undefined;
     const minIsr = leadership?.minInsyncReplicas ?? 0;
@@ -64,8 +64,8 @@ export async function writeReplicas(
 export async function writeTopics(
   exposition: Exposition,
   broker: BrokerView,
-  isForCluster: boolean,
-  slices: Slices,
+  isClusterReporter: boolean,
+  timeSlicer: TimeSlicer,
 ): Promise<void> {
   const gauge = (name: string, help: string) => exposition.gauge(`kafka_topic_${name}`, help);
   const count = gauge('partitions', 'Partitions of a topic');
@@ -77,7 +77,8 @@ export async function writeTopics(
   const inSync = gauge('partition_in_sync_replica', 'In-sync replicas');
   const isUnderReplicated = gauge('partition_under_replicated_partition', '1 when the partition is under-replicated');
   // Each partition must be reported by one broker only.
-  const isReportedHere = (leaderId: number): boolean => (leaderId < 0 ? isForCluster : leaderId === broker.node.nodeId);
+  const isReportedHere = (leaderId: number): boolean =>
+    leaderId < 0 ? isClusterReporter : leaderId === broker.node.nodeId;
   // Copied, because the topics may change while this function yields.
   const topics: readonly TopicImage[] = [...broker.metadata.topics()];
   let written = 0;
@@ -85,7 +86,7 @@ export async function writeTopics(
     const first = partitions[0];
     if (first !== undefined && isReportedHere(first.leader)) count.add(partitions.length, labelsOf({ topic }));
     for (const [partition, registration] of partitions.entries()) {
-      if (++written % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
+      if (++written % PARTITIONS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
       if (!isReportedHere(registration.leader)) continue;
       const labels = `{topic="${topic}",partition="${partition}"}`;
       const log = broker.replica(topic, partition)?.log;

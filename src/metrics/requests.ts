@@ -28,26 +28,26 @@ class RequestStatistics {
   readonly counts = new Map<number, number>();
   readonly errors = new Map<number, number>();
   readonly #durations = new Float64Array(MAX_DURATIONS);
-  answered = 0;
+  completedCount = 0;
   totalMs = 0;
 
-  received(version: number): void {
+  recordRequest(version: number): void {
     this.counts.set(version, (this.counts.get(version) ?? 0) + 1);
   }
 
-  took(ms: number): void {
-    this.#durations[this.answered % MAX_DURATIONS] = ms;
-    this.answered++;
+  recordDuration(ms: number): void {
+    this.#durations[this.completedCount % MAX_DURATIONS] = ms;
+    this.completedCount++;
     this.totalMs += ms;
   }
 
-  failed(errorCode: number): void {
+  recordError(errorCode: number): void {
     this.errors.set(errorCode, (this.errors.get(errorCode) ?? 0) + 1);
   }
 
   /** The latest durations in ascending order. */
   get durations(): Float64Array {
-    return this.#durations.slice(0, this.answered).sort();
+    return this.#durations.slice(0, this.completedCount).sort();
   }
 }
 
@@ -83,23 +83,25 @@ export class RequestMetrics {
     const api = frame.length < 4 ? undefined : apis.get(frame.readInt16BE(0));
     const version = api === undefined ? -1 : frame.readInt16BE(2);
     if (api === undefined || !includesVersion(api.request.versions, version)) return () => {};
-    const all = this.#of(api.request.name);
-    all.received(version);
+    const all = this.#statisticsFor(api.request.name);
+    all.recordRequest(version);
     // Kafka also counts the requests of consumers and those of followers separately.
-    const part =
-      api.request.apiKey === FETCH ? this.#of(isFromFollower(frame) ? 'FetchFollower' : 'FetchConsumer') : undefined;
-    part?.received(version);
+    const fetchStatistics =
+      api.request.apiKey === FETCH
+        ? this.#statisticsFor(isFromFollower(frame) ? 'FetchFollower' : 'FetchConsumer')
+        : undefined;
+    fetchStatistics?.recordRequest(version);
     return (response: readonly Uint8Array[] | undefined) => {
-      const tookMs = this.#clock.monotonicMs() - startedMs;
+      const durationMs = this.#clock.monotonicMs() - startedMs;
       const errors = response === undefined ? [] : errorsIn(response, api.response, version);
-      for (const statistics of part === undefined ? [all] : [all, part]) {
-        statistics.took(tookMs);
-        for (const errorCode of errors) statistics.failed(errorCode);
+      for (const statistics of fetchStatistics === undefined ? [all] : [all, fetchStatistics]) {
+        statistics.recordDuration(durationMs);
+        for (const errorCode of errors) statistics.recordError(errorCode);
       }
     };
   };
 
-  #of(name: string): RequestStatistics {
+  #statisticsFor(name: string): RequestStatistics {
     return getOrInsert(this.#statistics, name, newStatistics);
   }
 
@@ -114,13 +116,13 @@ export class RequestMetrics {
     for (const [request, statistics] of this.#statistics) {
       for (const [version, count] of statistics.counts) requests.add(count, labelsOf({ request, version }));
       for (const [code, count] of statistics.errors) errors.add(count, labelsOf({ request, error: errorNameOf(code) }));
-      const { durations, answered, totalMs } = statistics;
-      if (answered === 0) continue;
+      const { durations, completedCount, totalMs } = statistics;
+      if (completedCount === 0) continue;
       for (const quantile of QUANTILES) {
         times.add(durations[Math.floor(quantile * durations.length)] ?? 0, labelsOf({ request, quantile }));
       }
       times.add(totalMs, labelsOf({ request }), '_sum');
-      times.add(answered, labelsOf({ request }), '_count');
+      times.add(completedCount, labelsOf({ request }), '_count');
     }
   }
 }
@@ -144,8 +146,8 @@ function errorsIn(chunks: readonly Uint8Array[], schema: MessageSchema, version:
   const found: number[] = [];
   try {
     const [first] = chunks;
-    const isWhole = chunks.length === 1 && Buffer.isBuffer(first);
-    const reader = new Reader(isWhole ? first : Buffer.concat(chunks), 4);
+    const isSingleBuffer = chunks.length === 1 && Buffer.isBuffer(first);
+    const reader = new Reader(isSingleBuffer ? first : Buffer.concat(chunks), 4);
     readResponseHeader(schema, version, reader);
     findErrors(schema.decode(reader, version), found);
   } catch {

@@ -3,7 +3,7 @@
  * metrics.
  */
 import { getOrInsert } from '../base/get-or-insert.ts';
-import type { Slices } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/slices.ts';
 import { CLUSTER_NAME, type ResourceType } from '../protocol/acls.ts';
 import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
 
@@ -18,20 +18,24 @@ const RESOURCE_LABELS: ReadonlyMap<string, ResourceType> = new Map([
 const LABEL = /\b(\w+)="((?:[^"\\]|\\.)*)"/g;
 const LINES_PER_CHECK = 256;
 
-export async function visibleMetrics(content: Buffer, permissions: Permissions, slices: Slices): Promise<string> {
-  const seesQuotas = (permissions.on('CLUSTER', CLUSTER_NAME) & operationBit('DESCRIBE_CONFIGS')) !== 0;
+export async function visibleMetrics(
+  content: Buffer,
+  permissions: Permissions,
+  timeSlicer: TimeSlicer,
+): Promise<string> {
+  const canDescribeQuotas = (permissions.on('CLUSTER', CLUSTER_NAME) & operationBit('DESCRIBE_CONFIGS')) !== 0;
   const allowed = new Map<string, boolean>();
   const isAllowed = ([label, name = '', value = '']: RegExpMatchArray): boolean =>
     getOrInsert(allowed, label, () => {
-      if (name === 'quota') return seesQuotas;
+      if (name === 'quota') return canDescribeQuotas;
       const type = RESOURCE_LABELS.get(name);
       const resource = value.replaceAll(/\\(.)/g, (_, character: string) => (character === 'n' ? '\n' : character));
       return type === undefined || (permissions.on(type, resource) & operationBit('DESCRIBE')) !== 0;
     });
-  const kept: string[] = [];
+  const visibleLines: string[] = [];
   for (const [i, line] of content.toString().split('\n').entries()) {
-    if (i % LINES_PER_CHECK === 0 && slices.isOver) await slices.rest();
-    if (line.startsWith('#') || [...line.matchAll(LABEL)].every(isAllowed)) kept.push(line);
+    if (i % LINES_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+    if (line.startsWith('#') || [...line.matchAll(LABEL)].every(isAllowed)) visibleLines.push(line);
   }
-  return kept.join('\n');
+  return visibleLines.join('\n');
 }

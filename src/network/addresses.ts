@@ -16,6 +16,6 @@ export function connectError<Thrown>(thrown: Thrown): Thrown | NodeJS.ErrnoExcep
   // Under jest, Node's errors are not instances of the global classes.
   const { errors } = Object(thrown) as { errors?: NodeJS.ErrnoException[] };
   if (!Array.isArray(errors)) return thrown;
-  const withCode = (wanted: string) => errors.findLast(({ code }) => code === wanted);
+  const withCode = (expectedCode: string) => errors.findLast(({ code }) => code === expectedCode);
   return withCode('ECONNREFUSED') ?? withCode('ETIMEDOUT') ?? errors.at(-1) ?? thrown;
 }

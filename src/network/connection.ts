@@ -2,12 +2,12 @@ import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { decodeWhole, encodeRequest, readResponseHeader } from '../protocol/header.ts';
+import { decodeFully, encodeRequest, readResponseHeader } from '../protocol/header.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import { connectError } from './addresses.ts';
-import { disconnectError, type FailureReason, finalError, PeerError } from './errors.ts';
-import { FrameSplitter, otherProtocol } from './frame-splitter.ts';
+import { asNonRetriable, disconnectError, type FailureReason, PeerError } from './errors.ts';
+import { detectOtherProtocol, FrameSplitter } from './frame-splitter.ts';
 import { NO_VERSIONS, type NodeVersions, type VersionBounds } from './node-versions.ts';
 import type { Pacer } from './pacer.ts';
 
@@ -36,9 +36,9 @@ export type RequestGate = (apiName: string, version: number, body: object) => Ka
 /** Verifies a node by its first response. */
 export interface PeerCheck {
   /** Sees each request until then, and may send its own before it. Returns true when the request must wait for that response. */
-  holds(apiName: string, version: number, body: object): boolean;
+  mustWait(apiName: string, version: number, body: object): boolean;
   /** Returns the error with which the connection closes. */
-  judge(response: object): KafkaError | undefined;
+  verify(response: object): KafkaError | undefined;
 }
 
 type Done<P> = (error: KafkaError | undefined, response: P | undefined) => void;
@@ -51,13 +51,13 @@ interface InFlight {
 }
 
 /** An encoded request that waits for the end of authentication, or of a {@link PeerCheck}. */
-interface HeldRequest {
+interface QueuedRequest {
   send(): void;
   readonly fail: (error: KafkaError) => void;
 }
 
 /** SaslHandshake and SaslAuthenticate. */
-const LOGIN_KEYS: readonly number[] = [17, 36];
+const SASL_API_KEYS: readonly number[] = [17, 36];
 
 export interface ConnectionOptions {
   readonly node: Node;
@@ -109,15 +109,15 @@ export class Connection {
   #firstInFlight = 0;
   #nextCorrelationId = 0;
   /** The monotonic time of the last response, or of the last request without one. */
-  #usedMs = 0;
+  #lastUsedMs = 0;
   #closedBy: KafkaError | undefined;
   #closeController: AbortController | undefined;
   /** Set when the SASL session has a limited lifetime. */
-  #renewal: { readonly fromMs: number; readonly logIn: () => Promise<void> } | undefined;
+  #renewal: { readonly fromMs: number; readonly reauthenticate: () => Promise<void> } | undefined;
   /** Set while the connection reauthenticates. */
-  #held: HeldRequest[] | undefined;
+  #awaitingAuth: QueuedRequest[] | undefined;
   /** Set while requests wait for {@link peerCheck}. */
-  #unchecked: HeldRequest[] | undefined;
+  #awaitingCheck: QueuedRequest[] | undefined;
   /** The monotonic time at which the last throttle ends. */
   #throttledUntilMs = Number.NEGATIVE_INFINITY;
   /** Set while the stream holds new requests back. */
@@ -140,11 +140,16 @@ export class Connection {
 
   /** The number of requests without a response yet. */
   get inFlightCount(): number {
-    return this.#inFlight.length - this.#firstInFlight + (this.#held?.length ?? 0) + (this.#unchecked?.length ?? 0);
+    return (
+      this.#inFlight.length -
+      this.#firstInFlight +
+      (this.#awaitingAuth?.length ?? 0) +
+      (this.#awaitingCheck?.length ?? 0)
+    );
   }
 
   get idleMs(): number {
-    return this.inFlightCount > 0 ? 0 : this.#environment.clock.monotonicMs() - this.#usedMs;
+    return this.inFlightCount > 0 ? 0 : this.#environment.clock.monotonicMs() - this.#lastUsedMs;
   }
 
   /** Aborts when the connection closes. */
@@ -155,8 +160,8 @@ export class Connection {
   }
 
   /** Makes the first request after a monotonic time wait for reauthentication (KIP-368). An idle connection does nothing. */
-  renewSessionFrom(fromMs: number, logIn: () => Promise<void>): void {
-    this.#renewal = { fromMs, logIn };
+  renewSessionFrom(fromMs: number, reauthenticate: () => Promise<void>): void {
+    this.#renewal = { fromMs, reauthenticate };
   }
 
   /** The remaining throttle time; 0 when the client is not throttled. */
@@ -204,15 +209,15 @@ export class Connection {
       try {
         const reader = new Reader(frame);
         readResponseHeader(response, version, reader);
-        decoded = decodeWhole(response, version, reader);
+        decoded = decodeFully(response, version, reader);
       } catch (cause) {
         if (!(cause instanceof KafkaError)) throw cause;
         // A retry would get the same bytes.
-        const failure = finalError(wrongAnswer(this.node, cause.message, cause));
+        const failure = asNonRetriable(invalidResponseError(this.node, cause.message, cause));
         if (this.peerCheck !== undefined) this.close(failure);
         return done(failure, undefined);
       }
-      const isChecked = this.peerCheck === undefined || LOGIN_KEYS.includes(request.apiKey);
+      const isChecked = this.peerCheck === undefined || SASL_API_KEYS.includes(request.apiKey);
       if (!isChecked && !this.#passesCheck(decoded)) return done(this.#closedBy, undefined);
       if (!this.hasServed) {
         this.hasServed = true;
@@ -225,13 +230,13 @@ export class Connection {
   }
 
   #passesCheck(response: object): boolean {
-    const rejection = this.peerCheck?.judge(response);
+    const rejection = this.peerCheck?.verify(response);
     this.peerCheck = undefined;
     if (rejection !== undefined) this.close(rejection);
-    const waiting = this.#unchecked ?? [];
+    const waiting = this.#awaitingCheck ?? [];
     // A callback may add a request, which must stay behind the others.
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) next.send();
-    this.#unchecked = undefined;
+    this.#awaitingCheck = undefined;
     return rejection === undefined;
   }
 
@@ -278,8 +283,8 @@ export class Connection {
       timer: undefined,
     };
     inFlight.timer = this.#environment.clock.schedule(timeoutMs, () => this.#timeOut(inFlight, timeoutMs));
-    const held = this.#heldRequests(request.apiKey);
-    if (held === undefined) {
+    const queued = this.#queueFor(request.apiKey);
+    if (queued === undefined) {
       this.#write(chunks, inFlight);
       return;
     }
@@ -287,7 +292,7 @@ export class Connection {
       inFlight.timer?.cancel();
       inFlight.fail(error);
     };
-    held.push({ send: () => this.#write(chunks, inFlight), fail });
+    queued.push({ send: () => this.#write(chunks, inFlight), fail });
   }
 
   /** Sends a request without a response (Produce with acks=0). `done` is called when it is written, mostly at once. */
@@ -308,37 +313,38 @@ export class Connection {
       this.#write(chunks, undefined);
       done(undefined);
     };
-    const held = this.#heldRequests(request.apiKey);
-    if (held === undefined) send();
-    else held.push({ send, fail: done });
+    const queued = this.#queueFor(request.apiKey);
+    if (queued === undefined) send();
+    else queued.push({ send, fail: done });
   }
 
   /** The list in which a request must wait; undefined when it can be sent. Begins a reauthentication that is due. */
-  #heldRequests(apiKey: number): HeldRequest[] | undefined {
+  #queueFor(apiKey: number): QueuedRequest[] | undefined {
     const renewal = this.#renewal;
-    if (this.#held !== undefined) return LOGIN_KEYS.includes(apiKey) ? undefined : (this.#unchecked ?? this.#held);
-    if (this.#unchecked !== undefined) return this.#unchecked;
+    if (this.#awaitingAuth !== undefined)
+      return SASL_API_KEYS.includes(apiKey) ? undefined : (this.#awaitingCheck ?? this.#awaitingAuth);
+    if (this.#awaitingCheck !== undefined) return this.#awaitingCheck;
     if (renewal === undefined || this.#environment.clock.monotonicMs() < renewal.fromMs) return undefined;
-    const held: HeldRequest[] = [];
+    const queued: QueuedRequest[] = [];
     this.#renewal = undefined;
-    this.#held = held;
-    renewal.logIn().then(
+    this.#awaitingAuth = queued;
+    renewal.reauthenticate().then(
       () => {
         // A callback may add a request, which must stay behind the others.
-        for (let next = held.shift(); next !== undefined; next = held.shift()) next.send();
-        this.#held = undefined;
+        for (let next = queued.shift(); next !== undefined; next = queued.shift()) next.send();
+        this.#awaitingAuth = undefined;
       },
       (error: unknown) => this.close(error instanceof KafkaError ? error : disconnectError(String(error), error)),
     );
-    return held;
+    return queued;
   }
 
   #encode<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): Uint8Array[] | KafkaError {
     const value = typeof body === 'function' ? body(version) : body;
-    const refusal = this.gate?.(request.name, version, value);
-    if (refusal !== undefined) return refusal;
-    const check = this.peerCheck && !LOGIN_KEYS.includes(request.apiKey) ? this.peerCheck : undefined;
-    if (check?.holds(request.name, version, value) === true) this.#unchecked ??= [];
+    const rejection = this.gate?.(request.name, version, value);
+    if (rejection !== undefined) return rejection;
+    const check = this.peerCheck && !SASL_API_KEYS.includes(request.apiKey) ? this.peerCheck : undefined;
+    if (check?.mustWait(request.name, version, value) === true) this.#awaitingCheck ??= [];
     const chunks = encodeRequest(request, version, this.#nextCorrelationId, this.clientId, value);
     this.#nextCorrelationId = (this.#nextCorrelationId + 1) & 0x7fffffff;
     return chunks;
@@ -346,7 +352,7 @@ export class Connection {
 
   #write(chunks: readonly Uint8Array[], inFlight: InFlight | undefined): void {
     if (inFlight !== undefined) this.#inFlight.push(inFlight);
-    else this.#usedMs = this.#environment.clock.monotonicMs();
+    else this.#lastUsedMs = this.#environment.clock.monotonicMs();
     if (inFlight !== undefined && this.pacer !== undefined) this.pacer.add(() => this.#writeChunks(chunks));
     else {
       this.pacer?.flush();
@@ -370,8 +376,10 @@ export class Connection {
       this.#splitter.push(chunk);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      const reason = this.hasServed ? undefined : otherProtocol(chunk);
-      this.close(reason ? wrongProtocol(this.node, reason, error) : wrongAnswer(this.node, error.message, error));
+      const reason = this.hasServed ? undefined : detectOtherProtocol(chunk);
+      this.close(
+        reason ? wrongProtocolError(this.node, reason, error) : invalidResponseError(this.node, error.message, error),
+      );
     }
   }
 
@@ -387,7 +395,7 @@ export class Connection {
     }
     this.#removeFirst();
     this.pacer?.onResponse();
-    this.#usedMs = this.#environment.clock.monotonicMs();
+    this.#lastUsedMs = this.#environment.clock.monotonicMs();
     inFlight.timer?.cancel();
     inFlight.complete(frame);
   }
@@ -404,20 +412,20 @@ export class Connection {
   #timeOut(inFlight: InFlight, timeoutMs: number): void {
     // The request timeout starts when throttling ends.
     const { clock } = this.#environment;
-    const leftMs = this.#throttledUntilMs + timeoutMs - clock.monotonicMs();
-    if (leftMs > 0 && this.throttleDelayMs <= this.maxThrottleMs) {
-      inFlight.timer = clock.schedule(leftMs, () => this.#timeOut(inFlight, timeoutMs));
+    const remainingMs = this.#throttledUntilMs + timeoutMs - clock.monotonicMs();
+    if (remainingMs > 0 && this.throttleDelayMs <= this.maxThrottleMs) {
+      inFlight.timer = clock.schedule(remainingMs, () => this.#timeOut(inFlight, timeoutMs));
       return;
     }
     this.#environment.logger.info(`Disconnecting from node ${this.node.id} due to request timeout.`);
-    this.close(silentPeer(this.node));
+    this.close(unresponsivePeerError(this.node));
   }
 
   #disconnectError(cause: Error | undefined): KafkaError {
     const isUnreachable = cause !== undefined && 'syscall' in cause && cause.syscall !== 'read';
     if (isUnreachable) return new PeerError(this.node, `cannot be reached: ${cause.message}`, 'gone', { cause });
-    const what = this.hasServed ? 'closed the connection' : 'accepts connections and closes them without an answer';
-    return new PeerError(this.node, what, 'gone', { cause });
+    const detail = this.hasServed ? 'closed the connection' : 'accepts connections and closes them without an answer';
+    return new PeerError(this.node, detail, 'gone', { cause });
   }
 
   /** Closes the connection. Requests without a response fail with `error`. Does nothing when it is already closed. */
@@ -431,24 +439,24 @@ export class Connection {
     this.#inFlight.length = 0;
     this.#firstInFlight = 0;
     for (const { timer } of inFlight) timer?.cancel();
-    const held = [...(this.#held?.splice(0) ?? []), ...(this.#unchecked?.splice(0) ?? [])];
+    const queued = [...(this.#awaitingAuth?.splice(0) ?? []), ...(this.#awaitingCheck?.splice(0) ?? [])];
     this.#closeController?.abort();
     this.onClose(error);
-    for (const { fail } of [...inFlight, ...held]) fail(error);
+    for (const { fail } of [...inFlight, ...queued]) fail(error);
   }
 }
 
 /** The error when a node does not respond in time. */
-export function silentPeer(node: Node): PeerError {
+export function unresponsivePeerError(node: Node): PeerError {
   return new PeerError(node, 'accepts connections but does not answer in time', 'silent');
 }
 
 /** The error when a node sends something that is not Kafka's protocol. */
-export function wrongAnswer(node: Node, what: string, cause: unknown, reason?: FailureReason): PeerError {
-  return new PeerError(node, `does not answer as a Kafka broker does: ${what}`, 'wrong answer', { cause, reason });
+export function invalidResponseError(node: Node, detail: string, cause: unknown, reason?: FailureReason): PeerError {
+  return new PeerError(node, `does not answer as a Kafka broker does: ${detail}`, 'wrong answer', { cause, reason });
 }
 
-export function wrongProtocol(node: Node, reason: 'speaks-http' | 'speaks-tls', cause?: unknown): PeerError {
-  const what = reason === 'speaks-http' ? 'HTTP' : 'TLS (security.protocol is SSL or SASL_SSL then)';
-  return wrongAnswer(node, `it speaks ${what}`, cause, reason);
+export function wrongProtocolError(node: Node, reason: 'speaks-http' | 'speaks-tls', cause?: unknown): PeerError {
+  const detail = reason === 'speaks-http' ? 'HTTP' : 'TLS (security.protocol is SSL or SASL_SSL then)';
+  return invalidResponseError(node, `it speaks ${detail}`, cause, reason);
 }

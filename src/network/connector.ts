@@ -17,7 +17,7 @@ export const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as 
 const RECEIVE_BYTES = 256 * 1024;
 
 /** The socket option with which all reads use the same buffer. */
-export function readingInto(receive: (chunk: Buffer) => void): { onread: OnReadOpts } {
+export function sharedReadBuffer(receive: (chunk: Buffer) => void): { onread: OnReadOpts } {
   const buffer = Buffer.allocUnsafeSlow(RECEIVE_BYTES);
   const callback = (sizeBytes: number): boolean => {
     receive(buffer.subarray(0, sizeBytes));
@@ -28,4 +28,11 @@ export function readingInto(receive: (chunk: Buffer) => void): { onread: OnReadO
 
 /** Plain TCP. */
 export const tcpConnector: Connector = (host, port, receive) =>
-  connect({ host, port, ...TRY_ALL_ADDRESSES, noDelay: true, ...KEEP_ALIVE, ...(receive && readingInto(receive)) });
+  connect({
+    host,
+    port,
+    ...TRY_ALL_ADDRESSES,
+    noDelay: true,
+    ...KEEP_ALIVE,
+    ...(receive && sharedReadBuffer(receive)),
+  });

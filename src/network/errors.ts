@@ -83,18 +83,18 @@ const settingsListeners = new Set<SettingsListener>();
  * Calls `listener` with the names of the settings that a client finds wrong; returns a function that removes it. Kafka's tools catch
  * and print such errors in many ways, so the error itself does not reach the code that knows where the settings come from.
  */
-export function onWrongSettings(listener: SettingsListener): () => void {
+export function onInvalidSettings(listener: SettingsListener): () => void {
   settingsListeners.add(listener);
   return () => settingsListeners.delete(listener);
 }
 
-export function reportWrongSettings(names: readonly string[]): void {
+export function reportInvalidSettings(names: readonly string[]): void {
   for (const listener of settingsListeners) listener(names);
 }
 
 /** The error for missing or wrong settings, which it also reports; `message` is Kafka's text. */
 export function configError(message: string, settings: readonly string[], reason?: FailureReason): ClientError {
-  reportWrongSettings(settings);
+  reportInvalidSettings(settings);
   return new ClientError('org.apache.kafka.common.config.ConfigException', 'INVALID_CONFIG', message, false, {
     reason,
   });
@@ -120,9 +120,9 @@ export class PeerError extends ClientError {
   /** `host:port`; the message starts with it. */
   readonly address: string;
 
-  constructor(peer: { host: string; port: number }, what: string, kind: PeerError['kind'], details?: FailureDetails) {
+  constructor(peer: { host: string; port: number }, detail: string, kind: PeerError['kind'], details?: FailureDetails) {
     const address = `${peer.host}:${peer.port}`;
-    super(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', `${address} ${what}`, true, details);
+    super(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', `${address} ${detail}`, true, details);
     this.kind = kind;
     this.address = address;
   }
@@ -171,7 +171,7 @@ export function notServedByControllers(): KafkaError {
 }
 
 /** Marks an error as non-retriable. NOT_CONTROLLER stays retriable. */
-export function finalError(error: KafkaError): KafkaError {
+export function asNonRetriable(error: KafkaError): KafkaError {
   if (!isRetriable(error) || error.errorName === 'NOT_CONTROLLER' || !isErrorName(error.errorName)) return error;
   const reason = error instanceof ClientError ? error.reason : undefined;
   return new ClientError(exceptionName(error), error.errorName, error.message, false, { cause: error, reason });

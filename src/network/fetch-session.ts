@@ -78,7 +78,7 @@ export class FetchSession<T extends FetchTarget> {
   /** The next request; undefined when there is nothing to fetch or to forget. */
   next(partitionMaxBytes: number): SessionRequest | undefined {
     const isFull = this.#epoch === INITIAL_EPOCH;
-    const topics = new Batches<PartitionInput>();
+    const topics = new TopicGrouper<PartitionInput>();
     for (const [target, position] of isFull ? this.#positions : this.#changed) {
       topics.add(target, { partition: target.partition, ...position, partitionMaxBytes });
     }
@@ -90,7 +90,7 @@ export class FetchSession<T extends FetchTarget> {
   }
 
   #forgottenTopics(): ForgottenInput[] {
-    const forgotten = new Batches<number>();
+    const forgotten = new TopicGrouper<number>();
     // A partition that was removed and added again, perhaps as a new object, must not be forgotten: the leader would do so
     // after storing its new position.
     const added = new Set(Array.from(this.#changed.keys(), nameOf));
@@ -130,7 +130,7 @@ function isSame(a: FetchPosition, b: FetchPosition): boolean {
 }
 
 /** Collects partitions by topic. */
-class Batches<P> {
+class TopicGrouper<P> {
   readonly topics: { topicId: Uuid; topic: string; partitions: P[] }[] = [];
   readonly #partitions = new Map<string, P[]>();
 

@@ -2,7 +2,7 @@ import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 
 /** The memory that a larger frame gets at first. It gets more only after this much has arrived. */
-const TRUSTED_BYTES = 16 * 1024 * 1024;
+const MAX_INITIAL_BYTES = 16 * 1024 * 1024;
 
 /**
  * Splits a byte stream into frames: an int32 size, then that many bytes. A frame inside one received chunk is a view of
@@ -77,7 +77,7 @@ export class FrameSplitter {
       this.#onFrame(EMPTY_BUFFER);
       return;
     }
-    this.#partial = this.#allocate(Math.min(size, TRUSTED_BYTES));
+    this.#partial = this.#allocate(Math.min(size, MAX_INITIAL_BYTES));
     this.#partialFilled = 0;
     this.#partialSize = size;
   }
@@ -118,8 +118,8 @@ export function reusingAllocator(): (sizeBytes: number) => Buffer {
 }
 
 /** Detects an HTTP or TLS response, which a client gets on a wrong port; undefined for other protocols. */
-export function otherProtocol(answer: Buffer): 'speaks-http' | 'speaks-tls' | undefined {
-  if (answer.toString('latin1', 0, 5) === 'HTTP/') return 'speaks-http';
+export function detectOtherProtocol(bytes: Buffer): 'speaks-http' | 'speaks-tls' | undefined {
+  if (bytes.toString('latin1', 0, 5) === 'HTTP/') return 'speaks-http';
   // A TLS server sends an alert when the first message is not TLS.
-  return answer[0] === 0x15 && answer[1] === 0x03 ? 'speaks-tls' : undefined;
+  return bytes[0] === 0x15 && bytes[1] === 0x03 ? 'speaks-tls' : undefined;
 }

@@ -1,14 +1,14 @@
 import { attempt } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
-import { decodeWhole, readResponseHeader } from '../protocol/header.ts';
+import { decodeFully, readResponseHeader } from '../protocol/header.ts';
 import {
   type ApiVersionsResponse,
   apiVersionsRequest,
   apiVersionsResponse,
 } from '../protocol/messages/18-api-versions.ts';
 import { Reader } from '../protocol/reader.ts';
-import { type Connection, wrongAnswer } from './connection.ts';
+import { type Connection, invalidResponseError } from './connection.ts';
 import { disconnectError, errorOf } from './errors.ts';
 import { NO_VERSIONS, NodeVersions } from './node-versions.ts';
 
@@ -46,7 +46,7 @@ export function negotiateVersions(
       response = readVersions(frame, version);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      return done(wrongAnswer(connection.node, error.message, error));
+      return done(invalidResponseError(connection.node, error.message, error));
     }
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION && version > 0) {
       const supported = response.apiKeys.find((api) => api.apiKey === apiVersionsRequest.apiKey);
@@ -82,8 +82,8 @@ function readVersions(frame: Buffer, version: number): ApiVersionsResponse {
     readResponseHeader(apiVersionsResponse, version, reader);
     return reader;
   };
-  const whole = (as: number) => attempt(() => decodeWhole(apiVersionsResponse, as, body()));
+  const tryDecode = (asVersion: number) => attempt(() => decodeFully(apiVersionsResponse, asVersion, body()));
   const errorCode = body().int16();
-  if (errorCode === ErrorCode.UNSUPPORTED_VERSION) return whole(0) ?? { ...NO_VERSIONS.response, errorCode };
-  return whole(version) ?? whole(0) ?? apiVersionsResponse.decode(body(), version);
+  if (errorCode === ErrorCode.UNSUPPORTED_VERSION) return tryDecode(0) ?? { ...NO_VERSIONS.response, errorCode };
+  return tryDecode(version) ?? tryDecode(0) ?? apiVersionsResponse.decode(body(), version);
 }

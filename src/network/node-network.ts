@@ -19,7 +19,7 @@ export interface NodeRoute {
   /** Adds TLS to the streams of a connector. */
   readonly withTls?: (connector: Connector) => Connector;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the listener requires authentication. */
-  readonly login?: Settings | undefined;
+  readonly saslConfig?: Settings | undefined;
 }
 
 /** The routes to the inter-broker listener and to the controller listener. */
@@ -32,7 +32,7 @@ export interface NodeNetworkOptions {
   readonly logger?: Pick<Logger, 'info' | 'error'>;
   /** Default: neither TLS nor SASL. */
   readonly routes?: NodeRoutes;
-  /** The known addresses of a node on all listeners, for {@link NodeNetwork.cutOffFrom}. */
+  /** The known addresses of a node on all listeners, for {@link NodeNetwork.isolateFrom}. */
   addressesOf(nodeId: number): readonly { readonly host: string; readonly port: number }[];
 }
 
@@ -51,8 +51,8 @@ export class NodeNetwork {
   readonly #streams = new Set<OpenStream>();
   readonly #links = new Set<NodeLink>();
   /** The reason of the last failed authentication at each address. */
-  readonly #failedLogins = new Map<string, string>();
-  #cutOff: ReadonlySet<number> = new Set();
+  readonly #authFailures = new Map<string, string>();
+  #blockedNodes: ReadonlySet<number> = new Set();
   #isClosed = false;
 
   constructor(options: NodeNetworkOptions) {
@@ -62,7 +62,7 @@ export class NodeNetwork {
   /** Connects to any node. The stream fails when this node is partitioned from the other one, or closed. */
   readonly connector: Connector = (host, port, receive) => {
     if (this.#isClosed) return failedStream('this node is closed');
-    if (this.#isCutOff(host, port)) return failedStream('the network is cut');
+    if (this.#isBlocked(host, port)) return failedStream('the network is cut');
     const stream = this.#options.connector(host, port, receive);
     const open = { stream, host, port };
     this.#streams.add(open);
@@ -95,8 +95,8 @@ export class NodeNetwork {
       ...options,
       clock: this.#options.clock,
       connector: route.withTls?.(this.connector) ?? this.connector,
-      login: route.login,
-      onLogin: (address, error) => this.#reportLogin(address, route, error),
+      saslConfig: route.saslConfig,
+      onAuthentication: (address, error) => this.#logAuthentication(address, route, error),
       onClosed: () => this.#links.delete(link),
     });
     this.#links.add(link);
@@ -104,33 +104,33 @@ export class NodeNetwork {
   }
 
   // All links to a node try again and again, so only a change is logged.
-  #reportLogin({ host, port }: NodeAddress, { login }: NodeRoute, error: KafkaError | undefined): void {
+  #logAuthentication({ host, port }: NodeAddress, { saslConfig }: NodeRoute, error: KafkaError | undefined): void {
     const address = `${host}:${port}`;
     const { logger } = this.#options;
-    if (this.#isClosed || this.#failedLogins.get(address) === error?.message) return;
+    if (this.#isClosed || this.#authFailures.get(address) === error?.message) return;
     if (error === undefined) {
-      this.#failedLogins.delete(address);
+      this.#authFailures.delete(address);
       logger?.info(`this node has now logged in at ${address}`);
       return;
     }
-    this.#failedLogins.set(address, error.message);
-    const how = login === undefined ? '' : ` with ${login.string('sasl.mechanism')}`;
-    logger?.error(`this node cannot authenticate at ${address}${how}, and keeps trying: ${error.message}`);
+    this.#authFailures.set(address, error.message);
+    const mechanismText = saslConfig === undefined ? '' : ` with ${saslConfig.string('sasl.mechanism')}`;
+    logger?.error(`this node cannot authenticate at ${address}${mechanismText}, and keeps trying: ${error.message}`);
   }
 
   /**
    * Simulates a network partition from these nodes: open connections close, new ones fail. The new list replaces the
    * old one. Traffic from these nodes to this node is not affected.
    */
-  cutOffFrom(nodeIds: readonly number[]): void {
-    this.#cutOff = new Set(nodeIds);
+  isolateFrom(nodeIds: readonly number[]): void {
+    this.#blockedNodes = new Set(nodeIds);
     for (const { stream, host, port } of [...this.#streams]) {
-      if (this.#isCutOff(host, port)) stream.destroy(new Error('the network is cut'));
+      if (this.#isBlocked(host, port)) stream.destroy(new Error('the network is cut'));
     }
   }
 
-  #isCutOff(host: string, port: number): boolean {
-    for (const id of this.#cutOff) {
+  #isBlocked(host: string, port: number): boolean {
+    for (const id of this.#blockedNodes) {
       for (const address of this.#options.addressesOf(id)) {
         if (address.port === port && address.host === host) return true;
       }
@@ -146,9 +146,9 @@ export class NodeNetwork {
 }
 
 // The stream fails asynchronously, so that the caller can add its listeners first.
-function failedStream(why: string): Duplex {
+function failedStream(reason: string): Duplex {
   const stream = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-  stream.destroy(new Error(why));
+  stream.destroy(new Error(reason));
   return stream;
 }
 
@@ -158,8 +158,8 @@ interface NodeLinkOptions {
   readonly reusesMemory: boolean;
   readonly clock: Clock;
   readonly connector: Connector;
-  readonly login: Settings | undefined;
-  readonly onLogin: (address: NodeAddress, error: KafkaError | undefined) => void;
+  readonly saslConfig: Settings | undefined;
+  readonly onAuthentication: (address: NodeAddress, error: KafkaError | undefined) => void;
   readonly onClosed: () => void;
 }
 
@@ -202,7 +202,7 @@ export class NodeLink {
     if (this.#isCurrentAddress(address) && this.#connection?.isClosed === false) return this.#connection;
     this.disconnect('the node has another address now');
     if (address === undefined) return undefined;
-    const { clientId, connector, clock, reusesMemory, login } = this.#options;
+    const { clientId, connector, clock, reusesMemory, saslConfig } = this.#options;
     this.#address = address;
     this.#connection = new PeerConnection({
       host: address.host,
@@ -211,8 +211,8 @@ export class NodeLink {
       connector,
       clock,
       reusesMemory,
-      login,
-      onLogin: (error) => this.#options.onLogin(address, error),
+      saslConfig,
+      onAuthentication: (error) => this.#options.onAuthentication(address, error),
     });
     return this.#connection;
   }
@@ -229,10 +229,10 @@ export class NodeLink {
   }
 
   /** Closes the connection, if there is one. Requests without a response fail with BROKER_NOT_AVAILABLE. */
-  disconnect(why: string): void {
+  disconnect(reason: string): void {
     const connection = this.#connection;
     this.#connection = undefined;
-    connection?.close(why);
+    connection?.close(reason);
   }
 
   close(): void {

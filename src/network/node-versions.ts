@@ -27,10 +27,10 @@ export class NodeVersions {
   readonly apiVersions: ReadonlyMap<number, ApiVersionRange>;
   readonly response: ApiVersionsResponse;
   /** The version of the ApiVersions request that the node accepted. */
-  readonly askedVersion: number;
+  readonly requestVersion: number;
 
-  constructor(response: ApiVersionsResponse, askedVersion = 0) {
-    this.askedVersion = askedVersion;
+  constructor(response: ApiVersionsResponse, requestVersion = 0) {
+    this.requestVersion = requestVersion;
     this.response = response;
     this.apiVersions = new Map(response.apiKeys.map((api) => [api.apiKey, api]));
   }

@@ -20,7 +20,7 @@ export function stallsOnBufferedRequests({ apiVersions }: NodeVersions): boolean
 export class Pacer {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
-  #unansweredCount = 0;
+  #inFlightCount = 0;
   /** Set during the gap after a write. */
   #gap: Timer | undefined;
 
@@ -34,7 +34,7 @@ export class Pacer {
   }
 
   onResponse(): void {
-    if (--this.#unansweredCount === 0) this.#writeNext();
+    if (--this.#inFlightCount === 0) this.#writeNext();
   }
 
   /** Writes all waiting requests now. */
@@ -52,7 +52,7 @@ export class Pacer {
     this.#gap = undefined;
     const write = this.#waiting.shift();
     if (write === undefined) return;
-    this.#unansweredCount++;
+    this.#inFlightCount++;
     this.#gap = this.#clock.schedule(GAP_MS, () => this.#writeNext());
     write();
   }

@@ -3,7 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
-import { Connection, silentPeer } from './connection.ts';
+import { Connection, unresponsivePeerError } from './connection.ts';
 import type { Connector } from './connector.ts';
 import { PeerError } from './errors.ts';
 import { reusingAllocator } from './frame-splitter.ts';
@@ -30,9 +30,9 @@ export interface PeerConnectionOptions {
    */
   readonly reusesMemory?: boolean;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the node requires authentication. */
-  readonly login?: Settings | undefined;
+  readonly saslConfig?: Settings | undefined;
   /** Called after each authentication, with its error if it has failed. */
-  readonly onLogin?: (error: KafkaError | undefined) => void;
+  readonly onAuthentication?: (error: KafkaError | undefined) => void;
   readonly random?: Random;
 }
 
@@ -63,20 +63,20 @@ export class PeerConnection {
       ...(reusesMemory ? { allocate: reusingAllocator() } : {}),
     });
     this.#connection.onClose = (error) => {
-      if (isLoginFailure(error)) options.onLogin?.(error);
+      if (isAuthenticationFailure(error)) options.onAuthentication?.(error);
       this.#finishHandshake(error);
     };
     negotiateVersions(this.#connection, HANDSHAKE_TIMEOUT_MS, (error) => {
       if (error !== undefined) this.#connection.close(error);
-      else if (options.login === undefined) this.#finishHandshake(undefined);
-      else this.#logIn(options.login, options.random ?? systemRandom);
+      else if (options.saslConfig === undefined) this.#finishHandshake(undefined);
+      else this.#authenticate(options.saslConfig, options.random ?? systemRandom);
     });
   }
 
-  #logIn(login: Settings, random: Random): void {
-    authenticate(this.#connection, login, HANDSHAKE_TIMEOUT_MS, { clock: this.#options.clock, random }).then(
+  #authenticate(saslConfig: Settings, random: Random): void {
+    authenticate(this.#connection, saslConfig, HANDSHAKE_TIMEOUT_MS, { clock: this.#options.clock, random }).then(
       () => {
-        this.#options.onLogin?.(undefined);
+        this.#options.onAuthentication?.(undefined);
         this.#finishHandshake(undefined);
       },
       (error) => this.#connection.close(error instanceof KafkaError ? error : undefined),
@@ -143,7 +143,7 @@ export class PeerConnection {
   ): void {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    const timer = clock.schedule(timeoutMs, () => this.#connection.close(silentPeer(this.#connection.node)));
+    const timer = clock.schedule(timeoutMs, () => this.#connection.close(unresponsivePeerError(this.#connection.node)));
     waitingRequests.add((error) => {
       timer.cancel();
       if (error === undefined) begin(deadlineMs - clock.monotonicMs());
@@ -152,18 +152,18 @@ export class PeerConnection {
   }
 
   /** Closes the connection. Requests without a response fail with BROKER_NOT_AVAILABLE and `reason`. */
-  close(why = 'the connection is closed'): void {
-    this.#connection.close(new KafkaError('BROKER_NOT_AVAILABLE', why));
+  close(reason = 'the connection is closed'): void {
+    this.#connection.close(new KafkaError('BROKER_NOT_AVAILABLE', reason));
   }
 }
 
-function isLoginFailure({ errorName }: KafkaError): boolean {
+function isAuthenticationFailure({ errorName }: KafkaError): boolean {
   return errorName.includes('SASL') || errorName === 'INVALID_CONFIG';
 }
 
 /** Replaces the errors of clients by those that nodes use. A node whose authentication has failed tries again, as after a lost connection. */
 function nodeError(error: KafkaError): KafkaError {
-  if (error.errorName !== 'NETWORK_EXCEPTION' && !isLoginFailure(error)) return error;
-  const isSilent = error instanceof PeerError && error.kind === 'silent';
-  return new KafkaError(isSilent ? 'REQUEST_TIMED_OUT' : 'BROKER_NOT_AVAILABLE', error.message, { cause: error });
+  if (error.errorName !== 'NETWORK_EXCEPTION' && !isAuthenticationFailure(error)) return error;
+  const isTimeout = error instanceof PeerError && error.kind === 'silent';
+  return new KafkaError(isTimeout ? 'REQUEST_TIMED_OUT' : 'BROKER_NOT_AVAILABLE', error.message, { cause: error });
 }

@@ -17,16 +17,16 @@ export function writeInSlices(socket: Writable): void {
   if (writeAll === undefined) return;
   const write = (chunks: Chunk[], done: (error?: Error | null) => void): void => {
     const slice: Chunk[] = [];
-    let roomBytes = SLICE_BYTES;
+    let remainingBytes = SLICE_BYTES;
     for (const { chunk, encoding } of chunks) {
-      if (chunk.length > roomBytes) {
-        const rest = [{ chunk: chunk.subarray(roomBytes), encoding }, ...chunks.slice(slice.length + 1)];
-        if (roomBytes > 0) slice.push({ chunk: chunk.subarray(0, roomBytes), encoding });
+      if (chunk.length > remainingBytes) {
+        const rest = [{ chunk: chunk.subarray(remainingBytes), encoding }, ...chunks.slice(slice.length + 1)];
+        if (remainingBytes > 0) slice.push({ chunk: chunk.subarray(0, remainingBytes), encoding });
         writeAll(slice, (error) => (error ? done(error) : write(rest, done)));
         return;
       }
       slice.push({ chunk, encoding });
-      roomBytes -= chunk.length;
+      remainingBytes -= chunk.length;
     }
     writeAll(slice, done);
   };

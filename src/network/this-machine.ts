@@ -4,8 +4,8 @@ import { attempt } from '../base/errors.ts';
 /** True for a name or an address of this machine. Makes no DNS lookup, which may be slow. */
 export function isThisMachine(host: string): boolean {
   if (/^(?:localhost(?:\.localdomain)?|127\.[\d.]+|::1?|0\.0\.0\.0|)$/.test(host)) return true;
-  const own = hostname().toLowerCase();
-  if ([own, own.split('.')[0], `${own}.local`].includes(host)) return true;
+  const localName = hostname().toLowerCase();
+  if ([localName, localName.split('.')[0], `${localName}.local`].includes(host)) return true;
   return Object.values(attempt(networkInterfaces) ?? {}).some((all = []) =>
     all.some(({ address }) => address === host),
   );

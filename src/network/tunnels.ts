@@ -28,7 +28,7 @@ export function tunnelText({ advertised, local }: Tunnel): string {
 }
 
 /** Returns the address, or a validation message. */
-function addressIn(text: string, side: string): Address | string {
+function parseAddress(text: string, side: string): Address | string {
   const [, ipv6, name, digits] = ADDRESS.exec(text.trim()) ?? [];
   const host = ipv6 !== undefined && isIPv6(ipv6) ? ipv6 : name;
   if (host === undefined) {
@@ -48,7 +48,7 @@ export function parseTunnels(text: string): Tunnel[] | string {
   for (const item of text.split(/,|(?<=\d)\s+(?=[\w[])/)) {
     const [left = '', right, ...rest] = item.split('=');
     if (right === undefined || rest.length > 0) return `Use ${FORM}, such as kafka-0.kafka:9092=localhost:9192.`;
-    const [advertised, local] = [addressIn(left, 'advertised'), addressIn(right, 'local')];
+    const [advertised, local] = [parseAddress(left, 'advertised'), parseAddress(right, 'local')];
     if (typeof advertised === 'string') return `${advertised} Use ${FORM}.`;
     if (typeof local === 'string') return `${local} Use ${FORM}.`;
     if (keyOf(tunnelTo(tunnels, advertised) ?? local) !== keyOf(local))
@@ -78,7 +78,9 @@ export function tunnelTo(tunnels: readonly Tunnel[], address: Address): Address 
 
 /** The name that a server's certificate must have. The local end of a tunnel stands for its advertised address. */
 export function serverNameOf(tunnels: readonly Tunnel[], address: Address): string {
-  const placeOf = (one: Address): string => keyOf(one).replace(/^(?:127\.0\.0\.1|\[::1\]):/, 'localhost:');
+  const canonicalKeyOf = (one: Address): string => keyOf(one).replace(/^(?:127\.0\.0\.1|\[::1\]):/, 'localhost:');
   if (tunnelTo(tunnels, address) !== undefined) return address.host;
-  return tunnels.find(({ local }) => placeOf(local) === placeOf(address))?.advertised.host ?? address.host;
+  return (
+    tunnels.find(({ local }) => canonicalKeyOf(local) === canonicalKeyOf(address))?.advertised.host ?? address.host
+  );
 }

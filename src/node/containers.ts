@@ -15,7 +15,7 @@ import { type ContainerAddresses, containerAddresses } from '../cluster/containe
 import {
   brokerListenersOf,
   CONTAINER_LISTENER,
-  usualContainerPort,
+  defaultContainerPort,
   withContainerListener,
 } from '../configs/container-listener.ts';
 import type { StartedNode } from './start-node.ts';
@@ -23,7 +23,7 @@ import type { StartedNode } from './start-node.ts';
 /** The container engine may start after the broker, and Podman creates its bridge with the first container. */
 const BRIDGE_POLL_MS = 1000;
 const MAX_REPORTED_PEERS = 20;
-const OTHER_PORT = '--containers-port chooses another one';
+const PORT_HINT = '--containers-port chooses another one';
 
 export interface ContainerOptions {
   /** The port for containers; by default it follows from the port of the first listener. */
@@ -62,11 +62,11 @@ export class ContainerAccess {
     // The broker itself reports a listener without a port.
     if (Number.isNaN(first.port) || listeners.some(({ name }) => name === CONTAINER_LISTENER))
       return new Map(properties);
-    const chosen = this.#port ?? usualContainerPort(first.port);
-    const holder = listeners.find((listener) => chosen !== 0 && listener.port === chosen);
-    if (holder === undefined) return withContainerListener(properties, chosen, first);
-    const why = `containers need a port of their own, but ${chosen} is that of the listener ${holder.name}`;
-    throw new KafkaError('INVALID_CONFIG', `${why}; ${OTHER_PORT}`);
+    const containerPort = this.#port ?? defaultContainerPort(first.port);
+    const conflicting = listeners.find((listener) => containerPort !== 0 && listener.port === containerPort);
+    if (conflicting === undefined) return withContainerListener(properties, containerPort, first);
+    const why = `containers need a port of their own, but ${containerPort} is that of the listener ${conflicting.name}`;
+    throw new KafkaError('INVALID_CONFIG', `${why}; ${PORT_HINT}`);
   }
 
   /** Binds the ports of the broker's listeners. The port for containers is bound on the bridges, too. */
@@ -87,7 +87,7 @@ export class ContainerAccess {
     } catch (error) {
       local?.close();
       const isInUse = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-      throw new Error(`${isInUse ? 'the port for containers is in use' : messageOf(error)}; ${OTHER_PORT}`, {
+      throw new Error(`${isInUse ? 'the port for containers is in use' : messageOf(error)}; ${PORT_HINT}`, {
         cause: error,
       });
     }

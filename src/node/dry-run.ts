@@ -16,12 +16,12 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
   const { exists, isLink, list, readFile, fileSizeBytes } = nodeFileSystem;
   const writes = Object.fromEntries(Object.keys(nodeFileSystem).map((name) => [name, pass]));
   // A new data directory must not end the run before the existing ones are checked.
-  const made = new Set<string>();
+  const simulatedDirs = new Set<string>();
   const fileSystem: FileSystem = {
     ...{ ...nodeFileSystem, ...writes, exists, isLink, list, readFile, fileSizeBytes },
-    makeDirectory: (path) => void (exists(path) || made.add(path)),
+    makeDirectory: (path) => void (exists(path) || simulatedDirs.add(path)),
     restrictToOwner: () => {},
-    isDirectory: (path) => made.has(path) || nodeFileSystem.isDirectory(path),
+    isDirectory: (path) => simulatedDirs.has(path) || nodeFileSystem.isDirectory(path),
   };
   const environment = { ...options.environment, fileSystem };
   await startNode({ ...options, environment, http: undefined, dryRun: { ownPorts }, onOpened: pass }).catch(

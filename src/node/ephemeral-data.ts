@@ -1,7 +1,7 @@
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { FileInUseError } from '../base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import { leftAlone, removeDataDir } from '../base/system/files/safe-removal.ts';
+import { remainingFilesMessage, removeDataDir } from '../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../broker/index.ts';
 
 /** One listener serves all nodes of the process, because Node warns of more than ten. */
@@ -36,8 +36,8 @@ export class EphemeralData {
   remove(logger = this.#logger): void {
     const { path } = this;
     try {
-      const left = path && leftAlone(path, removeDataDir(nodeFileSystem, path));
-      if (left) logger.warn(left);
+      const warning = path && remainingFilesMessage(path, removeDataDir(nodeFileSystem, path));
+      if (warning) logger.warn(warning);
     } catch (error) {
       if (!(error instanceof FileInUseError)) throw error;
       logger.warn(`${path} is not removed: ${error.message}`);

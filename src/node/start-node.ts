@@ -1,6 +1,6 @@
 /** Assembles a node: its data directory, security, broker and HTTP server. */
 import { type Clock, systemClock } from '../base/clock.ts';
-import { settingsIn, withOrigins } from '../base/setting-origins.ts';
+import { settingsOfError, withOrigins } from '../base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
 import { makeBrokerDirectory } from '../base/system/files/temporary-directory.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
@@ -13,21 +13,21 @@ import {
   tcpListenInBackground,
 } from '../broker/index.ts';
 import type { BrokerOperations } from '../broker/operations.ts';
-import { readPermission } from '../cluster/control-permission.ts';
+import { readTestApiPermission } from '../cluster/control-permission.ts';
 import { ClusterLayout } from '../cluster/layout.ts';
-import { directoriesOfOption, logDirsText } from '../configs/log-dirs.ts';
+import { logDirsText, resolveLogDirsOption } from '../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
-import type { Target } from '../control/target.ts';
+import type { TestCluster } from '../control/target.ts';
 import type { Finding } from '../doctor/types.ts';
-import type { Access } from '../security/setup/client-settings.ts';
+import type { ListenerSecurity } from '../security/setup/client-settings.ts';
 import type { ContainerOptions } from './containers.ts';
 import { EphemeralData } from './ephemeral-data.ts';
-import { HttpEntry, type HttpOptions } from './http/entry.ts';
-import { prepareSecurity, protectionWarning, type SecurityRequest } from './security/prepare.ts';
+import { HttpAcceptor, type HttpOptions } from './http/entry.ts';
+import { prepareSecurity, type SecurityRequest, securityDowngradeWarning } from './security/prepare.ts';
 
 export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' | 'beforeServing' | 'onOpened'> {
   /** The data directory, unless the properties have `log.dirs`. Without a `path` it is a new temporary directory. */
-  readonly folder?: { readonly path?: string | undefined; readonly isEphemeral: boolean } | undefined;
+  readonly dataDirectory?: { readonly path?: string | undefined; readonly isEphemeral: boolean } | undefined;
   readonly security: SecurityRequest;
   /** Undefined for a node without web UI, schema registry and metrics. */
   readonly http: HttpOptions | undefined;
@@ -44,11 +44,11 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the directory and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
-  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom' | 'clusterId' | 'view' | 'config'>) => void;
+  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'isolateFrom' | 'clusterId' | 'view' | 'config'>) => void;
   /** Called for each accepted connection, before its first request. */
   readonly onConnection?: () => void;
   /** Writes the initial data, after the node serves clients and before it is announced. A failure aborts startup. */
-  readonly prepare?: ((view: BrokerView, target: () => Promise<Target>) => Promise<void>) | undefined;
+  readonly prepare?: ((view: BrokerView, target: () => Promise<TestCluster>) => Promise<void>) | undefined;
   /** Tells the user that the node is ready. A failure ends the start. */
   readonly announce?: (node: StartedNode) => Promise<void>;
 }
@@ -58,15 +58,15 @@ export interface StartedNode {
   readonly operations: BrokerOperations;
   /** Runs the doctor on this broker. */
   findings(): Promise<readonly Finding[]>;
-  readonly http: Pick<HttpEntry, 'url' | 'localUrl' | 'registryUrls'> | undefined;
+  readonly http: Pick<HttpAcceptor, 'url' | 'localUrl' | 'registryUrls'> | undefined;
   /** The settings for clients; undefined unless ottla's own options protect the node. */
-  readonly access: Access | undefined;
+  readonly access: ListenerSecurity | undefined;
   /** Stops the node cleanly, and removes ephemeral data. */
   close(): Promise<void>;
 }
 
 /** The doctor is part of the HTTP service, but also runs for a broker that serves no HTTP. */
-const WITHOUT_HTTP: HttpOptions = { isForEverybody: false, allowedHosts: [], command: () => 'ottla' };
+const WITHOUT_HTTP: HttpOptions = { allowsRemote: false, allowedHosts: [], command: () => 'ottla' };
 
 const backgroundClock: Clock = {
   ...systemClock,
@@ -93,7 +93,7 @@ function faultsOptions(
   allowsControl: boolean,
 ): BrokerServerOptions['faults'] {
   const layout = clusterDirectory ? new ClusterLayout(clusterDirectory, nodeFileSystem) : undefined;
-  const permission = layout && readPermission(layout);
+  const permission = layout && readTestApiPermission(layout);
   const recordsRequests = allowsControl || permission?.isForAll === true;
   return { ...faults, recordsRequests, journalPath: layout?.faultRulesPath };
 }
@@ -103,27 +103,28 @@ function faultsOptions(
  * temporary directory cannot be made.
  */
 export async function startNode(options: NodeOptions): Promise<StartedNode> {
-  const { folder, isInBackground = false } = options;
+  const { dataDirectory, isInBackground = false } = options;
   const background = isInBackground && { clock: backgroundClock, listen: tcpListenInBackground };
-  const plain = withListenOptions({ ...systemEnvironment, ...background, ...options.environment }, options);
+  const baseEnvironment = withListenOptions({ ...systemEnvironment, ...background, ...options.environment }, options);
   const containers =
-    options.containers && new (await import('./containers.ts')).ContainerAccess(plain, options.containers);
-  const environment = containers === undefined ? plain : { ...plain, listen: containers.listen };
-  const given = containers?.addListener(options.properties) ?? options.properties;
+    options.containers && new (await import('./containers.ts')).ContainerAccess(baseEnvironment, options.containers);
+  const environment = containers === undefined ? baseEnvironment : { ...baseEnvironment, listen: containers.listen };
+  const configured = containers?.addListener(options.properties) ?? options.properties;
   const { clock, random, logger } = environment;
-  const path = folder?.path ?? (folder && !options.properties.has('log.dirs') ? makeBrokerDirectory() : undefined);
+  const path =
+    dataDirectory?.path ?? (dataDirectory && !options.properties.has('log.dirs') ? makeBrokerDirectory() : undefined);
   const hasQuickGroups = options.isForTests === true && environment.leniencies.has('quick-groups');
   const defaults = hasQuickGroups ? quickGroupDefaults(options.properties) : new Map<string, string>();
   if (path !== undefined)
-    defaults.set('log.dirs', logDirsText(folder?.path === undefined ? [path] : directoriesOfOption(path, '.')));
-  const properties = new Map([...defaults, ...given]);
-  const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
+    defaults.set('log.dirs', logDirsText(dataDirectory?.path === undefined ? [path] : resolveLogDirsOption(path, '.')));
+  const properties = new Map([...defaults, ...configured]);
+  const ephemeral = dataDirectory?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Data that is all removed at the end needs no syncs.
   const isAllRemoved =
     ephemeral && properties.get('log.dirs') === defaults.get('log.dirs') && !properties.has('metadata.log.dir');
   const allowsControl = options.allowsControl === true || ephemeral !== undefined;
   let server: BrokerServer | undefined;
-  let http: HttpEntry | undefined;
+  let http: HttpAcceptor | undefined;
   const close = async (): Promise<void> => {
     http?.close();
     await server?.close();
@@ -142,7 +143,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       onOpened(opened) {
         if (ephemeral !== undefined) ephemeral.broker = opened;
         const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl, containers };
-        http = new HttpEntry(opened, { ...(options.http ?? WITHOUT_HTTP), ...shared });
+        http = new HttpAcceptor(opened, { ...(options.http ?? WITHOUT_HTTP), ...shared });
         if (options.http !== undefined) http.open();
         options.onOpened?.(opened);
       },
@@ -151,19 +152,21 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     if (ephemeral !== undefined) ephemeral.path = broker.node.logDirs[0];
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
-    const served = options.http === undefined || options.http.isOnlyForTools ? undefined : http;
+    const served = options.http === undefined || options.http.isDiagnosticsOnly ? undefined : http;
     const node = { broker, operations, findings, http: served, access: secured?.accessOf(server), close };
-    const own = { view: broker, gateway: server.gateway, operations, findings };
-    await options.prepare?.(broker, async () => (await import('./own-target.ts')).ownTarget(own, clock));
+    const localBroker = { view: broker, gateway: server.gateway, operations, findings };
+    await options.prepare?.(broker, async () =>
+      (await import('./own-target.ts')).inProcessTestCluster(localBroker, clock),
+    );
     await options.announce?.(node);
     // The warning comes last, where the user looks.
-    const warning = protectionWarning(broker, secured);
+    const warning = securityDowngradeWarning(broker, secured);
     if (warning !== undefined) server.logger.warn(warning);
     return node;
   } catch (error) {
     await close();
     if (error instanceof Error && environment.origins !== undefined)
-      error.message = withOrigins(error.message, settingsIn(error), environment.origins);
+      error.message = withOrigins(error.message, settingsOfError(error), environment.origins);
     throw error;
   }
 }

@@ -5,9 +5,9 @@ import { alterPartitionReassignments, listPartitionReassignments } from '../clie
 import { createPartitions } from '../client/admin/topics/topic-changes.ts';
 import { type KafkaClient, nameOfPartition, type Results, type TopicPartition } from '../client/index.ts';
 import type { ChangeOptions } from '../client/types.ts';
-import { topicsAt, withConfigsApplied } from './facts.ts';
-import type { Ending, Site } from './outcome.ts';
-import { carryOut, joinEndings, type Step, unlessShown } from './step.ts';
+import { fetchTopics, topicsWithConfigsApplied } from './facts.ts';
+import type { AdminContext, ItemResult } from './outcome.ts';
+import { type ChangeStep, executeStep, mergeResults, propagationCheck } from './step.ts';
 
 type SendOptions = ChangeOptions & { readonly validateOnly?: boolean };
 
@@ -15,9 +15,9 @@ type SendOptions = ChangeOptions & { readonly validateOnly?: boolean };
 export type ConfigChanges = ReadonlyMap<string, readonly AlterConfigOp[]>;
 /** The new total numbers of partitions. */
 export type PartitionCounts = ReadonlyMap<string, number>;
-export type ReplicaMove = TopicPartition & { readonly replicas: readonly number[] };
+export type ReplicaReassignment = TopicPartition & { readonly replicas: readonly number[] };
 
-export async function sendConfigs(
+export async function sendAlterConfigs(
   client: KafkaClient,
   changes: ConfigChanges,
   options: SendOptions,
@@ -30,7 +30,7 @@ export async function sendConfigs(
   return new Map(alterations.map(({ resource }, i) => [resource.name, errors[i]]));
 }
 
-export function sendCounts(
+export function sendCreatePartitions(
   client: KafkaClient,
   counts: PartitionCounts,
   options: SendOptions,
@@ -38,60 +38,70 @@ export function sendCounts(
   return createPartitions(client, new Map(Array.from(counts, ([name, totalCount]) => [name, { totalCount }])), options);
 }
 
-export function setConfigs(site: Site, changes: ConfigChanges): Promise<Map<string, Ending>> {
-  const findChanged: Step['findChanged'] = (names, question) =>
-    withConfigsApplied(site.client, changes, names, question);
-  return carryOut(site, {
+export function setConfigs(context: AdminContext, changes: ConfigChanges): Promise<Map<string, ItemResult>> {
+  const findApplied: ChangeStep['findApplied'] = (names, requestOptions) =>
+    topicsWithConfigsApplied(context.client, changes, names, requestOptions);
+  return executeStep(context, {
     keys: [...changes.keys()],
-    send: (options) => sendConfigs(site.client, changes, options),
-    findChanged,
-    findDelay: unlessShown(findChanged),
+    send: (options) => sendAlterConfigs(context.client, changes, options),
+    findApplied,
+    checkPropagation: propagationCheck(findApplied),
   });
 }
 
-export function addPartitions(site: Site, counts: PartitionCounts): Promise<Map<string, Ending>> {
-  const { client } = site;
-  return carryOut(site, {
+export function addPartitions(context: AdminContext, counts: PartitionCounts): Promise<Map<string, ItemResult>> {
+  const { client } = context;
+  return executeStep(context, {
     keys: [...counts.keys()],
-    send: (options) => sendCounts(client, counts, options),
-    async findChanged(names, question) {
-      const topics = await topicsAt(client, names, question);
+    send: (options) => sendCreatePartitions(client, counts, options),
+    async findApplied(names, requestOptions) {
+      const topics = await fetchTopics(client, names, requestOptions);
       return names.filter((name) => topics.get(name)?.partitions.length === counts.get(name));
     },
-    findDelay: (names, question) =>
-      findUnservedTopic(client, new Map(names.map((name) => [name, { partitionCount: counts.get(name) }])), question),
+    checkPropagation: (names, requestOptions) =>
+      findUnservedTopic(
+        client,
+        new Map(names.map((name) => [name, { partitionCount: counts.get(name) }])),
+        requestOptions,
+      ),
   });
 }
 
 /** Starts reassignments, without waiting for them to complete. */
-export async function moveReplicas(site: Site, moves: readonly ReplicaMove[]): Promise<Map<string, Ending>> {
-  const { client } = site;
-  const findChanged: Step['findChanged'] = async (names, question) => {
-    const open = new Set(names);
-    const asked = moves.filter((move) => open.has(nameOfPartition(move)));
-    const topics = await topicsAt(
+export async function reassignReplicas(
+  context: AdminContext,
+  moves: readonly ReplicaReassignment[],
+): Promise<Map<string, ItemResult>> {
+  const { client } = context;
+  const findApplied: ChangeStep['findApplied'] = async (names, requestOptions) => {
+    const pending = new Set(names);
+    const pendingMoves = moves.filter((move) => pending.has(nameOfPartition(move)));
+    const topics = await fetchTopics(
       client,
-      asked.map(({ topic }) => topic),
-      question,
+      pendingMoves.map(({ topic }) => topic),
+      requestOptions,
     );
     const replicasOf = ({ topic, partition }: TopicPartition) =>
       topics.get(topic)?.partitions[partition]?.replicas ?? [];
-    const begun = asked.filter((move) => move.replicas.every((id) => replicasOf(move).includes(id)));
+    const started = pendingMoves.filter((move) => move.replicas.every((id) => replicasOf(move).includes(id)));
     // A replica that is being removed stays listed until the others have caught up.
-    const larger = begun.filter((move) => replicasOf(move).length > move.replicas.length);
-    const ongoing = larger.length === 0 ? [] : await listPartitionReassignments(client, larger, question);
+    const withExtraReplicas = started.filter((move) => replicasOf(move).length > move.replicas.length);
+    const ongoing =
+      withExtraReplicas.length === 0 ? [] : await listPartitionReassignments(client, withExtraReplicas, requestOptions);
     const shrinking = new Set(
       ongoing.filter(({ removingReplicas }) => removingReplicas.length > 0).map(nameOfPartition),
     );
-    return begun.filter((move) => !larger.includes(move) || shrinking.has(nameOfPartition(move))).map(nameOfPartition);
+    return started
+      .filter((move) => !withExtraReplicas.includes(move) || shrinking.has(nameOfPartition(move)))
+      .map(nameOfPartition);
   };
-  const endings = await carryOut(site, {
+  const results = await executeStep(context, {
     keys: moves.map(nameOfPartition),
     send: (options) => alterPartitionReassignments(client, moves, options),
-    findChanged,
-    findDelay: unlessShown(findChanged),
+    findApplied,
+    checkPropagation: propagationCheck(findApplied),
   });
-  const endingOf = (topic: string): Ending =>
-    joinEndings(moves.flatMap((move) => (move.topic === topic ? (endings.get(nameOfPartition(move)) ?? []) : [])));
-  return new Map(Array.from(new Set(moves.map(({ topic }) => topic)), (topic) => [topic, endingOf(topic)]));
+  const topicResult = (topic: string): ItemResult =>
+    mergeResults(moves.flatMap((move) => (move.topic === topic ? (results.get(nameOfPartition(move)) ?? []) : [])));
+  return new Map(Array.from(new Set(moves.map(({ topic }) => topic)), (topic) => [topic, topicResult(topic)]));
 }

@@ -3,25 +3,32 @@ import { INTERNAL_TOPICS } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type AlterConfigOp, AlterConfigOpType, ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { TOPIC_TABLE } from '../configs/topic-configs.ts';
-import type { TopicFacts } from '../inspect/topics.ts';
+import type { TopicInfo } from '../inspect/topics.ts';
 import { nameText } from '../inspect/words.ts';
-import { addPartitions, moveReplicas, type ReplicaMove, sendConfigs, sendCounts, setConfigs } from './alter-steps.ts';
-import { denial, existingTopics, permissionsFor } from './facts.ts';
 import {
-  type Ending,
-  endingWithPermission,
-  failureOf,
-  type Plan,
+  addPartitions,
+  type ReplicaReassignment,
+  reassignReplicas,
+  sendAlterConfigs,
+  sendCreatePartitions,
+  setConfigs,
+} from './alter-steps.ts';
+import { authorizationError, permissionsFor, requireTopics } from './facts.ts';
+import {
+  type AdminContext,
+  type ChangePlan,
+  changeFailure,
+  type ItemReport,
+  type ItemResult,
   PlanError,
   type PlanItem,
-  type Report,
-  refusedByCheck,
-  reportOf,
-  type Site,
-  withPermission,
+  rejectAllIfInvalid,
+  resourceReport,
+  resultWithPermissionHint,
+  withPermissionHint,
 } from './outcome.ts';
-import { planReplicas } from './replicas.ts';
-import { joinEndings, refusalsOf } from './step.ts';
+import { planReassignments } from './replicas.ts';
+import { mergeResults, validationErrorsOf } from './step.ts';
 
 /** The change that each of the topics gets. */
 export interface TopicChange {
@@ -39,14 +46,14 @@ export interface Alteration extends PlanItem {
   /** The total numbers before and after the change. They are equal when no partition is added. */
   readonly oldPartitions: number;
   readonly newPartitions: number;
-  readonly moves: readonly ReplicaMove[];
+  readonly moves: readonly ReplicaReassignment[];
   /** True when an earlier reassignment has not ended. */
-  readonly isMoving: boolean;
+  readonly isReassigning: boolean;
 }
 
 type AlterationPart = 'configs' | 'partitions' | 'replicas';
 
-export interface AlterationReport extends Report {
+export interface AlterationReport extends ItemReport {
   readonly item: Alteration;
   /** The parts that are confirmed to be in the requested state, including those that needed no change. */
   readonly doneParts: readonly AlterationPart[];
@@ -56,25 +63,25 @@ export interface AlterationReport extends Report {
  * A broker silently accepts the reset of a misspelled config. External clusters may have configs that ottla does not
  * know.
  */
-async function checkConfigNames({ client }: Site, topic: string, names: readonly string[]): Promise<void> {
-  const strange = names.filter((name) => !TOPIC_TABLE.has(name));
-  if (strange.length === 0) return;
+async function checkConfigNames({ client }: AdminContext, topic: string, names: readonly string[]): Promise<void> {
+  const unrecognized = names.filter((name) => !TOPIC_TABLE.has(name));
+  if (unrecognized.length === 0) return;
   const [described] = await describeConfigs(client, [{ type: ConfigResourceType.TOPIC, name: topic }]);
-  const unknown = strange.find((name) => !described?.entries.some((entry) => entry.name === name));
+  const unknown = unrecognized.find((name) => !described?.entries.some((entry) => entry.name === name));
   if (unknown !== undefined)
     throw new PlanError('INVALID_CONFIG', 'unknown-config', `a topic has no config ${nameText(unknown)}`);
 }
 
-function partitionCountOf({ name, partitions, isInternal }: TopicFacts, change: TopicChange): number {
+function partitionCountOf({ name, partitions, isInternal }: TopicInfo, change: TopicChange): number {
   const count = change.partitions ?? partitions.length + (change.addedPartitions ?? 0);
   if (count < partitions.length) {
     const problem = `topic ${name} has ${partitions.length} partitions, and Kafka cannot remove any`;
     throw new PlanError('INVALID_PARTITIONS', 'fewer-partitions', problem);
   }
   if (count > partitions.length && (isInternal === true || INTERNAL_TOPICS.has(name))) {
-    const why =
+    const reason =
       'Kafka finds the state of each group and transaction by their number, so it would lose that state at its next start';
-    throw new KafkaError('INVALID_PARTITIONS', `the internal topic ${name} gets no more partitions. ${why}.`);
+    throw new KafkaError('INVALID_PARTITIONS', `the internal topic ${name} gets no more partitions. ${reason}.`);
   }
   return count;
 }
@@ -100,98 +107,114 @@ function permissionFor(part: AlterationPart, topic: string): string {
  * Has the controller validate each request (validateOnly). Skipped for a single request, which cannot be applied in
  * part.
  */
-async function withRefusals(site: Site, items: readonly Alteration[]): Promise<readonly Alteration[]> {
+async function validateAlterations(
+  context: AdminContext,
+  items: readonly Alteration[],
+): Promise<readonly Alteration[]> {
   const [configs, counts, moving] = [configsOf(items), countsOf(items), items.filter(({ moves }) => moves.length > 0)];
   const requestCount = configs.size + counts.size + moving.length;
   if (requestCount < 2) return items;
-  const trial = { validateOnly: true };
-  const [ofConfigs, ofCounts, allowed] = await Promise.all([
-    refusalsOf(site, [...configs.keys()], sendConfigs(site.client, configs, trial)),
-    counts.size === 0 ? undefined : refusalsOf(site, [...counts.keys()], sendCounts(site.client, counts, trial)),
-    permissionsFor(site, moving.length === 0 ? 0 : requestCount),
+  const dryRun = { validateOnly: true };
+  const [configErrors, partitionErrors, permissions] = await Promise.all([
+    validationErrorsOf(context, [...configs.keys()], sendAlterConfigs(context.client, configs, dryRun)),
+    counts.size === 0
+      ? undefined
+      : validationErrorsOf(context, [...counts.keys()], sendCreatePartitions(context.client, counts, dryRun)),
+    permissionsFor(context, moving.length === 0 ? 0 : requestCount),
   ]);
-  const ofMoves = allowed.onCluster('ALTER')
+  const reassignmentError = permissions.onCluster('ALTER')
     ? undefined
-    : denial('CLUSTER_AUTHORIZATION_FAILED', 'Alter', 'the cluster');
-  const refusalOf = (part: AlterationPart, name: string): KafkaError | undefined => {
-    const error = (part === 'configs' ? ofConfigs : ofCounts)?.get(name);
-    return error && withPermission(error, permissionFor(part, name));
+    : authorizationError('CLUSTER_AUTHORIZATION_FAILED', 'Alter', 'the cluster');
+  const errorFor = (part: AlterationPart, name: string): KafkaError | undefined => {
+    const error = (part === 'configs' ? configErrors : partitionErrors)?.get(name);
+    return error && withPermissionHint(error, permissionFor(part, name));
   };
   return items.map((item) => ({
     ...item,
-    refusal:
-      refusalOf('configs', item.name) ??
-      refusalOf('partitions', item.name) ??
-      (item.moves.length > 0 ? ofMoves : undefined),
+    validationError:
+      errorFor('configs', item.name) ??
+      errorFor('partitions', item.name) ??
+      (item.moves.length > 0 ? reassignmentError : undefined),
   }));
 }
 
-const STEPS: readonly [AlterationPart, (site: Site, items: readonly Alteration[]) => Promise<Map<string, Ending>>][] = [
-  ['configs', (site, items) => setConfigs(site, configsOf(items))],
-  ['partitions', (site, items) => addPartitions(site, countsOf(items))],
+const STEPS: readonly [
+  AlterationPart,
+  (context: AdminContext, items: readonly Alteration[]) => Promise<Map<string, ItemResult>>,
+][] = [
+  ['configs', (context, items) => setConfigs(context, configsOf(items))],
+  ['partitions', (context, items) => addPartitions(context, countsOf(items))],
   [
     'replicas',
-    (site, items) =>
-      moveReplicas(
-        site,
+    (context, items) =>
+      reassignReplicas(
+        context,
         items.flatMap(({ moves }) => moves),
       ),
   ],
 ];
 
 /** Applies the parts of the change in order. After one fails for a topic, the rest are skipped for that topic. */
-async function alter(site: Site, items: readonly Alteration[]): Promise<AlterationReport[]> {
-  const states = items.map((item) => ({ item, doneParts: [] as AlterationPart[], endings: [] as Ending[] }));
+async function alter(context: AdminContext, items: readonly Alteration[]): Promise<AlterationReport[]> {
+  const states = items.map((item) => ({ item, doneParts: [] as AlterationPart[], results: [] as ItemResult[] }));
   for (const [part, step] of STEPS) {
-    const due = states.filter(({ endings }) => endings.every(({ outcome }) => outcome === 'done'));
-    const endings = await step(
-      site,
-      due.map(({ item }) => item),
+    const remaining = states.filter(({ results }) => results.every(({ outcome }) => outcome === 'done'));
+    const results = await step(
+      context,
+      remaining.map(({ item }) => item),
     );
-    for (const state of due) {
-      const ending = endings.get(state.item.name);
-      if (ending !== undefined) state.endings.push(endingWithPermission(ending, permissionFor(part, state.item.name)));
-      if ((ending?.outcome ?? 'done') === 'done') state.doneParts.push(part);
+    for (const state of remaining) {
+      const result = results.get(state.item.name);
+      if (result !== undefined)
+        state.results.push(resultWithPermissionHint(result, permissionFor(part, state.item.name)));
+      if ((result?.outcome ?? 'done') === 'done') state.doneParts.push(part);
     }
   }
-  return states.map(({ item, doneParts, endings }) => {
+  return states.map(({ item, doneParts, results }) => {
     const { name } = item;
-    const ending = joinEndings(endings);
-    if (ending.outcome === 'done' || endings.length === 1)
-      return { ...reportOf(site, 'topic', name, 'changed', ending), item, doneParts };
-    const what = `topic ${name} ${endings.at(-1)?.outcome === 'refused' ? 'was' : 'may be'} only partly changed`;
-    return { name, outcome: ending.outcome, failure: failureOf(site, 'topic', name, what, ending), item, doneParts };
+    const result = mergeResults(results);
+    if (result.outcome === 'done' || results.length === 1)
+      return { ...resourceReport(context, 'topic', name, 'changed', result), item, doneParts };
+    const summary = `topic ${name} ${results.at(-1)?.outcome === 'refused' ? 'was' : 'may be'} only partly changed`;
+    return {
+      name,
+      outcome: result.outcome,
+      failure: changeFailure(context, 'topic', name, summary, result),
+      item,
+      doneParts,
+    };
   });
 }
 
 /** Plans the same change for several topics. Throws KafkaError when one is missing, or when Kafka can never make the change. */
 export async function planAlteration(
-  site: Site,
+  context: AdminContext,
   names: readonly string[],
   change: TopicChange,
-): Promise<Plan<Alteration, AlterationReport>> {
+): Promise<ChangePlan<Alteration, AlterationReport>> {
   const { configs = new Map<string, string>(), resetConfigs = [], replicationFactor } = change;
-  const topics = await existingTopics(site, names);
+  const topics = await requireTopics(context, names);
   const ops = [
     ...Array.from(configs, ([name, value]) => ({ name, value, op: AlterConfigOpType.SET })),
     ...Array.from(new Set(resetConfigs), (name) => ({ name, value: null, op: AlterConfigOpType.DELETE })),
   ];
-  const grown = topics.map((topic) => ({ topic, newPartitions: partitionCountOf(topic, change) }));
-  const replicas = replicationFactor === undefined ? undefined : await planReplicas(site, grown, replicationFactor);
-  const wanted = grown.map(({ topic: { name, partitions }, newPartitions }): Alteration => {
-    const { moves = [], isMoving = false } = replicas?.get(name) ?? {};
-    return { name, ops, oldPartitions: partitions.length, newPartitions, moves, isMoving };
+  const resized = topics.map((topic) => ({ topic, newPartitions: partitionCountOf(topic, change) }));
+  const replicas =
+    replicationFactor === undefined ? undefined : await planReassignments(context, resized, replicationFactor);
+  const alterations = resized.map(({ topic: { name, partitions }, newPartitions }): Alteration => {
+    const { moves = [], isReassigning = false } = replicas?.get(name) ?? {};
+    return { name, ops, oldPartitions: partitions.length, newPartitions, moves, isReassigning };
   });
-  await checkConfigNames(site, names[0] ?? '', resetConfigs);
-  const items = await withRefusals(site, wanted);
+  await checkConfigNames(context, names[0] ?? '', resetConfigs);
+  const items = await validateAlterations(context, alterations);
   const apply = async (): Promise<AlterationReport[]> => {
-    const refused = refusedByCheck(items);
-    if (refused === undefined) return alter(site, items);
+    const rejected = rejectAllIfInvalid(items);
+    if (rejected === undefined) return alter(context, items);
     return items.flatMap((item) => {
-      const ending = refused.get(item.name);
-      return ending === undefined
+      const result = rejected.get(item.name);
+      return result === undefined
         ? []
-        : { ...reportOf(site, 'topic', item.name, 'changed', ending), item, doneParts: [] };
+        : { ...resourceReport(context, 'topic', item.name, 'changed', result), item, doneParts: [] };
     });
   };
   return { items, apply };

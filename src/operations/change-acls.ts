@@ -13,8 +13,8 @@ import {
   keyOfAcl,
 } from '../client/admin/security/acls.ts';
 import type { KafkaClient } from '../client/index.ts';
-import type { Ending, Site } from './outcome.ts';
-import { carryOut, type Question, type Step, unlessShown } from './step.ts';
+import type { AdminContext, ItemResult } from './outcome.ts';
+import { type ChangeStep, executeStep, type ProbeOptions, propagationCheck } from './step.ts';
 
 const EVERY_ACL: AclFilter = {
   resourceType: AclResource.ANY,
@@ -39,10 +39,10 @@ export interface AclScope {
 export async function readAcls(
   client: KafkaClient,
   { principals, resource }: AclScope = {},
-  question?: Question,
+  requestOptions?: ProbeOptions,
 ): Promise<Map<string, Acl>> {
   const responses = Array.from(new Set<string | null>(principals ?? [null]), async (principal) => {
-    const described = await describeAcls(client, { ...EVERY_ACL, ...resource, principal }, question);
+    const described = await describeAcls(client, { ...EVERY_ACL, ...resource, principal }, requestOptions);
     return described.filter((acl) => principal === null || acl.principal === principal);
   });
   const acls = (await Promise.all(responses)).flat().map((acl) => [keyOfAcl(acl), acl] as const);
@@ -51,26 +51,26 @@ export async function readAcls(
 
 /** Creates or deletes exactly these ACLs, which are all in the scope. Returns the results by ACL key. */
 export function changeAcls(
-  site: Site,
+  context: AdminContext,
   change: 'create' | 'delete',
   acls: readonly Acl[],
   scope: AclScope,
-): Promise<Map<string, Ending>> {
-  const { client } = site;
+): Promise<Map<string, ItemResult>> {
+  const { client } = context;
   const keys = acls.map(keyOfAcl);
-  const findChanged: Step['findChanged'] = async (asked, question) => {
-    const present = await readAcls(client, scope, question);
-    return asked.filter((key) => present.has(key) === (change === 'create'));
+  const findApplied: ChangeStep['findApplied'] = async (pendingKeys, requestOptions) => {
+    const present = await readAcls(client, scope, requestOptions);
+    return pendingKeys.filter((key) => present.has(key) === (change === 'create'));
   };
-  const send: Step['send'] = async ({ onSend }) => {
-    const sent = (batch: readonly AclFilter[]): void => onSend?.(batch.map(keyOfAcl));
+  const send: ChangeStep['send'] = async ({ onSend }) => {
+    const onBatchSent = (batch: readonly AclFilter[]): void => onSend?.(batch.map(keyOfAcl));
     const errors =
       change === 'create'
-        ? await createAcls(client, acls, sent)
-        : (await deleteAcls(client, acls, sent)).map((result) =>
+        ? await createAcls(client, acls, onBatchSent)
+        : (await deleteAcls(client, acls, onBatchSent)).map((result) =>
             result instanceof KafkaError ? result : result.find(({ error }) => error !== undefined)?.error,
           );
     return new Map(keys.map((key, i) => [key, errors[i]]));
   };
-  return carryOut(site, { keys, send, findChanged, findDelay: unlessShown(findChanged) });
+  return executeStep(context, { keys, send, findApplied, checkPropagation: propagationCheck(findApplied) });
 }

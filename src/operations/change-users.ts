@@ -9,11 +9,11 @@ import {
   ScramMechanism,
 } from '../client/admin/security/scram.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { allSucceeded } from '../client/results.ts';
+import { unwrapResults } from '../client/results.ts';
 import { nameText } from '../inspect/words.ts';
 import { namedError } from '../network/errors.ts';
-import type { Ending, Site } from './outcome.ts';
-import { carryOut, joinEndings, type Question, type Step, unlessShown } from './step.ts';
+import type { AdminContext, ItemResult } from './outcome.ts';
+import { type ChangeStep, executeStep, mergeResults, type ProbeOptions, propagationCheck } from './step.ts';
 
 export type Mechanism = keyof typeof ScramMechanism;
 
@@ -40,13 +40,13 @@ function credentialsOf(infos: readonly ScramCredentialInfo[]): Credential[] {
 export async function readUsers(
   client: KafkaClient,
   names: readonly string[],
-  question?: Question,
+  requestOptions?: ProbeOptions,
 ): Promise<Map<string, Credential[]>> {
   const users = new Map<string, Credential[]>();
-  const asked = [...new Set(names)].filter((name) => name !== '');
-  if (asked.length === 0) return users;
-  const results = await describeUserScramCredentials(client, asked, question);
-  for (const name of asked) {
+  const uniqueNames = [...new Set(names)].filter((name) => name !== '');
+  if (uniqueNames.length === 0) return users;
+  const results = await describeUserScramCredentials(client, uniqueNames, requestOptions);
+  for (const name of uniqueNames) {
     const result =
       results.get(name) ?? namedError('UNKNOWN_SERVER_ERROR', `the response has no result for user ${nameText(name)}`);
     if (!(result instanceof KafkaError)) users.set(name, credentialsOf(result));
@@ -59,17 +59,24 @@ export async function readUsers(
  * With ZooKeeper, older brokers list URL-encoded names (KAFKA-15243), so both the raw and the decoded name are
  * described.
  */
-export async function readAllUsers(client: KafkaClient, question?: Question): Promise<Map<string, Credential[]>> {
-  const all = allSucceeded(await describeUserScramCredentials(client, [], question));
-  const readings = [...all.keys()].flatMap((name) => (name.includes('%') ? [name, urlDecoded(name)] : []));
-  const users = await readUsers(client, readings, question);
+export async function readAllUsers(
+  client: KafkaClient,
+  requestOptions?: ProbeOptions,
+): Promise<Map<string, Credential[]>> {
+  const all = unwrapResults(await describeUserScramCredentials(client, [], requestOptions));
+  const candidates = [...all.keys()].flatMap((name) => (name.includes('%') ? [name, urlDecoded(name)] : []));
+  const users = await readUsers(client, candidates, requestOptions);
   for (const [name, infos] of all) if (!name.includes('%')) users.set(name, credentialsOf(infos));
   return users;
 }
 
-function finder({ client }: Site, mechanism: Mechanism, isPresent: boolean): Step['findChanged'] {
-  return async (names, question) => {
-    const users = await readUsers(client, names, question);
+function credentialCheck(
+  { client }: AdminContext,
+  mechanism: Mechanism,
+  isPresent: boolean,
+): ChangeStep['findApplied'] {
+  return async (names, requestOptions) => {
+    const users = await readUsers(client, names, requestOptions);
     return names.filter((name) => (users.get(name) ?? []).some((it) => it.mechanism === mechanism) === isPresent);
   };
 }
@@ -79,13 +86,13 @@ function finder({ client }: Site, mechanism: Mechanism, isPresent: boolean): Ste
  * @param before the user's credentials, which keep their iterations. Only a new credential shows as a change.
  */
 export async function setPassword(
-  site: Site,
+  context: AdminContext,
   user: string,
   mechanisms: readonly Mechanism[],
   password: string,
   before: readonly Credential[],
-): Promise<Ending> {
-  const endings: Ending[] = [];
+): Promise<ItemResult> {
+  const results: ItemResult[] = [];
   for (const mechanism of mechanisms) {
     const old = before.find((credential) => credential.mechanism === mechanism);
     const upsertion = {
@@ -94,32 +101,36 @@ export async function setPassword(
       iterations: old?.iterations ?? ITERATIONS,
       password,
     };
-    const findChanged = finder(site, mechanism, true);
+    const findApplied = credentialCheck(context, mechanism, true);
     // A broker that has applied the last change has applied the earlier ones.
-    const findDelay = mechanism === mechanisms.at(-1) ? { findDelay: unlessShown(findChanged) } : {};
-    const step: Step = {
+    const propagation = mechanism === mechanisms.at(-1) ? { checkPropagation: propagationCheck(findApplied) } : {};
+    const step: ChangeStep = {
       keys: [user],
-      send: (options) => alterUserScramCredentials(site.client, [upsertion], [], options),
-      ...(old === undefined ? { findChanged, ...findDelay } : { findChanged: async () => [] }),
+      send: (options) => alterUserScramCredentials(context.client, [upsertion], [], options),
+      ...(old === undefined ? { findApplied, ...propagation } : { findApplied: async () => [] }),
     };
-    endings.push(...(await carryOut(site, step)).values());
-    if (endings.at(-1)?.outcome !== 'done') break;
+    results.push(...(await executeStep(context, step)).values());
+    if (results.at(-1)?.outcome !== 'done') break;
   }
-  return joinEndings(endings);
+  return mergeResults(results);
 }
 
 /** Deletes the given mechanisms of each user. Returns the results by user. */
 export async function deleteCredentials(
-  site: Site,
+  context: AdminContext,
   users: ReadonlyMap<string, readonly Mechanism[]>,
-): Promise<Map<string, Ending>> {
-  const steps: Map<string, Ending>[] = [];
+): Promise<Map<string, ItemResult>> {
+  const stepResults: Map<string, ItemResult>[] = [];
   for (const mechanism of MECHANISMS) {
-    const keys = [...users].flatMap(([user, own]) => (own.includes(mechanism) ? user : []));
+    const keys = [...users].flatMap(([user, mechanisms]) => (mechanisms.includes(mechanism) ? user : []));
     const deletions = keys.map((user) => ({ user, mechanism: ScramMechanism[mechanism] }));
-    const findChanged = finder(site, mechanism, false);
-    const send: Step['send'] = (options) => alterUserScramCredentials(site.client, [], deletions, options);
-    steps.push(await carryOut(site, { keys, send, findChanged, findDelay: unlessShown(findChanged) }));
+    const findApplied = credentialCheck(context, mechanism, false);
+    const send: ChangeStep['send'] = (options) => alterUserScramCredentials(context.client, [], deletions, options);
+    stepResults.push(
+      await executeStep(context, { keys, send, findApplied, checkPropagation: propagationCheck(findApplied) }),
+    );
   }
-  return new Map([...users.keys()].map((user) => [user, joinEndings(steps.flatMap((step) => step.get(user) ?? []))]));
+  return new Map(
+    [...users.keys()].map((user) => [user, mergeResults(stepResults.flatMap((step) => step.get(user) ?? []))]),
+  );
 }

@@ -1,24 +1,24 @@
 /** Deletes groups of any type, with their offsets. */
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { counted, plural } from '../base/text/counts.ts';
+import { plural, pluralize } from '../base/text/counts.ts';
 import { deleteGroups } from '../client/admin/groups/group-changes.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { includesOperation } from '../client/refusals/allowed.ts';
 import { type DescribedGroup, describeGroups, isOtherType } from '../inspect/groups.ts';
-import { listed, nameText } from '../inspect/words.ts';
+import { formatList, nameText } from '../inspect/words.ts';
 import type { DeletionReport } from './delete-topics.ts';
-import { denial, topicsAt, withAnsweringReplicas } from './facts.ts';
-import { type Plan, type PlanItem, refusedByCheck, reportOf, type Site } from './outcome.ts';
-import { carryOut, type Question } from './step.ts';
+import { authorizationError, fetchTopics, filterResponsiveIsr } from './facts.ts';
+import { type AdminContext, type ChangePlan, type PlanItem, rejectAllIfInvalid, resourceReport } from './outcome.ts';
+import { executeStep, type ProbeOptions } from './step.ts';
 
 /** The error for a change of a group that has members: they would overwrite its offsets. Undefined for a group without members. */
 export function activeGroupError({ groupId, members }: DescribedGroup): KafkaError | undefined {
   if (members.length === 0) return undefined;
-  const clients = listed([...new Set(members.map(({ clientId }) => clientId))], nameText);
-  const problem = `group ${nameText(groupId)} has ${counted(members.length, 'member')} (${clients})`;
-  const remedy = `Stop ${plural(members.length, 'it', 'them')} first.`;
-  return new KafkaError('NON_EMPTY_GROUP', `${problem}, so nothing was changed. ${remedy}`);
+  const clients = formatList([...new Set(members.map(({ clientId }) => clientId))], nameText);
+  const problem = `group ${nameText(groupId)} has ${pluralize(members.length, 'member')} (${clients})`;
+  const hint = `Stop ${plural(members.length, 'it', 'them')} first.`;
+  return new KafkaError('NON_EMPTY_GROUP', `${problem}, so nothing was changed. ${hint}`);
 }
 
 /** True for the description of a group that does not exist. Brokers before Kafka 4.0 call such a group dead. */
@@ -27,10 +27,10 @@ export function isMissingGroup(described: DescribedGroup | KafkaError | undefine
 }
 
 /** True when all in-sync replicas of __consumer_offsets respond, or when ACLs hide that topic. */
-async function canKeepGroups(client: KafkaClient, question: Question): Promise<boolean> {
-  const { partitions = [] } = (await topicsAt(client, [OFFSETS_TOPIC], question)).get(OFFSETS_TOPIC) ?? {};
+async function isOffsetsIsrResponsive(client: KafkaClient, requestOptions: ProbeOptions): Promise<boolean> {
+  const { partitions = [] } = (await fetchTopics(client, [OFFSETS_TOPIC], requestOptions)).get(OFFSETS_TOPIC) ?? {};
   const all = partitions.map((_, partition) => ({ topic: OFFSETS_TOPIC, partition }));
-  return (await withAnsweringReplicas(client, all, question)).length === all.length;
+  return (await filterResponsiveIsr(client, all, requestOptions)).length === all.length;
 }
 
 interface GroupDeletion extends PlanItem {
@@ -39,31 +39,34 @@ interface GroupDeletion extends PlanItem {
 }
 
 /** Plans the deletion of groups that the caller has checked. */
-export function planDeletionOfGroups(
-  site: Site,
+export function planCheckedGroupDeletion(
+  context: AdminContext,
   items: readonly GroupDeletion[],
   ifExists: boolean,
-): Plan<GroupDeletion, DeletionReport> {
-  const { client } = site;
+): ChangePlan<GroupDeletion, DeletionReport> {
+  const { client } = context;
   const keys = items.flatMap(({ name, isMissing }) => (isMissing ? [] : name));
   const apply = async (): Promise<DeletionReport[]> => {
-    const endings =
-      refusedByCheck(items) ??
-      (await carryOut(site, {
+    const results =
+      rejectAllIfInvalid(items) ??
+      (await executeStep(context, {
         keys,
         send: (options) => deleteGroups(client, keys, options),
-        async findChanged(ids, question) {
-          const described = await describeGroups(client, ids, question);
+        async findApplied(ids, requestOptions) {
+          const described = await describeGroups(client, ids, requestOptions);
           const missing = ids.filter((id) => isMissingGroup(described.get(id)));
-          return missing.length > 0 && (await canKeepGroups(client, question)) ? missing : [];
+          return missing.length > 0 && (await isOffsetsIsrResponsive(client, requestOptions)) ? missing : [];
         },
       }));
     return items.map(({ name }) => {
-      const ending = endings.get(name);
+      const result = results.get(name);
       const wasMissing =
-        ending === undefined ||
-        (ifExists && ending.outcome !== 'done' && ending.cause.errorName === 'GROUP_ID_NOT_FOUND');
-      return { ...reportOf(site, 'group', name, 'deleted', wasMissing ? { outcome: 'done' } : ending), wasMissing };
+        result === undefined ||
+        (ifExists && result.outcome !== 'done' && result.cause.errorName === 'GROUP_ID_NOT_FOUND');
+      return {
+        ...resourceReport(context, 'group', name, 'deleted', wasMissing ? { outcome: 'done' } : result),
+        wasMissing,
+      };
     });
   };
   return { items, apply };
@@ -74,17 +77,20 @@ export function planDeletionOfGroups(
  * @param ifExists true when a missing group counts as done
  */
 export async function planGroupDeletion(
-  site: Site,
+  context: AdminContext,
   ids: readonly string[],
   ifExists = false,
-): Promise<Plan<GroupDeletion, DeletionReport>> {
-  const described = await describeGroups(site.client, ids, { includeAuthorizedOperations: ids.length > 1 });
+): Promise<ChangePlan<GroupDeletion, DeletionReport>> {
+  const described = await describeGroups(context.client, ids, { includeAuthorizedOperations: ids.length > 1 });
   const items = Array.from(described, ([name, group]): GroupDeletion => {
     if (isMissingGroup(group)) {
       if (ifExists) return { name, isMissing: true };
       throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${nameText(name)}`);
     }
-    const denied = { name, refusal: denial('GROUP_AUTHORIZATION_FAILED', 'Delete', `group ${nameText(name)}`) };
+    const denied = {
+      name,
+      validationError: authorizationError('GROUP_AUTHORIZATION_FAILED', 'Delete', `group ${nameText(name)}`),
+    };
     if (group instanceof KafkaError) {
       // Delete includes Describe.
       if (group.errorName === 'GROUP_AUTHORIZATION_FAILED') return denied;
@@ -94,5 +100,5 @@ export async function planGroupDeletion(
     if (error !== undefined) throw error;
     return includesOperation(group.authorizedOperations ?? -1, 'DELETE') ? { name } : denied;
   });
-  return planDeletionOfGroups(site, items, ifExists);
+  return planCheckedGroupDeletion(context, items, ifExists);
 }

@@ -3,24 +3,24 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { deleteTopics } from '../client/admin/topics/topic-changes.ts';
-import { denial, existingTopics, permissionsFor, topicsAt, topicsBefore } from './facts.ts';
+import { authorizationError, fetchTopics, fetchTopicsByMajority, permissionsFor, requireTopics } from './facts.ts';
 import {
-  endingWithPermission,
-  type Plan,
+  type AdminContext,
+  type ChangePlan,
+  type ItemReport,
   type PlanItem,
-  type Report,
-  refusedByCheck,
-  reportOf,
-  type Site,
+  rejectAllIfInvalid,
+  resourceReport,
+  resultWithPermissionHint,
 } from './outcome.ts';
-import { carryOut, type Step, unlessShown } from './step.ts';
+import { type ChangeStep, executeStep, propagationCheck } from './step.ts';
 
 export interface TopicDeletion extends PlanItem {
   /** Undefined for a topic that is missing, or that ACLs hide. */
   readonly id: string | undefined;
 }
 
-export interface DeletionReport extends Report {
+export interface DeletionReport extends ItemReport {
   /** True when the item is done because it did not exist. */
   readonly wasMissing: boolean;
 }
@@ -28,12 +28,12 @@ export interface DeletionReport extends Report {
 const MISSING: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID']);
 
 /** Deletes by id, because a connected client may auto-create a topic of the same name before a request is retried. */
-function deletion({ client }: Site, topics: readonly TopicDeletion[]): Step {
+function deletionStep({ client }: AdminContext, topics: readonly TopicDeletion[]): ChangeStep {
   const ids = new Map(topics.map(({ name, id }) => [name, id]));
   // Brokers before Kafka 2.8 have no ids.
   const topicIds = new Map(topics.flatMap(({ name, id = ZERO_UUID }) => (id === ZERO_UUID ? [] : [[name, id]])));
-  const findChanged: Step['findChanged'] = async (names, question) => {
-    const present = await topicsAt(client, names, question);
+  const findApplied: ChangeStep['findApplied'] = async (names, requestOptions) => {
+    const present = await fetchTopics(client, names, requestOptions);
     return names.filter(
       (name) => !present.has(name) || (topicIds.has(name) && present.get(name)?.id !== ids.get(name)),
     );
@@ -42,25 +42,28 @@ function deletion({ client }: Site, topics: readonly TopicDeletion[]): Step {
     keys: [...ids.keys()],
     send: (options) => deleteTopics(client, [...ids.keys()], { ...options, topicIds }),
     // The absence of a topic that was not visible before does not prove its deletion.
-    findChanged: async (names, question) =>
-      (await findChanged(names, question)).filter((name) => ids.get(name) !== undefined),
-    findDelay: unlessShown(findChanged),
+    findApplied: async (names, requestOptions) =>
+      (await findApplied(names, requestOptions)).filter((name) => ids.get(name) !== undefined),
+    checkPropagation: propagationCheck(findApplied),
   };
 }
 
 /** Plans the deletion of exactly these topics. */
-export function planDeletionOf(
-  site: Site,
+export function planCheckedTopicDeletion(
+  context: AdminContext,
   items: readonly TopicDeletion[],
   ifExists: boolean,
-): Plan<TopicDeletion, DeletionReport> {
+): ChangePlan<TopicDeletion, DeletionReport> {
   const apply = async (): Promise<DeletionReport[]> => {
-    const refused = refusedByCheck(items);
-    const endings = refused ?? (await carryOut(site, deletion(site, items)));
-    return Array.from(endings, ([name, found]) => {
-      const ending = refused ? found : endingWithPermission(found, `Delete on topic ${name}`);
-      const wasMissing = ifExists && ending.outcome !== 'done' && MISSING.has(ending.cause.errorName);
-      return { ...reportOf(site, 'topic', name, 'deleted', wasMissing ? { outcome: 'done' } : ending), wasMissing };
+    const rejected = rejectAllIfInvalid(items);
+    const results = rejected ?? (await executeStep(context, deletionStep(context, items)));
+    return Array.from(results, ([name, rawResult]) => {
+      const result = rejected ? rawResult : resultWithPermissionHint(rawResult, `Delete on topic ${name}`);
+      const wasMissing = ifExists && result.outcome !== 'done' && MISSING.has(result.cause.errorName);
+      return {
+        ...resourceReport(context, 'topic', name, 'deleted', wasMissing ? { outcome: 'done' } : result),
+        wasMissing,
+      };
     });
   };
   return { items, apply };
@@ -71,26 +74,28 @@ export function planDeletionOf(
  * @param ifExists true when a missing topic counts as done. The broker then decides, because a topic that ACLs hide is not a missing one.
  */
 export async function planTopicDeletion(
-  site: Site,
+  context: AdminContext,
   names: readonly string[],
   ifExists = false,
-): Promise<Plan<TopicDeletion, DeletionReport>> {
+): Promise<ChangePlan<TopicDeletion, DeletionReport>> {
   const topics = ifExists
-    ? await topicsBefore(site, names)
-    : new Map((await existingTopics(site, names)).map((topic) => [topic.name, topic]));
-  const allowed = await permissionsFor(site, names.length);
-  const unseen = allowed.isLimited ? names.filter((name) => !topics.has(name)) : [];
-  const described = await describeTopics(site.client, unseen);
+    ? await fetchTopicsByMajority(context, names)
+    : new Map((await requireTopics(context, names)).map((topic) => [topic.name, topic]));
+  const permissions = await permissionsFor(context, names.length);
+  const unlisted = permissions.isLimited ? names.filter((name) => !topics.has(name)) : [];
+  const described = await describeTopics(context.client, unlisted);
   const isHidden = (result: unknown): boolean =>
     result instanceof KafkaError && result.errorName === 'TOPIC_AUTHORIZATION_FAILED';
   const items = names.map((name) => {
     const id = topics.get(name)?.id;
-    const isDenied = id === undefined ? isHidden(described.get(name)) : !allowed.onTopic('DELETE', name);
+    const isDenied = id === undefined ? isHidden(described.get(name)) : !permissions.onTopic('DELETE', name);
     return {
       name,
       id,
-      refusal: isDenied ? denial('TOPIC_AUTHORIZATION_FAILED', 'Delete', `topic ${name}`) : undefined,
+      validationError: isDenied
+        ? authorizationError('TOPIC_AUTHORIZATION_FAILED', 'Delete', `topic ${name}`)
+        : undefined,
     };
   });
-  return planDeletionOf(site, items, ifExists);
+  return planCheckedTopicDeletion(context, items, ifExists);
 }

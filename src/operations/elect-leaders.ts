@@ -2,11 +2,18 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { ElectionType, electLeaders } from '../client/admin/topics/partitions.ts';
 import { partitionName, type TopicPartition } from '../client/index.ts';
-import { ifAnswered } from '../client/results.ts';
-import type { TopicFacts } from '../inspect/topics.ts';
-import { existingTopics, topicsAt } from './facts.ts';
-import { type Ending, failureOf, type Plan, type PlanItem, type Report, type Site } from './outcome.ts';
-import { carryOut, type Step, unlessShown } from './step.ts';
+import { ignoreKafkaError } from '../client/results.ts';
+import type { TopicInfo } from '../inspect/topics.ts';
+import { fetchTopics, requireTopics } from './facts.ts';
+import {
+  type AdminContext,
+  type ChangePlan,
+  changeFailure,
+  type ItemReport,
+  type ItemResult,
+  type PlanItem,
+} from './outcome.ts';
+import { type ChangeStep, executeStep, propagationCheck } from './step.ts';
 
 /** `unclean` gives a partition without a leader any live replica, which may lack records. */
 export type Election = 'preferred' | 'unclean';
@@ -18,31 +25,31 @@ interface PartitionElection extends PlanItem, TopicPartition {
   readonly isNeeded: boolean;
 }
 
-interface ElectionReport extends Report, PartitionElection {
+interface ElectionReport extends ItemReport, PartitionElection {
   /** Undefined when it is not known; -1 = none. */
   readonly leader: number | undefined;
 }
 
 const NO_LEADER = -1;
 
-const isSettled = (election: Election, leader: number, preferredLeader: number): boolean =>
+const hasExpectedLeader = (election: Election, leader: number, preferredLeader: number): boolean =>
   election === 'preferred' ? leader === preferredLeader : leader !== NO_LEADER;
 
 const topicsOf = (items: readonly PartitionElection[]): string[] => items.map(({ topic }) => topic);
 
-const leaderIn = (topics: ReadonlyMap<string, TopicFacts> | undefined, { topic, partition }: TopicPartition) =>
+const leaderIn = (topics: ReadonlyMap<string, TopicInfo> | undefined, { topic, partition }: TopicPartition) =>
   topics?.get(topic)?.partitions[partition]?.leader;
 
-function electionStep({ client }: Site, election: Election, items: readonly PartitionElection[]): Step {
-  const findChanged: Step['findChanged'] = async (keys, question) => {
-    const wanted = new Set(keys);
-    const asked = items.filter(({ name }) => wanted.has(name));
-    const topics = await topicsAt(client, topicsOf(asked), question);
-    return asked
-      .filter((item) => isSettled(election, leaderIn(topics, item) ?? NO_LEADER, item.preferredLeader))
+function electionStep({ client }: AdminContext, election: Election, items: readonly PartitionElection[]): ChangeStep {
+  const findApplied: ChangeStep['findApplied'] = async (keys, requestOptions) => {
+    const pendingKeys = new Set(keys);
+    const pending = items.filter(({ name }) => pendingKeys.has(name));
+    const topics = await fetchTopics(client, topicsOf(pending), requestOptions);
+    return pending
+      .filter((item) => hasExpectedLeader(election, leaderIn(topics, item) ?? NO_LEADER, item.preferredLeader))
       .map(({ name }) => name);
   };
-  const send: Step['send'] = async (options) => {
+  const send: ChangeStep['send'] = async (options) => {
     const type = election === 'preferred' ? ElectionType.PREFERRED : ElectionType.UNCLEAN;
     const results = await electLeaders(client, type, items, options);
     // The controller has already elected the leader, by itself or for an earlier attempt.
@@ -50,18 +57,18 @@ function electionStep({ client }: Site, election: Election, items: readonly Part
       if (result instanceof KafkaError && result.errorName === 'ELECTION_NOT_NEEDED') results.set(name, undefined);
     return results;
   };
-  return { keys: items.map(({ name }) => name), send, findChanged, findDelay: unlessShown(findChanged) };
+  return { keys: items.map(({ name }) => name), send, findApplied, checkPropagation: propagationCheck(findApplied) };
 }
 
 /** Kafka's own text for this error names no broker. */
-function explained(
-  ending: Exclude<Ending, { outcome: 'done' }>,
+function withPreferredLeaderMessage(
+  result: Exclude<ItemResult, { outcome: 'done' }>,
   { preferredLeader }: PartitionElection,
-): typeof ending {
-  const { errorName } = ending.cause;
-  if (errorName !== 'PREFERRED_LEADER_NOT_AVAILABLE') return ending;
+): typeof result {
+  const { errorName } = result.cause;
+  if (errorName !== 'PREFERRED_LEADER_NOT_AVAILABLE') return result;
   const text = `its preferred leader, broker ${preferredLeader}, is offline or not in sync`;
-  return { ...ending, cause: new KafkaError(errorName, text, { cause: ending.cause }) };
+  return { ...result, cause: new KafkaError(errorName, text, { cause: result.cause }) };
 }
 
 /**
@@ -69,32 +76,33 @@ function explained(
  * whose replica is offline does not stop the others.
  */
 export async function planElection(
-  site: Site,
+  context: AdminContext,
   names: readonly string[],
   election: Election,
-): Promise<Plan<PartitionElection, ElectionReport>> {
-  const items = (await existingTopics(site, names)).flatMap(({ name: topic, partitions }) =>
+): Promise<ChangePlan<PartitionElection, ElectionReport>> {
+  const items = (await requireTopics(context, names)).flatMap(({ name: topic, partitions }) =>
     partitions.map(({ leader, replicas: [preferredLeader = NO_LEADER] }, partition) => ({
       name: partitionName(topic, partition),
       topic,
       partition,
       previousLeader: leader,
       preferredLeader,
-      isNeeded: !isSettled(election, leader, preferredLeader),
+      isNeeded: !hasExpectedLeader(election, leader, preferredLeader),
     })),
   );
   const needed = items.filter(({ isNeeded }) => isNeeded);
   const apply = async (): Promise<ElectionReport[]> => {
-    const endings = await carryOut(site, electionStep(site, election, needed));
-    const after = election === 'unclean' ? await ifAnswered(topicsAt(site.client, topicsOf(needed))) : undefined;
+    const results = await executeStep(context, electionStep(context, election, needed));
+    const after =
+      election === 'unclean' ? await ignoreKafkaError(fetchTopics(context.client, topicsOf(needed))) : undefined;
     return items.map((item) => {
-      const ending = endings.get(item.name);
-      if (ending === undefined) return { ...item, outcome: 'done', leader: item.previousLeader };
-      if (ending.outcome === 'done')
-        return { ...item, ...ending, leader: election === 'preferred' ? item.preferredLeader : leaderIn(after, item) };
-      const { outcome } = ending;
-      const what = `${outcome === 'refused' ? 'no' : 'it is unknown whether a'} leader was elected for ${item.name}`;
-      const failure = failureOf(site, 'topic', item.topic, what, explained(ending, item));
+      const result = results.get(item.name);
+      if (result === undefined) return { ...item, outcome: 'done', leader: item.previousLeader };
+      if (result.outcome === 'done')
+        return { ...item, ...result, leader: election === 'preferred' ? item.preferredLeader : leaderIn(after, item) };
+      const { outcome } = result;
+      const summary = `${outcome === 'refused' ? 'no' : 'it is unknown whether a'} leader was elected for ${item.name}`;
+      const failure = changeFailure(context, 'topic', item.topic, summary, withPreferredLeaderMessage(result, item));
       return { ...item, outcome, failure, leader: outcome === 'refused' ? item.previousLeader : undefined };
     });
   };

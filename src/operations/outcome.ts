@@ -1,31 +1,31 @@
 /** The types that all admin operations share: plans, results and errors. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
-import type { FirstLook } from '../inspect/silent-brokers.ts';
-import { listed, nameText, subcommandLine } from '../inspect/words.ts';
+import type { InitialMetadata } from '../inspect/silent-brokers.ts';
+import { formatList, nameText, subcommandLine } from '../inspect/words.ts';
 
 /** `done`: the change is made. `refused`: nothing is changed. `unknown`: it may be made, wholly or in part, now or later. */
 export type Outcome = 'done' | 'refused' | 'unknown';
 
-export type Noun = 'topic' | 'group';
+export type ResourceKind = 'topic' | 'group';
 
 /** The client and the settings with which an admin operation runs. */
-export interface Site {
+export interface AdminContext {
   readonly client: KafkaClient;
   /** When set, topic metadata is not fetched again, and unresponsive brokers are skipped. */
-  readonly look?: FirstLook | undefined;
+  readonly initialMetadata?: InitialMetadata | undefined;
   /** Defaults to `default.api.timeout.ms`. */
   readonly changeTimeoutMs?: number | undefined;
   /** The command line that shows a topic or a group to this user. */
-  readonly showCommand?: (noun: Noun, name: string) => string;
+  readonly showCommand?: (kind: ResourceKind, name: string) => string;
 }
 
 /** The result for one item of a change, such as a topic, a group or a partition. */
-export type Ending =
+export type ItemResult =
   | {
       readonly outcome: 'done';
       /** Names the responsive brokers to which the change did not propagate in time. */
-      readonly delay?: KafkaError | undefined;
+      readonly propagationError?: KafkaError | undefined;
     }
   | {
       readonly outcome: 'refused' | 'unknown';
@@ -34,25 +34,25 @@ export type Ending =
       readonly isFinal?: boolean;
     };
 
-export interface Report {
+export interface ItemReport {
   readonly name: string;
   readonly outcome: Outcome;
   /** Set unless the outcome is `done`. */
   readonly failure?: ChangeFailure | undefined;
-  readonly delay?: KafkaError | undefined;
+  readonly propagationError?: KafkaError | undefined;
 }
 
 export interface PlanItem {
   readonly name: string;
   /** Set when validation shows that Kafka would reject this item. No item is changed then. */
-  readonly refusal?: KafkaError | undefined;
+  readonly validationError?: KafkaError | undefined;
 }
 
 /** A validated change that is not applied yet. Its numbers are absolute, so retries are idempotent. */
-export interface Plan<Item extends PlanItem, Done extends Report = Report> {
+export interface ChangePlan<Item extends PlanItem, R extends ItemReport = ItemReport> {
   readonly items: readonly Item[];
   /** Applies the change, and returns a report for each item, in their order. */
-  apply(): Promise<Done[]>;
+  apply(): Promise<R[]>;
 }
 
 /** The error for an item that was rejected or whose outcome is unknown. `errorName` is that of the cause. */
@@ -69,7 +69,7 @@ export class ChangeFailure extends KafkaError {
 }
 
 /** The validation errors to which a caller, such as the CLI, adds its own hint. */
-export type Mistake =
+export type PlanErrorReason =
   | 'fewer-partitions'
   | 'too-many-replicas'
   | 'unknown-config'
@@ -81,86 +81,108 @@ export type Mistake =
 
 /** An invalid request; nothing was changed. The message is a fragment, for the caller to embed. */
 export class PlanError extends KafkaError {
-  readonly mistake: Mistake;
+  readonly reason: PlanErrorReason;
 
-  constructor(errorName: string, mistake: Mistake, message: string) {
+  constructor(errorName: string, reason: PlanErrorReason, message: string) {
     super(errorName, message);
-    this.mistake = mistake;
+    this.reason = reason;
   }
 }
 
 /** The cause for an item that was skipped because other items are invalid. */
-export class LeftAlone extends KafkaError {}
+export class SkippedItemError extends KafkaError {}
 
 /**
  * Adds the missing permission to an authorization failure, and keeps the broker's message. Other errors stay as they are.
  * @param permission such as `Alter on the cluster`
  */
-export function withPermission(error: KafkaError, permission: string): KafkaError {
+export function withPermissionHint(error: KafkaError, permission: string): KafkaError {
   if (!error.errorName.endsWith('_AUTHORIZATION_FAILED')) return error;
-  const answer = withoutRequestDump(error.message).replace(/\.$/, '') || error.errorName;
-  return new KafkaError(error.errorName, `you lack the permission ${permission} (${answer})`, { cause: error });
+  const brokerMessage = withoutRequestDump(error.message).replace(/\.$/, '') || error.errorName;
+  return new KafkaError(error.errorName, `you lack the permission ${permission} (${brokerMessage})`, { cause: error });
 }
 
 /** Applies `withPermissionHint` to the cause of a failed result. */
-export function endingWithPermission(ending: Ending, permission: string): Ending {
-  return ending.outcome === 'done' ? ending : { ...ending, cause: withPermission(ending.cause, permission) };
+export function resultWithPermissionHint(result: ItemResult, permission: string): ItemResult {
+  return result.outcome === 'done' ? result : { ...result, cause: withPermissionHint(result.cause, permission) };
 }
 
 function asSentence(text: string): string {
-  const begun = text.replace(/^[a-z]+(?= )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
-  return /[.?]$/.test(begun) ? begun : `${begun}.`;
+  const capitalized = text.replace(/^[a-z]+(?= )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+  return /[.?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }
 
-type Failed = Exclude<Ending, { outcome: 'done' }>;
+type FailedResult = Exclude<ItemResult, { outcome: 'done' }>;
 
-function describeCommand(site: Site, noun: Noun, name: string): string {
-  const terminal = { command: 'ottla', bootstrapServers: site.client.config.bootstrapServers.join(',') };
-  return site.showCommand?.(noun, name) ?? subcommandLine(terminal, noun, 'describe', name);
+function describeCommand(context: AdminContext, kind: ResourceKind, name: string): string {
+  const prefix = { command: 'ottla', bootstrapServers: context.client.config.bootstrapServers.join(',') };
+  return context.showCommand?.(kind, name) ?? subcommandLine(prefix, kind, 'describe', name);
 }
 
-function failureWith(what: string, { outcome, cause, isFinal }: Failed, showCommand: () => string): ChangeFailure {
-  const text = `${what}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
+function buildFailure(
+  summary: string,
+  { outcome, cause, isFinal }: FailedResult,
+  showCommand: () => string,
+): ChangeFailure {
+  const text = `${summary}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
   if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
-  const advice = isFinal ? 'To see it' : 'It can still happen later, so look again before you repeat it';
-  return new ChangeFailure(outcome, `${text} ${advice}: ${showCommand()}`, cause);
+  const hint = isFinal ? 'To see it' : 'It can still happen later, so look again before you repeat it';
+  return new ChangeFailure(outcome, `${text} ${hint}: ${showCommand()}`, cause);
 }
 
 /** @param summary such as `topic orders was not deleted` */
-export function failureOf(site: Site, noun: Noun, name: string, what: string, ending: Failed): ChangeFailure {
-  return failureWith(what, ending, () => describeCommand(site, noun, name));
+export function changeFailure(
+  context: AdminContext,
+  kind: ResourceKind,
+  name: string,
+  summary: string,
+  result: FailedResult,
+): ChangeFailure {
+  return buildFailure(summary, result, () => describeCommand(context, kind, name));
 }
 
 /**
  * @param item its label in messages, such as `user bob`
  * @param pastTenseVerb such as `deleted`
  */
-export function reportOnItem(
+export function itemReport(
   name: string,
   item: string,
-  participle: string,
-  ending: Ending,
+  pastTenseVerb: string,
+  result: ItemResult,
   showCommand: () => string,
-): Report {
-  if (ending.outcome === 'done') return { name, outcome: 'done', delay: ending.delay };
-  const what =
-    ending.outcome === 'refused' ? `${item} was not ${participle}` : `it is unknown whether ${item} was ${participle}`;
-  return { name, outcome: ending.outcome, failure: failureWith(what, ending, showCommand) };
+): ItemReport {
+  if (result.outcome === 'done') return { name, outcome: 'done', propagationError: result.propagationError };
+  const summary =
+    result.outcome === 'refused'
+      ? `${item} was not ${pastTenseVerb}`
+      : `it is unknown whether ${item} was ${pastTenseVerb}`;
+  return { name, outcome: result.outcome, failure: buildFailure(summary, result, showCommand) };
 }
 
 /** `itemReport` for a topic or a group. */
-export function reportOf(site: Site, noun: Noun, name: string, participle: string, ending: Ending): Report {
-  return reportOnItem(name, `${noun} ${nameText(name)}`, participle, ending, () => describeCommand(site, noun, name));
+export function resourceReport(
+  context: AdminContext,
+  kind: ResourceKind,
+  name: string,
+  pastTenseVerb: string,
+  result: ItemResult,
+): ItemReport {
+  return itemReport(name, `${kind} ${nameText(name)}`, pastTenseVerb, result, () =>
+    describeCommand(context, kind, name),
+  );
 }
 
 /** Rejects all items when any of them has a validation error; otherwise returns undefined. */
-export function refusedByCheck(items: readonly PlanItem[]): Map<string, Ending> | undefined {
-  const refused = items.filter(({ refusal }) => refusal !== undefined);
-  const [first] = refused;
-  if (first?.refusal === undefined) return undefined;
-  const names = listed(refused, ({ name }) => nameText(name));
-  const leftAlone = new LeftAlone(first.refusal.errorName, `nothing was changed because of ${names}`);
-  return new Map(items.map(({ name, refusal = leftAlone }) => [name, { outcome: 'refused', cause: refusal }]));
+export function rejectAllIfInvalid(items: readonly PlanItem[]): Map<string, ItemResult> | undefined {
+  const invalid = items.filter(({ validationError }) => validationError !== undefined);
+  const [first] = invalid;
+  if (first?.validationError === undefined) return undefined;
+  const names = formatList(invalid, ({ name }) => nameText(name));
+  const skipped = new SkippedItemError(first.validationError.errorName, `nothing was changed because of ${names}`);
+  return new Map(
+    items.map(({ name, validationError = skipped }) => [name, { outcome: 'refused', cause: validationError }]),
+  );
 }
 
 /**
@@ -168,15 +190,15 @@ export function refusedByCheck(items: readonly PlanItem[]): Map<string, Ending> 
  * the change.
  */
 export function throwUnlessDone(
-  reports: readonly Report[],
+  reports: readonly ItemReport[],
   isAccepted = (_failure: ChangeFailure): boolean => false,
 ): void {
   const failures = reports.flatMap(({ failure }) => (failure === undefined || isAccepted(failure) ? [] : failure));
   const error =
     failures.find(({ outcome }) => outcome === 'unknown') ??
-    failures.find(({ cause }) => !(cause instanceof LeftAlone)) ??
+    failures.find(({ cause }) => !(cause instanceof SkippedItemError)) ??
     failures[0] ??
-    reports.find(({ delay }) => delay !== undefined)?.delay;
+    reports.find(({ propagationError }) => propagationError !== undefined)?.propagationError;
   if (error !== undefined) throw error;
 }
 

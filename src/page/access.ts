@@ -3,11 +3,11 @@ import type { AccessRule } from '../http/mount.ts';
 import { type CommandPrefix, commandLine } from '../inspect/words.ts';
 
 /** The web UI runs with the broker's own privileges, so it is limited to super users. No ACL grants access. */
-export function pageAccess(terminal: CommandPrefix, bootstrapServers: string): AccessRule {
+export function webUiAccess(commandPrefix: CommandPrefix, bootstrapServers: string): AccessRule {
   // The prefix has a super user's command config and, in a compose project, a listener that does not accept other
   // users.
-  const options = terminal.options?.length ? ['--command-config', 'YOUR.properties'] : [];
-  const ui = commandLine({ ...terminal, bootstrapServers, options }, 'ui');
+  const options = commandPrefix.options?.length ? ['--command-config', 'YOUR.properties'] : [];
+  const ui = commandLine({ ...commandPrefix, bootstrapServers, options }, 'ui');
   return {
     // A local `ottla doctor` must reach a broker that listens on all interfaces, whose clients have the most problems.
     isRestricted: ({ path }, { remoteAddress }) => !(path.startsWith('/_/doctor') && isLoopback(remoteAddress)),

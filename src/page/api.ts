@@ -6,7 +6,7 @@
 
 import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
 import type { RecordCounts } from '../inspect/account/kinds.ts';
-import type { Status } from '../inspect/status/kinds.ts';
+import type { GroupStatus } from '../inspect/status/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
 import type { TopicPositions } from './topics/api.ts';
@@ -15,14 +15,14 @@ export type { FaultState } from '../control/faults/types.ts';
 export type { Diagnosis, ExplainedDeliveries, Finding } from '../doctor/types.ts';
 export type * from './records/api.ts';
 
-export interface Failure {
+export interface ErrorResponse {
   readonly error: string;
   /** Only for a change of a topic or a group. After `unknown`, the change may have been made. */
   readonly outcome?: 'refused' | 'unknown';
 }
 
 /** GET /_/hello */
-export interface Hello {
+export interface ServerInfo {
   /** The version of ottla. */
   readonly version: string;
   /** The name of the instance or profile; null when there is none. */
@@ -83,7 +83,7 @@ export interface GroupSummary {
   /** Records that the group commits per second. */
   readonly recordsPerSecond: number;
   /** The group's status; null for a group that consumes no records, such as that of Kafka Connect. */
-  readonly verdict: Status | null;
+  readonly verdict: GroupStatus | null;
 }
 
 /** Event `groups` of GET /_/groups/live, when something has changed, at most once a second. */

@@ -1,13 +1,19 @@
 /** Runs admin operations for the web UI's mutating routes, and maps their errors to HTTP responses. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { type Answer, HttpError } from '../http/answer.ts';
+import { HttpError, type HttpResult } from '../http/answer.ts';
 import { causeOf } from '../inspect/cause.ts';
-import { firstLook } from '../inspect/silent-brokers.ts';
+import { readInitialMetadata } from '../inspect/silent-brokers.ts';
 import { subcommandLine } from '../inspect/words.ts';
-import { ChangeFailure, type Mistake, PlanError, type Report, type Site } from '../operations/outcome.ts';
-import type { Failure } from './api.ts';
-import type { PageContext } from './context.ts';
+import {
+  type AdminContext,
+  ChangeFailure,
+  type ItemReport,
+  PlanError,
+  type PlanErrorReason,
+} from '../operations/outcome.ts';
+import type { ErrorResponse } from './api.ts';
+import type { WebUiContext } from './context.ts';
 
 const STATUS_OF: Readonly<Record<string, number>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 404,
@@ -16,47 +22,48 @@ const STATUS_OF: Readonly<Record<string, number>> = {
   REQUEST_TIMED_OUT: 503,
 };
 
-const REMEDIES: Partial<Record<Mistake, string>> = {
+const HINTS: Partial<Record<PlanErrorReason, string>> = {
   'no-topic-named': 'enter a topic',
   'several-topics': 'enter one of them',
   'no-offset': 'choose another position',
   'no-leader': 'see Doctor',
 };
 
-async function failureOf(client: KafkaClient, error: KafkaError): Promise<Failure> {
+async function errorResponseOf(client: KafkaClient, error: KafkaError): Promise<ErrorResponse> {
   if (error instanceof ChangeFailure) return { error: error.message, outcome: error.outcome };
-  const remedy = error instanceof PlanError ? REMEDIES[error.mistake] : undefined;
+  const hint = error instanceof PlanError ? HINTS[error.reason] : undefined;
   const text =
     error.errorName === 'REQUEST_TIMED_OUT' ? `nothing was changed: ${await causeOf(client, error)}` : error.message;
-  return { error: remedy === undefined ? text : `${text}; ${remedy}`, outcome: 'refused' };
+  return { error: hint === undefined ? text : `${text}; ${hint}`, outcome: 'refused' };
 }
 
 /** The result of a single-item change. Throws its failure. `delay` is the message of a propagation timeout. */
-export function onlyReport(
-  reports: readonly Report[],
-): Pick<Report, 'outcome'> & { readonly delay?: string | undefined } {
-  const [{ failure, delay } = { failure: undefined, delay: undefined }] = reports;
+export function singleItemResult(
+  reports: readonly ItemReport[],
+): Pick<ItemReport, 'outcome'> & { readonly delay?: string | undefined } {
+  const [{ failure, propagationError } = { failure: undefined, propagationError: undefined }] = reports;
   if (failure !== undefined) throw failure;
-  return { outcome: 'done', delay: delay?.message };
+  return { outcome: 'done', delay: propagationError?.message };
 }
 
 /**
  * Runs a change or its preview, and responds with the result. An error response says whether something may have
  * changed.
  */
-export async function answerOfChange(
-  { terminal }: PageContext,
-  opening: Promise<KafkaClient>,
-  work: (site: Site) => Promise<unknown>,
-): Promise<Answer> {
+export async function runAdminChange(
+  { commandPrefix }: WebUiContext,
+  clientPromise: Promise<KafkaClient>,
+  operation: (context: AdminContext) => Promise<unknown>,
+): Promise<HttpResult> {
   let client: KafkaClient | undefined;
   try {
-    client = await opening;
-    const showCommand: Site['showCommand'] = (noun, name) => subcommandLine(terminal, noun, 'describe', name);
-    return { json: await work({ client, look: await firstLook(client), showCommand }) };
+    client = await clientPromise;
+    const showCommand: AdminContext['showCommand'] = (kind, name) =>
+      subcommandLine(commandPrefix, kind, 'describe', name);
+    return { json: await operation({ client, initialMetadata: await readInitialMetadata(client), showCommand }) };
   } catch (error) {
     if (error instanceof HttpError) return { status: error.status, json: { error: error.message, outcome: 'refused' } };
     if (!(error instanceof KafkaError) || client === undefined) throw error;
-    return { status: STATUS_OF[error.errorName] ?? 422, json: await failureOf(client, error) };
+    return { status: STATUS_OF[error.errorName] ?? 422, json: await errorResponseOf(client, error) };
   }
 }

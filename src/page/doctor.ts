@@ -1,43 +1,46 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { AddressCheck, PROBE_TIMEOUT_MS } from '../doctor/addresses.ts';
 import { Doctor } from '../doctor/diagnose.ts';
-import { concluded, withBrokers } from '../doctor/diagnosis.ts';
-import { forDisplay } from '../doctor/display.ts';
-import type { InsideFacts } from '../doctor/facts.ts';
+import { finalizeDiagnosis, mergeBrokerDiagnoses } from '../doctor/diagnosis.ts';
+import { findingsForDisplay } from '../doctor/display.ts';
+import type { BrokerInternals } from '../doctor/facts.ts';
 import { getJson } from '../http/client.ts';
-import { readAccounts } from '../inspect/accounts.ts';
+import { readDiagnostics } from '../inspect/accounts.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
-import { processFacts } from './cluster/process-facts.ts';
-import type { PageContext, PagePart } from './context.ts';
-import { accountSource, observerOf } from './group-status.ts';
-import { otherPages } from './hello.ts';
+import { nodeProcessStatus } from './cluster/process-facts.ts';
+import type { RouteFactory, WebUiContext } from './context.ts';
+import { diagnosticsSource, groupObserverOf } from './group-status.ts';
+import { otherWebUis } from './hello.ts';
 
 const MIN_AGE_MS = 5000;
 /** The fraction of CPU time that diagnoses may use. In large clusters they run less often. */
-const MAX_LOAD = 0.02;
+const MAX_CPU_FRACTION = 0.02;
 /** An older diagnosis would report resolved problems and miss new ones. */
 const MAX_AGE_MS = 20_000;
 /** Limits the extra delay that a frozen broker adds to the diagnosis. */
-const OTHER_BROKER_MS = 4000;
+const PEER_TIMEOUT_MS = 4000;
 /** `ottla doctor` passes on the user's timeout for probing the advertised addresses. */
 const MAX_PROBE_MS = 30_000;
 
 /** The routes of the Doctor screen, and of the findings about one group. */
-export const doctor: PagePart = (context) => {
-  const diagnoses = Diagnoses.of(context);
+export const doctorRoutes: RouteFactory = (context) => {
+  const cache = DiagnosisCache.of(context);
   return [
     {
       method: 'GET',
       path: '/_/doctor',
       handle: async ({ query }) => {
         const probeMs = Math.min(Number(query.get('probeMs')) || 0, MAX_PROBE_MS);
-        const own = diagnoses.diagnosis(query.has('now'), Math.max(probeMs, PROBE_TIMEOUT_MS));
-        if (query.has('own')) return { json: await own };
-        const diagnosis = concluded(await withOtherBrokers(own, context));
+        const local = cache.diagnosis(query.has('now'), Math.max(probeMs, PROBE_TIMEOUT_MS));
+        if (query.has('own')) return { json: await local };
+        const diagnosis = finalizeDiagnosis(await withOtherBrokers(local, context));
         return {
-          json: { ...diagnosis, findings: query.has('display') ? forDisplay(diagnosis.findings) : diagnosis.findings },
+          json: {
+            ...diagnosis,
+            findings: query.has('display') ? findingsForDisplay(diagnosis.findings) : diagnosis.findings,
+          },
         };
       },
     },
@@ -45,72 +48,72 @@ export const doctor: PagePart = (context) => {
       method: 'GET',
       path: '/_/doctor/groups/:group',
       handle: async ({ params }) => {
-        const findings = await (await diagnoses.doctor()).examineGroup(params['group'] ?? '');
+        const findings = await (await cache.doctor()).examineGroup(params['group'] ?? '');
         return { json: { findings, checked: [] } satisfies Diagnosis };
       },
     },
     {
       method: 'GET',
       path: '/_/doctor/groups/:group/evidence',
-      handle: async ({ params }) => ({ json: await (await diagnoses.doctor()).evidenceOf(params['group'] ?? '') }),
+      handle: async ({ params }) => ({ json: await (await cache.doctor()).evidenceOf(params['group'] ?? '') }),
     },
   ];
 };
 
 /** Adds the findings of the other brokers of a local cluster, because each knows only its own clients. */
-async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): Promise<Diagnosis> {
+async function withOtherBrokers(local: Promise<Diagnosis>, context: WebUiContext): Promise<Diagnosis> {
   const { broker } = context;
-  if (broker === undefined) return own;
-  const answers = otherPages(context).flatMap(({ nodeId }) => {
+  if (broker === undefined) return local;
+  const requests = otherWebUis(context).flatMap(({ nodeId }) => {
     const other = context.httpOf(nodeId);
     if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
-    return getJson(other, '/_/doctor?own', OTHER_BROKER_MS);
+    return getJson(other, '/_/doctor?own', PEER_TIMEOUT_MS);
   });
-  const [diagnosis, ...answered] = await Promise.all([own, ...answers]);
-  return withBrokers(diagnosis, [diagnosis, ...answered.map(({ json }) => json as Diagnosis | undefined)]);
+  const [diagnosis, ...responses] = await Promise.all([local, ...requests]);
+  return mergeBrokerDiagnoses(diagnosis, [diagnosis, ...responses.map(({ json }) => json as Diagnosis | undefined)]);
 }
 
-const shared = new WeakMap<PageContext, Diagnoses>();
+const caches = new WeakMap<WebUiContext, DiagnosisCache>();
 
 /** Caches the last diagnosis, because every open tab polls for it. */
-export class Diagnoses {
-  readonly #context: PageContext;
+export class DiagnosisCache {
+  readonly #context: WebUiContext;
   readonly #addresses: AddressCheck | undefined;
   #doctor: Doctor | undefined;
   #diagnosis: Promise<Diagnosis> | undefined;
   /** The monotonic time at which the diagnosis is too old. */
-  #staleMs = Number.POSITIVE_INFINITY;
+  #expiresMs = Number.POSITIVE_INFINITY;
 
   /** The screens share one doctor. */
-  static of(context: PageContext): Diagnoses {
-    const diagnoses = shared.get(context) ?? new Diagnoses(context);
-    shared.set(context, diagnoses);
-    return diagnoses;
+  static of(context: WebUiContext): DiagnosisCache {
+    const cache = caches.get(context) ?? new DiagnosisCache(context);
+    caches.set(context, cache);
+    return cache;
   }
 
-  constructor(context: PageContext) {
+  constructor(context: WebUiContext) {
     this.#context = context;
     this.#addresses = context.broker && new AddressCheck(context.broker, context.clock);
   }
 
   async doctor(): Promise<Doctor> {
-    const { broker, terminal } = this.#context;
+    const { broker, commandPrefix } = this.#context;
     const client = await this.#context.admin();
     this.#doctor ??= new Doctor(client, {
-      prefix: terminal,
-      observer: observerOf(this.#context),
-      knowsController: async () => broker?.activeController() !== undefined,
-      inside: broker === undefined ? undefined : insideFacts(broker, this.#context, this.#addresses),
+      prefix: commandPrefix,
+      observer: groupObserverOf(this.#context),
+      hasActiveController: async () => broker?.activeController() !== undefined,
+      brokerView: broker === undefined ? undefined : brokerInternals(broker, this.#context, this.#addresses),
     });
     return this.#doctor;
   }
 
   /** @param bypassCache true for a one-off request, such as from `ottla doctor` */
-  diagnosis(isNew: boolean, probeMs = PROBE_TIMEOUT_MS): Promise<Diagnosis> {
-    const isRunning = this.#staleMs === Number.POSITIVE_INFINITY;
-    const isStale = !isRunning && (isNew || this.#context.clock.monotonicMs() > this.#staleMs);
+  diagnosis(bypassCache: boolean, probeMs = PROBE_TIMEOUT_MS): Promise<Diagnosis> {
+    const isRunning = this.#expiresMs === Number.POSITIVE_INFINITY;
+    const isStale = !isRunning && (bypassCache || this.#context.clock.monotonicMs() > this.#expiresMs);
     if (this.#diagnosis === undefined || isStale) {
-      this.#staleMs = Number.POSITIVE_INFINITY;
+      this.#expiresMs = Number.POSITIVE_INFINITY;
       this.#diagnosis = this.#examine(probeMs);
     }
     return this.#diagnosis;
@@ -121,14 +124,14 @@ export class Diagnoses {
     const start = process.cpuUsage();
     try {
       const examine = async (): Promise<Diagnosis> => {
-        const { findings, skipped, checked, facts } = await (await this.doctor()).examine();
-        return { findings: [...findings, ...skipped], checked, verdicts: [...facts.statuses.values()] };
+        const { findings, skipped, checked, context: ruleContext } = await (await this.doctor()).examine();
+        return { findings: [...findings, ...skipped], checked, verdicts: [...ruleContext.statuses.values()] };
       };
       const diagnosis = await (this.#addresses?.diagnose(examine, { timeoutMs: probeMs }) ?? examine());
       // CPU time, not wall time: waiting for an unresponsive broker is no load.
       const { user, system } = process.cpuUsage(start);
-      const restMs = (user + system) / 1000 / MAX_LOAD;
-      this.#staleMs = clock.monotonicMs() + Math.min(MAX_AGE_MS, Math.max(MIN_AGE_MS, restMs));
+      const ttlMs = (user + system) / 1000 / MAX_CPU_FRACTION;
+      this.#expiresMs = clock.monotonicMs() + Math.min(MAX_AGE_MS, Math.max(MIN_AGE_MS, ttlMs));
       return diagnosis;
     } catch (error) {
       this.#diagnosis = undefined;
@@ -137,11 +140,15 @@ export class Diagnoses {
   }
 }
 
-function insideFacts(broker: BrokerView, context: PageContext, addresses: AddressCheck | undefined): InsideFacts {
+function brokerInternals(
+  broker: BrokerView,
+  context: WebUiContext,
+  addresses: AddressCheck | undefined,
+): BrokerInternals {
   const connectionsOf = (clientId: string, address: string): ConnectionView[] =>
     broker.connections().filter((info) => info.clientId === clientId && info.remoteAddress === address);
-  const isLost = (problem: ClientProblem) =>
-    addresses?.isLost(problem, connectionsOf(problem.clientId, problem.address));
+  const isUnreachable = (problem: ClientProblem) =>
+    addresses?.isStuckAfterBootstrap(problem, connectionsOf(problem.clientId, problem.address));
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientProblem): boolean =>
     quota !== undefined && !broker.hasQuota(quota);
@@ -160,7 +167,7 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
     broker
       .clientProblems()
       .filter((problem) => !isGranted(problem))
-      .filter((problem) => (problem.kind !== 'unreachable-address' || isLost(problem)) && !isQuotaGone(problem));
+      .filter((problem) => (problem.kind !== 'unreachable-address' || isUnreachable(problem)) && !isQuotaGone(problem));
   return {
     nodeId: broker.node.nodeId,
     topics: () => new Map(Array.from(broker.metadata.topics(), (topic) => [topic.name, topic])),
@@ -173,14 +180,14 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
       ),
     isAutoCreated: broker.isAutoCreated,
     controllers: () => broker.quorum().voters.map(({ id }) => id),
-    processes: () => processFacts(context),
+    processes: () => nodeProcessStatus(context),
     clientProblems,
-    rejections: async () => (await readAccounts(accountSource(context), { wantsRefusals: true })).refusals ?? [],
+    rejections: async () => (await readDiagnostics(diagnosticsSource(context), { wantsRefusals: true })).refusals ?? [],
     lostReplicas: broker.lostReplicas,
     dataLosses: broker.dataLosses,
     storageDamage: broker.storageDamage,
     unwrittenRecords: broker.unwrittenRecords,
-    faults: () => context.own?.operations.faults() ?? [],
+    faults: () => context.localBroker?.operations.faults() ?? [],
     deliveries: broker.shareDeliveries,
   };
 }

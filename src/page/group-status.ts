@@ -1,61 +1,65 @@
-import { accountsOf, remoteBroker } from '../control/remote.ts';
-import { type AccountOptions, topicsOfGroup } from '../inspect/account/account.ts';
-import type { AccountSource } from '../inspect/accounts.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
+import { diagnosticsSourceOf, remoteBroker } from '../control/remote.ts';
+import { type ConsumptionOptions, topicsOfGroup } from '../inspect/account/account.ts';
+import type { DiagnosticsSource } from '../inspect/accounts.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../inspect/groups.ts';
 import { GroupObserver, type Observation } from '../inspect/status/observer.ts';
-import type { PageContext } from './context.ts';
-import { counterOf } from './record-counts.ts';
+import type { WebUiContext } from './context.ts';
+import { recordCounterOf } from './record-counts.ts';
 import { logsOf, readTopicStates, type TopicState } from './topics/topic-state.ts';
 
-const QUESTION_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
-const observers = new WeakMap<PageContext, GroupObserver>();
+const observers = new WeakMap<WebUiContext, GroupObserver>();
 
 /** Fetches the diagnostics of this broker and of the others in its cluster; none for an external cluster. */
-export function accountSource({ broker, own, httpOf }: PageContext): AccountSource {
-  return async (question) => {
-    if (broker === undefined || own === undefined) return [];
+export function diagnosticsSource({ broker, localBroker, httpOf }: WebUiContext): DiagnosticsSource {
+  return async (query) => {
+    if (broker === undefined || localBroker === undefined) return [];
     const others = [...broker.metadata.brokers.values()].flatMap(({ id, fenced }) => {
       const other = id === broker.node.nodeId || fenced ? undefined : httpOf(id);
       return other === undefined ? [] : remoteBroker(id, async () => other);
     });
-    return [own.operations.account(question), ...(await accountsOf(others)(question))];
+    return [localBroker.operations.account(query), ...(await diagnosticsSourceOf(others)(query))];
   };
 }
 
 /** All screens share one observer, so that they agree on a group's status, also for an external cluster. */
-export function observerOf(context: PageContext): GroupObserver {
+export function groupObserverOf(context: WebUiContext): GroupObserver {
   const observer =
     observers.get(context) ??
-    new GroupObserver(accountSource(context), context.terminal, { counter: counterOf(context) });
+    new GroupObserver(diagnosticsSource(context), context.commandPrefix, { counter: recordCounterOf(context) });
   observers.set(context, observer);
   return observer;
 }
 
 /** The options for a live screen, which must not wait long for an unresponsive broker. */
-export function liveOptions(states: readonly TopicState[]): AccountOptions {
+export function liveOptions(states: readonly TopicState[]): ConsumptionOptions {
   const topics = new Map(states.map(({ name, topicId: id, partitions }) => [name, { name, id, partitions }]));
-  return { timeoutMs: QUESTION_MS, topics, logs: logsOf(states), isCounted: true };
+  return { timeoutMs: REQUEST_TIMEOUT_MS, topics, logs: logsOf(states), isCounted: true };
 }
 
 /** All partitions of a group's topics, with their lag. */
-export async function accountedPartitions(
-  context: PageContext,
-  group: GroupFacts,
-): Promise<readonly GroupPartitionFacts[]> {
+export async function partitionsWithLag(
+  context: WebUiContext,
+  group: GroupInfo,
+): Promise<readonly GroupPartitionInfo[]> {
   const states = await readTopicStates(context, [...topicsOfGroup(group)]);
-  const [accounted = group] = await observerOf(context).account(await context.admin(), [group], liveOptions(states));
-  return accounted.partitions;
+  const [withLag = group] = await groupObserverOf(context).withConsumption(
+    await context.admin(),
+    [group],
+    liveOptions(states),
+  );
+  return withLag.partitions;
 }
 
 /**
  * The consumption and the status of groups.
  * @param states read after the groups, so that a newer log end offset rarely has to be fetched
  */
-export async function observe(
-  context: PageContext,
-  groups: readonly GroupFacts[],
+export async function observeGroups(
+  context: WebUiContext,
+  groups: readonly GroupInfo[],
   states: readonly TopicState[],
-): Promise<Observation<GroupFacts>> {
-  return observerOf(context).observe(await context.admin(), groups, liveOptions(states));
+): Promise<Observation<GroupInfo>> {
+  return groupObserverOf(context).observe(await context.admin(), groups, liveOptions(states));
 }

@@ -5,18 +5,18 @@ import { READ_ONLY_SETTING } from '../client/read-only.ts';
 import { permissionOf } from '../control/http/context.ts';
 import { schemeOf } from '../http/addresses.ts';
 import { connectOptions } from '../inspect/words.ts';
-import type { Hello } from './api.ts';
-import type { PageContext, PagePart } from './context.ts';
+import type { ServerInfo } from './api.ts';
+import type { RouteFactory, WebUiContext } from './context.ts';
 
 /** The first request of the web UI: the broker, its version, and what the web UI can show of it. */
-export const hello: PagePart = (context) => [
-  { method: 'GET', path: '/_/hello', handle: async () => ({ json: await describeUs(context) }) },
+export const serverInfoRoutes: RouteFactory = (context) => [
+  { method: 'GET', path: '/_/hello', handle: async () => ({ json: await readServerInfo(context) }) },
 ];
 
-async function describeUs(context: PageContext): Promise<Hello> {
+async function readServerInfo(context: WebUiContext): Promise<ServerInfo> {
   const { broker, bootstrapServers, clusterDirectory } = context;
   const clusterId = broker?.clusterId ?? (await describeCluster(await context.admin())).clusterId;
-  const { isLimited, onTopic } = await context.allowed();
+  const { isLimited, onTopic } = await context.permissions();
   const readOnlyProfile = context.clientProperties.get(READ_ONLY_SETTING) ?? null;
   return {
     version: packageVersion(),
@@ -31,22 +31,22 @@ async function describeUs(context: PageContext): Promise<Hello> {
     allowsControl: permissionOf(context).isForAll,
     hasSchemas:
       broker !== undefined ||
-      context.outsideRegistry !== undefined ||
+      context.externalRegistry !== undefined ||
       (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
-    command: context.terminal.command,
-    connectOptions: connectOptions(context.terminal),
-    otherPages: otherPages(context),
-    firstCommands: firstCommands(context),
+    command: context.commandPrefix.command,
+    connectOptions: connectOptions(context.commandPrefix),
+    otherPages: otherWebUis(context),
+    firstCommands: gettingStartedCommands(context),
   };
 }
 
 /** True when an external cluster has a schema registry's `_schemas` topic. */
-async function hasSchemasTopic(context: PageContext): Promise<boolean> {
+async function hasSchemasTopic(context: WebUiContext): Promise<boolean> {
   const topics = await listTopics(await context.admin(), { listInternal: true });
   return topics.some(({ name }) => name === '_schemas');
 }
 
-export function otherPages({ broker, clusterDirectory }: PageContext): Hello['otherPages'] {
+export function otherWebUis({ broker, clusterDirectory }: WebUiContext): ServerInfo['otherPages'] {
   if (broker === undefined || clusterDirectory === undefined) return [];
   const { firstListener: first, node } = broker;
   return [...broker.metadata.brokers.values()].flatMap((other) => {
@@ -56,11 +56,11 @@ export function otherPages({ broker, clusterDirectory }: PageContext): Hello['ot
   });
 }
 
-function firstCommands({ bootstrapServers, terminal }: PageContext): string[] {
-  const { command } = terminal;
+function gettingStartedCommands({ bootstrapServers, commandPrefix }: WebUiContext): string[] {
+  const { command } = commandPrefix;
   // The CLI finds a broker on the default port by itself.
-  const isFound = /:9092$/.test(bootstrapServers) && terminal.options?.length === 0;
-  const server = isFound ? '' : ` ${connectOptions(terminal)}`;
+  const isDefaultTarget = /:9092$/.test(bootstrapServers) && commandPrefix.options?.length === 0;
+  const server = isDefaultTarget ? '' : ` ${connectOptions(commandPrefix)}`;
   return [
     `${command} topics create${server} first-topic -p 3`,
     `${command} produce${server} first-topic`,

@@ -1,49 +1,59 @@
 import { isPrivatePath, type Route } from '../http/answer.ts';
 import type { Mount } from '../http/mount.ts';
 import { Router } from '../http/router.ts';
-import { pageAccess } from './access.ts';
-import { charts } from './charts/charts.ts';
-import { clients } from './clients/clients.ts';
-import { cluster } from './cluster/cluster.ts';
-import type { PageContext, PagePart } from './context.ts';
-import { doctor } from './doctor.ts';
-import { flow } from './flow/flow.ts';
-import { groups } from './groups/groups.ts';
-import { hello } from './hello.ts';
+import { webUiAccess } from './access.ts';
+import { chartRoutes } from './charts/charts.ts';
+import { clientRoutes } from './clients/clients.ts';
+import { clusterRoutes } from './cluster/cluster.ts';
+import type { RouteFactory, WebUiContext } from './context.ts';
+import { doctorRoutes } from './doctor.ts';
+import { flowRoutes } from './flow/flow.ts';
+import { groupRoutes } from './groups/groups.ts';
+import { serverInfoRoutes } from './hello.ts';
 import { liveEvent } from './live-loop.ts';
-import { records } from './records/index.ts';
-import { topics } from './topics/topics.ts';
+import { recordRoutes } from './records/index.ts';
+import { topicRoutes } from './topics/topics.ts';
 
-const PARTS: readonly PagePart[] = [clients, cluster, charts, doctor, flow, hello, groups, records, topics];
+const ROUTE_FACTORIES: readonly RouteFactory[] = [
+  clientRoutes,
+  clusterRoutes,
+  chartRoutes,
+  doctorRoutes,
+  flowRoutes,
+  serverInfoRoutes,
+  groupRoutes,
+  recordRoutes,
+  topicRoutes,
+];
 
 /** The web UI's HTTP API, below `/_/`. Its static files are in `assets.ts`. */
-export function pageData(context: PageContext): Mount {
+export function webUiApi(context: WebUiContext): Mount {
   return {
     owns: ({ path }) => isPrivatePath(path),
-    access: pageAccess(context.terminal, context.bootstrapServers),
+    access: webUiAccess(context.commandPrefix, context.bootstrapServers),
     handler: new Router(
-      withFaults(
+      withFaultEvents(
         context,
-        PARTS.flatMap((part) => part(context)),
+        ROUTE_FACTORIES.flatMap((createRoutes) => createRoutes(context)),
       ),
     ),
   };
 }
 
 /** Adds the event `faults` to each live route, for the badge on every screen. One more route has only this event. */
-function withFaults(context: PageContext, routes: readonly Route[]): Route[] {
-  const { own } = context;
-  const loop = own && liveEvent(context, 'faults', () => own.operations.faults());
-  const alone: Route = { method: 'GET', path: '/_/faults/live', handle: () => ({ events: () => {} }) };
-  return [...routes, alone].map((route) => {
+function withFaultEvents(context: WebUiContext, routes: readonly Route[]): Route[] {
+  const { localBroker } = context;
+  const loop = localBroker && liveEvent(context, 'faults', () => localBroker.operations.faults());
+  const faultsOnlyRoute: Route = { method: 'GET', path: '/_/faults/live', handle: () => ({ events: () => {} }) };
+  return [...routes, faultsOnlyRoute].map((route) => {
     if (loop === undefined || !route.path.endsWith('/live')) return route;
     const handle: Route['handle'] = async (request) => {
-      const answer = await route.handle(request);
-      if (!('events' in answer)) return answer;
+      const result = await route.handle(request);
+      if (!('events' in result)) return result;
       return {
         events: (stream) => {
           loop.add(stream);
-          return answer.events(stream);
+          return result.events(stream);
         },
       };
     };

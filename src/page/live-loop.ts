@@ -2,9 +2,9 @@ import type { Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { isRetriable } from '../client/index.ts';
 import type { EventStream } from '../http/answer.ts';
-import type { PageContext } from './context.ts';
+import type { WebUiContext } from './context.ts';
 
-const UPDATE_MS = 1000;
+const UPDATE_INTERVAL_MS = 1000;
 /** The fraction of time that updates may take. In large clusters they run less often. */
 const MAX_LOAD = 0.1;
 /** An update that takes seconds has mostly waited for a broker. The screen must not freeze for ten times as long. */
@@ -13,17 +13,17 @@ const MAX_PAUSE_MS = 4000;
 /** Runs an update periodically while browsers are subscribed to its server-sent events. */
 export class LiveLoop {
   readonly streams = new Set<EventStream>();
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #update: () => Promise<void>;
   #timer: Timer | undefined;
   #isUpdating = false;
   /** True when a browser subscribed during an update. */
-  #hasNewcomer = false;
+  #hasNewSubscriber = false;
   /** True while updates fail. */
   #isFailing = false;
 
   /** @param update sends the changes to `streams`. The loop continues after an error. */
-  constructor(context: PageContext, update: () => Promise<void>) {
+  constructor(context: WebUiContext, update: () => Promise<void>) {
     this.#context = context;
     this.#update = update;
   }
@@ -40,7 +40,7 @@ export class LiveLoop {
   }
 
   async #run(): Promise<void> {
-    this.#hasNewcomer = this.#isUpdating;
+    this.#hasNewSubscriber = this.#isUpdating;
     if (this.#isUpdating) return;
     this.#isUpdating = true;
     const { clock, logger } = this.#context;
@@ -48,10 +48,10 @@ export class LiveLoop {
     try {
       await this.#update();
       // An update sends nothing when nothing has changed.
-      if (this.#isFailing) this.#tell('back');
+      if (this.#isFailing) this.#broadcast('back');
       this.#isFailing = false;
     } catch (error) {
-      if (isRetriable(error)) this.#tell('lost');
+      if (isRetriable(error)) this.#broadcast('lost');
       if (!this.#isFailing) {
         logger.warn(`the web UI could not update its data: ${messageOf(error)}`);
       }
@@ -60,18 +60,20 @@ export class LiveLoop {
     this.#isUpdating = false;
     if (this.streams.size === 0) return;
     // A failed update has only waited.
-    const workedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
-    const delayMs = this.#hasNewcomer ? 0 : Math.max(UPDATE_MS, Math.min(MAX_PAUSE_MS, workedMs / MAX_LOAD));
+    const elapsedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
+    const delayMs = this.#hasNewSubscriber
+      ? 0
+      : Math.max(UPDATE_INTERVAL_MS, Math.min(MAX_PAUSE_MS, elapsedMs / MAX_LOAD));
     this.#timer = clock.schedule(delayMs, () => void this.#run(), true);
   }
 
-  #tell(event: 'lost' | 'back'): void {
+  #broadcast(event: 'lost' | 'back'): void {
     for (const stream of this.streams) stream.send(event, {});
   }
 }
 
 /** A loop for one event that has the whole state of a screen. A browser gets the event whenever it has changed. */
-export function liveEvent<T>(context: PageContext, name: string, read: () => T | Promise<T>): LiveLoop {
+export function liveEvent<T>(context: WebUiContext, name: string, read: () => T | Promise<T>): LiveLoop {
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const event = await read();

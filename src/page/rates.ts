@@ -3,21 +3,21 @@ import type { Backlog } from '../inspect/backlog.ts';
 import type { RecordCounter } from '../inspect/record-counter.ts';
 
 /** Measures the rates of counters, such as the records of a topic or those that a group has committed. */
-export class Rates {
-  readonly #averageMs: number | undefined;
+export class RateTracker {
+  readonly #windowMs: number | undefined;
   readonly #samples = new Map<string, { readonly atMs: number; readonly sum: number }[]>();
-  readonly #passed = new Map<string, { readonly offsets: ReadonlyMap<string, number>; readonly sum: number }>();
+  readonly #offsetTotals = new Map<string, { readonly offsets: ReadonlyMap<string, number>; readonly sum: number }>();
 
   /** @param windowMs the averaging window; by default the time since the last sample */
-  constructor(averageMs?: number) {
-    this.#averageMs = averageMs;
+  constructor(windowMs?: number) {
+    this.#windowMs = windowMs;
   }
 
   /** Takes a sample and returns the growth per second; 0 at first. `atMs` is monotonic. */
-  of(name: string, sum: number, atMs: number): number {
-    const averageMs = this.#averageMs;
-    const known = this.#samples.get(name) ?? [];
-    const samples = averageMs === undefined ? known.slice(-1) : known.filter((old) => atMs - old.atMs <= averageMs);
+  sample(name: string, sum: number, atMs: number): number {
+    const windowMs = this.#windowMs;
+    const existing = this.#samples.get(name) ?? [];
+    const samples = windowMs === undefined ? existing.slice(-1) : existing.filter((old) => atMs - old.atMs <= windowMs);
     // The counter was reset.
     if (sum < (samples.at(-1)?.sum ?? 0)) samples.length = 0;
     const [first] = samples;
@@ -31,17 +31,22 @@ export class Rates {
    * Like {@link sample}, for the records that offsets have advanced over: the log ends of a topic, or the commits of a
    * group.
    */
-  ofOffsets(name: string, places: readonly Omit<Backlog, 'endOffset'>[], counter: RecordCounter, atMs: number): number {
-    const before = this.#passed.get(name);
+  sampleOffsets(
+    name: string,
+    positions: readonly Omit<Backlog, 'endOffset'>[],
+    counter: RecordCounter,
+    atMs: number,
+  ): number {
+    const before = this.#offsetTotals.get(name);
     const offsets = new Map<string, number>();
     let sum = before?.sum ?? 0;
-    for (const { topic, partition, offset: endOffset } of places) {
+    for (const { topic, partition, offset: endOffset } of positions) {
       const key = partitionName(topic, partition);
       sum += counter.count({ topic, partition, offset: before?.offsets.get(key) ?? endOffset, endOffset }).count;
       offsets.set(key, endOffset);
     }
-    this.#passed.set(name, { offsets, sum });
-    return this.of(name, sum, atMs);
+    this.#offsetTotals.set(name, { offsets, sum });
+    return this.sample(name, sum, atMs);
   }
 
   /** False until there are two samples. */
@@ -51,7 +56,7 @@ export class Rates {
 
   /** Removes all other counters. */
   keepOnly(names: ReadonlySet<string>): void {
-    for (const known of [this.#samples, this.#passed])
-      for (const name of known.keys()) if (!names.has(name)) known.delete(name);
+    for (const existing of [this.#samples, this.#offsetTotals])
+      for (const name of existing.keys()) if (!names.has(name)) existing.delete(name);
   }
 }

@@ -1,25 +1,25 @@
 import { messageOf } from '../base/errors.ts';
-import { within } from '../base/waiting/deadline.ts';
+import { withTimeout } from '../base/waiting/deadline.ts';
 import { type CountedLog, RecordCounter } from '../inspect/record-counter.ts';
-import type { PageContext } from './context.ts';
+import type { WebUiContext } from './context.ts';
 
 /** A screen waits this long for the counting. After that it shows estimates, and the counting goes on. */
-const PATIENCE_MS = 500;
+const MAX_WAIT_MS = 500;
 
-const counters = new WeakMap<PageContext, RecordCounter>();
+const counters = new WeakMap<WebUiContext, RecordCounter>();
 
 /** The counter that all screens share, so that they agree. `readTopicStates` keeps it up to date. */
-export function counterOf(context: PageContext): RecordCounter {
+export function recordCounterOf(context: WebUiContext): RecordCounter {
   const counter = counters.get(context) ?? new RecordCounter();
   counters.set(context, counter);
   return counter;
 }
 
-export async function followLogs(context: PageContext, logs: readonly CountedLog[]): Promise<void> {
+export async function updateRecordCounts(context: WebUiContext, logs: readonly CountedLog[]): Promise<void> {
   if (logs.length === 0) return;
   const counting = context
-    .reader()
-    .then((client) => counterOf(context).follow(client, logs))
+    .fetchClient()
+    .then((client) => recordCounterOf(context).refresh(client, logs))
     .catch((error) => context.logger.debug?.(`the web UI could not count records: ${messageOf(error)}`));
-  await within(context.clock, PATIENCE_MS, counting, true);
+  await withTimeout(context.clock, MAX_WAIT_MS, counting, true);
 }

@@ -229,7 +229,7 @@ return items;
     const lines: string[] = [];
     for (const [name, field] of Object.entries(fields)) {
       if (!this.#isPresent(field)) {
-        if (!field.ignorable) lines.push(this.#refuseUnlessDefault(name, field, path));
+        if (!field.ignorable) lines.push(this.#rejectUnlessDefault(name, field, path));
       } else if (!this.#isTagged(field)) {
         lines.push(`{ let x = v.${name}; if (x === undefined) x = ${this.#defaultExpression(field)};`);
         if (isErrorCodeField(name, field)) lines.push('if (x !== 0) w.hasErrors = true;');
@@ -242,7 +242,7 @@ return items;
     return name;
   }
 
-  #refuseUnlessDefault(name: string, field: Field, path: string): string {
+  #rejectUnlessDefault(name: string, field: Field, path: string): string {
     const where = JSON.stringify(`${path}.${name}`);
     return `if (v.${name} !== undefined && ${this.#differs(`v.${name}`, field)}) throw unsupportedField(${where}, ${this.#version});`;
   }

@@ -17,7 +17,7 @@ export interface ErrorInfo {
 const R = 1;
 const M = 2;
 
-/** The flags are R (retriable) and M (refresh metadata). A row names its exception only when {@link usualException} does not. */
+/** The flags are R (retriable) and M (refresh metadata). A row names its exception only when {@link defaultExceptionName} does not. */
 type Row = readonly [code: number, flags: number, message: string | null, exception?: string | null];
 
 const TABLE = {
@@ -370,12 +370,12 @@ export function errorNameOf(code: number): ErrorName {
 /** The properties of an error, by its name or code. */
 export function errorInfo(error: ErrorName | number): ErrorInfo {
   const name = typeof error === 'number' ? errorNameOf(error) : error;
-  const [code, flags, message, exception = usualException(name)]: Row = TABLE[name];
+  const [code, flags, message, exception = defaultExceptionName(name)]: Row = TABLE[name];
   return { code, retriable: (flags & R) !== 0, refreshMetadata: (flags & M) !== 0, exception, message };
 }
 
 /** Most classes are named after their error: NOT_CONTROLLER has NotControllerException. */
-const usualException = oncePerKey(
+const defaultExceptionName = oncePerKey(
   (name: ErrorName) =>
     `${name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Exception`,
 );

@@ -7,7 +7,7 @@ import { isOttlaClient } from '../base/own-clients.ts';
 import type { ErrorName } from './error-codes.ts';
 
 /** Context of a rejected request that its error code does not show. */
-export type Circumstance =
+export type RejectionContext =
   /** The client is a node, or a part of ottla that watches or controls a broker. */
   | 'own'
   /** A fault rule has injected the error. */
@@ -38,7 +38,7 @@ export interface RejectionKind {
   readonly error: ErrorName;
   readonly clientId: string;
   readonly topic: string | null;
-  readonly circumstance: Circumstance | null;
+  readonly circumstance: RejectionContext | null;
 }
 
 /** A rejection is expected until it has occurred more than `times` times in a row, and has lasted for `forMs`. */
@@ -56,101 +56,112 @@ interface Row {
 }
 
 /** Two rejections that are further apart do not count as consecutive. */
-export const RUN_GAP_MS = 60_000;
-export const REMEMBERED_MS = 300_000;
+export const MAX_STREAK_GAP_MS = 60_000;
+export const REJECTION_RETENTION_MS = 300_000;
 
-export const ALWAYS: Tolerance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
+export const UNLIMITED_TOLERANCE: Tolerance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
 /** The tolerance for an interactive command. It does not apply to an application, which stays connected or has its library's client id. */
-export const ONE_COMMAND: Tolerance = { times: 4, forMs: 0 };
+export const INTERACTIVE_COMMAND_TOLERANCE: Tolerance = { times: 4, forMs: 0 };
 /** The tolerance for the errors of a failover. Their retries usually succeed on another broker, so only dense retries count. */
-export const FAILOVER: Tolerance = { times: 5, forMs: 30_000 };
+export const FAILOVER_TOLERANCE: Tolerance = { times: 5, forMs: 30_000 };
 const seconds = (count: number): Tolerance => ({ times: 2, forMs: count * 1000 });
 
 /** A producer gets these when another one has taken its transactional id, or its transaction has timed out. */
-export const FENCINGS: readonly ErrorName[] = [
+export const PRODUCER_FENCED_ERRORS: readonly ErrorName[] = [
   'PRODUCER_FENCED',
   'INVALID_PRODUCER_EPOCH',
   'INVALID_PRODUCER_ID_MAPPING',
 ];
-export const MISSING_TOPICS: readonly ErrorName[] = [
+export const UNKNOWN_TOPIC_ERRORS: readonly ErrorName[] = [
   'UNKNOWN_TOPIC_OR_PARTITION',
   'UNKNOWN_TOPIC_ID',
   'INCONSISTENT_TOPIC_ID',
 ];
 /** A member gets these when its group has rebalanced without it. */
-export const LOST_MEMBERSHIPS: readonly ErrorName[] = [
+export const LOST_MEMBERSHIP_ERRORS: readonly ErrorName[] = [
   'UNKNOWN_MEMBER_ID',
   'ILLEGAL_GENERATION',
   'FENCED_MEMBER_EPOCH',
   'STALE_MEMBER_EPOCH',
   'GROUP_ID_NOT_FOUND',
 ];
-export const LOST_SEQUENCES: readonly ErrorName[] = [
+export const SEQUENCE_ERRORS: readonly ErrorName[] = [
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
   'DUPLICATE_SEQUENCE_NUMBER',
   'UNKNOWN_PRODUCER_ID',
 ];
 
-const ALWAYS_EXPECTED: ReadonlySet<Circumstance | null> = new Set(['own', 'fault', 'dry-run', 'leftover'] as const);
-const LOSSES: ReadonlySet<Circumstance | null> = new Set([
+const ALWAYS_EXPECTED: ReadonlySet<RejectionContext | null> = new Set(['own', 'fault', 'dry-run', 'leftover'] as const);
+const NEVER_EXPECTED: ReadonlySet<RejectionContext | null> = new Set([
   'no-partition',
   'unanswered',
   'timed-out',
   'closed',
 ] as const);
-const QUERIES = /^(?:Describe|List(?!Offsets))|Describe$/;
-const CHANGES = /^(?:Create|Delete|Alter|Incremental|Elect|Update|Unregister|Renew|Expire)|RaftVoter$|^OffsetDelete$/;
+const READ_ONLY_APIS = /^(?:Describe|List(?!Offsets))|Describe$/;
+const MUTATING_APIS =
+  /^(?:Create|Delete|Alter|Incremental|Elect|Update|Unregister|Renew|Expire)|RaftVoter$|^OffsetDelete$/;
 /** Kafka Streams gives these ids to its clients (ClientUtils). */
 const STREAMS_CLIENT_ID = /-(?:StreamThread|StateUpdater)-\d|-admin$/;
 
 /** The first matching row applies. */
 const TABLE: readonly Row[] = [
-  { when: ({ circumstance }) => ALWAYS_EXPECTED.has(circumstance), tolerance: ALWAYS },
+  { when: ({ circumstance }) => ALWAYS_EXPECTED.has(circumstance), tolerance: UNLIMITED_TOLERANCE },
 
   // Clients negotiate versions and telemetry by trial and error.
-  { apis: /^ApiVersions$/, errors: ['UNSUPPORTED_VERSION', 'REBOOTSTRAP_REQUIRED'], tolerance: ALWAYS },
-  { apis: /Telemetry/, errors: ['UNKNOWN_SUBSCRIPTION_ID', 'THROTTLING_QUOTA_EXCEEDED'], tolerance: ALWAYS },
+  { apis: /^ApiVersions$/, errors: ['UNSUPPORTED_VERSION', 'REBOOTSTRAP_REQUIRED'], tolerance: UNLIMITED_TOLERANCE },
+  {
+    apis: /Telemetry/,
+    errors: ['UNKNOWN_SUBSCRIPTION_ID', 'THROTTLING_QUOTA_EXCEEDED'],
+    tolerance: UNLIMITED_TOLERANCE,
+  },
   // The work of these requests is lost, whatever the code is.
-  { when: ({ circumstance }) => LOSSES.has(circumstance), tolerance: null },
+  { when: ({ circumstance }) => NEVER_EXPECTED.has(circumstance), tolerance: null },
   // The authentication rules report these in more detail.
-  { errors: ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM', 'ILLEGAL_SASL_STATE'], tolerance: ALWAYS },
+  {
+    errors: ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM', 'ILLEGAL_SASL_STATE'],
+    tolerance: UNLIMITED_TOLERANCE,
+  },
   // Another part of the same response has the cause.
-  { errors: ['OPERATION_NOT_ATTEMPTED'], tolerance: ALWAYS },
+  { errors: ['OPERATION_NOT_ATTEMPTED'], tolerance: UNLIMITED_TOLERANCE },
 
   // "Not found" is a valid result of a query, and "already exists" of a change that an application makes at each start.
   {
-    when: ({ api }) => QUERIES.test(api) || /Delete|^OffsetFetch$|^LeaveGroup$/.test(api),
+    when: ({ api }) => READ_ONLY_APIS.test(api) || /Delete|^OffsetFetch$|^LeaveGroup$/.test(api),
     errors: [
-      ...MISSING_TOPICS,
+      ...UNKNOWN_TOPIC_ERRORS,
       'GROUP_ID_NOT_FOUND',
       'UNKNOWN_MEMBER_ID',
       'TRANSACTIONAL_ID_NOT_FOUND',
       'RESOURCE_NOT_FOUND',
     ],
-    tolerance: ALWAYS,
+    tolerance: UNLIMITED_TOLERANCE,
   },
   {
-    apis: QUERIES,
+    apis: READ_ONLY_APIS,
     errors: [
       'UNSUPPORTED_VERSION',
       'SECURITY_DISABLED',
       'DELEGATION_TOKEN_AUTH_DISABLED',
       'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED',
     ],
-    tolerance: ALWAYS,
+    tolerance: UNLIMITED_TOLERANCE,
   },
-  { errors: ['TOPIC_ALREADY_EXISTS', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS'], tolerance: ALWAYS },
-  { apis: /^CreatePartitions$/, errors: ['INVALID_PARTITIONS'], tolerance: ALWAYS },
+  {
+    errors: ['TOPIC_ALREADY_EXISTS', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS'],
+    tolerance: UNLIMITED_TOLERANCE,
+  },
+  { apis: /^CreatePartitions$/, errors: ['INVALID_PARTITIONS'], tolerance: UNLIMITED_TOLERANCE },
 
   // A client may request a topic's metadata before it is created. ottla's commands report that themselves.
   {
     apis: /^Metadata$/,
-    errors: MISSING_TOPICS,
+    errors: UNKNOWN_TOPIC_ERRORS,
     when: ({ clientId }) => isOttlaClient(clientId),
-    tolerance: ALWAYS,
+    tolerance: UNLIMITED_TOLERANCE,
   },
   {
-    errors: MISSING_TOPICS,
+    errors: UNKNOWN_TOPIC_ERRORS,
     when: ({ topic, clientId, circumstance }) =>
       circumstance === 'survey' || (isNamedLikeStreamsTopic(topic ?? '') && STREAMS_CLIENT_ID.test(clientId)),
     tolerance: seconds(60),
@@ -161,8 +172,8 @@ const TABLE: readonly Row[] = [
     when: ({ circumstance }) => circumstance !== 'auto-creation',
     tolerance: seconds(0),
   },
-  { apis: CHANGES, errors: MISSING_TOPICS, tolerance: ONE_COMMAND },
-  { errors: MISSING_TOPICS, tolerance: seconds(10) },
+  { apis: MUTATING_APIS, errors: UNKNOWN_TOPIC_ERRORS, tolerance: INTERACTIVE_COMMAND_TOLERANCE },
+  { errors: UNKNOWN_TOPIC_ERRORS, tolerance: seconds(10) },
 
   // Leaders and coordinators move. A cluster needs some seconds to notice a dead broker.
   {
@@ -178,7 +189,7 @@ const TABLE: readonly Row[] = [
       ] as const),
       ...(['PREFERRED_LEADER_NOT_AVAILABLE', 'REBOOTSTRAP_REQUIRED'] as const),
     ],
-    tolerance: FAILOVER,
+    tolerance: FAILOVER_TOLERANCE,
   },
   // A client opens a new session.
   {
@@ -195,19 +206,19 @@ const TABLE: readonly Row[] = [
   { errors: ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS'], tolerance: seconds(330) },
   // A member joins again, unless the group is of another type.
   { errors: ['GROUP_ID_NOT_FOUND'], when: ({ circumstance }) => circumstance === 'join', tolerance: null },
-  { errors: LOST_MEMBERSHIPS, when: ({ api }) => !CHANGES.test(api), tolerance: seconds(10) },
+  { errors: LOST_MEMBERSHIP_ERRORS, when: ({ api }) => !MUTATING_APIS.test(api), tolerance: seconds(10) },
 
   // A producer sends its batches again after one of them has failed, or aborts its transaction.
-  { errors: [...LOST_SEQUENCES, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], tolerance: seconds(30) },
+  { errors: [...SEQUENCE_ERRORS, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], tolerance: seconds(30) },
   // Such a producer sends the records again in smaller batches.
   { errors: ['MESSAGE_TOO_LARGE'], when: ({ circumstance }) => circumstance === 'divisible', tolerance: seconds(10) },
   // A restarted producer fences its old process. A second fencing of the same id is not normal.
-  { errors: FENCINGS, tolerance: seconds(10) },
+  { errors: PRODUCER_FENCED_ERRORS, tolerance: seconds(10) },
   // A transaction may stay open for a minute by default, and a quota makes a client wait.
   { errors: ['UNSTABLE_OFFSET_COMMIT', 'THROTTLING_QUOTA_EXCEEDED'], tolerance: seconds(90) },
 
   // The user sees the error of a mistyped command.
-  { when: ({ api }) => QUERIES.test(api) || CHANGES.test(api), tolerance: ONE_COMMAND },
+  { when: ({ api }) => READ_ONLY_APIS.test(api) || MUTATING_APIS.test(api), tolerance: INTERACTIVE_COMMAND_TOLERANCE },
 ];
 
 /** For how long a rejection is expected; null when it never is. */

@@ -1,5 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { MAX_ANSWER_ELEMENTS, type Reader } from './reader.ts';
+import { MAX_RESPONSE_ELEMENTS, type Reader } from './reader.ts';
 import type { Fields, InputFields, MessageSchema } from './schema.ts';
 import { Writer } from './writer.ts';
 
@@ -76,14 +76,14 @@ export function encodeResponse<F extends Fields>(
  * INVALID_REQUEST when the frame is too short.
  */
 export function readResponseHeader(schema: MessageSchema, version: number, reader: Reader): number {
-  reader.elementsLeft = MAX_ANSWER_ELEMENTS;
+  reader.elementsLeft = MAX_RESPONSE_ELEMENTS;
   const correlationId = reader.int32();
   if (schema.isFlexible(version) && schema.apiKey !== API_VERSIONS_KEY) skipTags(reader);
   return correlationId;
 }
 
 /** Decodes the body of a message. Throws KafkaError INVALID_REQUEST when other bytes follow it. */
-export function decodeWhole<F extends Fields>(schema: MessageSchema<F>, version: number, reader: Reader) {
+export function decodeFully<F extends Fields>(schema: MessageSchema<F>, version: number, reader: Reader) {
   const body = schema.decode(reader, version);
   if (reader.remaining !== 0) {
     throw new KafkaError('INVALID_REQUEST', `${reader.remaining} bytes follow the ${schema.name} message`);

@@ -8,7 +8,7 @@ const MAX_SHOWN_LENGTH = 200;
 const MAX_HINTS = 3;
 
 /** The names that Kafka has had before, or that librdkafka, kafkajs, sarama, kafka-go and kafka-python have chosen. */
-const OTHER_NAMES: { readonly [Name in ErrorName]?: readonly string[] } = {
+const ERROR_ALIASES: { readonly [Name in ErrorName]?: readonly string[] } = {
   UNKNOWN_SERVER_ERROR: ['UNKNOWN'],
   NONE: ['NO_ERROR'],
   CORRUPT_MESSAGE: ['INVALID_MESSAGE', 'INVALID_MSG'],
@@ -32,60 +32,67 @@ const OTHER_NAMES: { readonly [Name in ErrorName]?: readonly string[] } = {
 };
 
 /** librdkafka's client-side errors have a leading underscore and codes from -200 to -100. */
-const ERROR_OF_LIBRDKAFKA = /^(?:(?:RD_KAFKA_RESP_)?ERR_)?_[A-Z]|^-(?:1\d\d|200)$/;
+const LIBRDKAFKA_LOCAL_ERROR = /^(?:(?:RD_KAFKA_RESP_)?ERR_)?_[A-Z]|^-(?:1\d\d|200)$/;
 
-const plain = (name: string): string => name.replaceAll(/[-_ ]/g, '').toLowerCase();
+const normalize = (name: string): string => name.replaceAll(/[-_ ]/g, '').toLowerCase();
 
 /** Removes the prefixes and suffixes of clients: `RD_KAFKA_RESP_ERR_X`, `ErrX`, `XError`, `XException`. */
-const plainError = (name: string): string =>
-  plain(name)
+const normalizeErrorName = (name: string): string =>
+  normalize(name)
     .replace(/^(?:rdkafkaresp)?err/, '')
     .replace(/(?:code)?(?:exception)?(?:error)?$/, '');
 
-const errorsByPlainName = new Lazy(() => {
+const errorsByNormalizedName = new Lazy(() => {
   const entries = (Object.keys(ErrorCode) as ErrorName[]).flatMap((name) =>
-    [name, errorInfo(name).exception ?? name, ...(OTHER_NAMES[name] ?? [])].map(
-      (it) => [plainError(it), name] as const,
+    [name, errorInfo(name).exception ?? name, ...(ERROR_ALIASES[name] ?? [])].map(
+      (it) => [normalizeErrorName(it), name] as const,
     ),
   );
   return new Map(entries);
 });
 
 /** The names with the input as a prefix, or else the closest match. Empty when the input is too ambiguous. */
-function meantNames(word: string, byPlainName: ReadonlyMap<string, string>): string[] {
-  const exact = byPlainName.get(word);
+function suggestNames(input: string, byNormalizedName: ReadonlyMap<string, string>): string[] {
+  const exact = byNormalizedName.get(input);
   if (exact !== undefined) return [exact];
-  const longer = new Set([...byPlainName].flatMap(([other, name]) => (other.startsWith(word) ? name : [])));
-  if (longer.size > 0) return longer.size > MAX_HINTS ? [] : [...longer];
-  const similar = byPlainName.get(similarName(word, byPlainName.keys()) ?? '');
+  const prefixMatches = new Set(
+    [...byNormalizedName].flatMap(([other, name]) => (other.startsWith(input) ? name : [])),
+  );
+  if (prefixMatches.size > 0) return prefixMatches.size > MAX_HINTS ? [] : [...prefixMatches];
+  const similar = byNormalizedName.get(similarName(input, byNormalizedName.keys()) ?? '');
   return similar === undefined ? [] : [similar];
 }
 
-function refuse(what: string, received: string, hint: string): never {
+function throwUnknownName(kind: string, received: string, hint: string): never {
   const name = JSON.stringify(received.slice(0, MAX_SHOWN_LENGTH));
-  throw new KafkaError('INVALID_REQUEST', `Kafka has no ${what} ${name}${hint}`);
+  throw new KafkaError('INVALID_REQUEST', `Kafka has no ${kind} ${name}${hint}`);
 }
 
-const hintAt = (names: readonly string[]): string => (names.length > 0 ? `; did you mean ${names.join(' or ')}?` : '');
+const didYouMean = (names: readonly string[]): string =>
+  names.length > 0 ? `; did you mean ${names.join(' or ')}?` : '';
 
 /** Throws KafkaError INVALID_REQUEST for a name of an API that a user has misspelled. */
 export function checkApiName(received: string, known: readonly string[]): void {
   if (known.includes(received)) return;
   const text = String(received);
-  refuse('API', text, hintAt(meantNames(plain(text), new Map(known.map((name) => [plain(name), name])))));
+  throwUnknownName(
+    'API',
+    text,
+    didYouMean(suggestNames(normalize(text), new Map(known.map((name) => [normalize(name), name])))),
+  );
 }
 
 /**
  * Kafka's current name for an error given by code, or by a name that a client prints. Throws KafkaError
  * INVALID_REQUEST.
  */
-export function presentErrorName(received: string | number): ErrorName {
+export function canonicalErrorName(received: string | number): ErrorName {
   const text = String(received);
   const isCode = /^-?\d+$/.test(text);
   // The name may be qualified, as in org.apache.kafka.common.errors.TimeoutException.
   const name = text.slice(Math.max(text.lastIndexOf('.'), text.lastIndexOf(':')) + 1);
-  if (ERROR_OF_LIBRDKAFKA.test(name)) {
-    refuse(
+  if (LIBRDKAFKA_LOCAL_ERROR.test(name)) {
+    throwUnknownName(
       'error',
       text,
       '; librdkafka makes such errors itself, for example after a disconnect, a silence or a delay',
@@ -93,8 +100,11 @@ export function presentErrorName(received: string | number): ErrorName {
   }
   if (isCode) {
     const found = errorNameOf(Number(text));
-    return ErrorCode[found] === Number(text) ? found : refuse('error with the code', text, '');
+    return ErrorCode[found] === Number(text) ? found : throwUnknownName('error with the code', text, '');
   }
-  const known = errorsByPlainName.get();
-  return known.get(plainError(name)) ?? refuse('error', text, hintAt(meantNames(plainError(name), known)));
+  const known = errorsByNormalizedName.get();
+  return (
+    known.get(normalizeErrorName(name)) ??
+    throwUnknownName('error', text, didYouMean(suggestNames(normalizeErrorName(name), known)))
+  );
 }

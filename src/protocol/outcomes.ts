@@ -9,7 +9,7 @@ import { includesVersion } from './versions.ts';
 type Struct = Readonly<Record<string, unknown>>;
 
 /** The resource that an error code applies to. */
-export interface Subject {
+export interface ErrorResource {
   readonly topic: string | null;
   readonly partition: number | null;
   readonly group: string | null;
@@ -20,10 +20,10 @@ export interface OutcomeVisitor {
   /** Returns the name of a topic; newer responses have only ids. */
   topicName(topicId: Uuid): string;
   /** Called for each error code, including NONE. */
-  outcome(code: number, subject: Subject, message: string | null): void;
+  outcome(code: number, resource: ErrorResource, message: string | null): void;
 }
 
-const NO_SUBJECT: Subject = { topic: null, partition: null, group: null, transactionalId: null };
+const NO_RESOURCE: ErrorResource = { topic: null, partition: null, group: null, transactionalId: null };
 const TOPIC_RESOURCE = 2;
 const GROUP_CONFIG_RESOURCE = 32;
 const TRANSACTION_KEY = 1;
@@ -44,61 +44,73 @@ export function visitOutcomes(
   visitor: OutcomeVisitor,
 ): void {
   const { keyType, v3AndBelowTransactionalId } = request as Struct;
-  const subjectIn = (value: Struct, outer: Subject): Subject => {
+  const resourceIn = (value: Struct, outer: ErrorResource): ErrorResource => {
     const { key, topicId, resourceType, resourceName } = value;
-    const named = (type: number) => (resourceType === type ? text(resourceName) : null);
-    const ofId = typeof topicId === 'string' && topicId !== ZERO_UUID ? topicId : undefined;
+    const resourceNameIf = (type: number) => (resourceType === type ? nonEmptyString(resourceName) : null);
+    const validTopicId = typeof topicId === 'string' && topicId !== ZERO_UUID ? topicId : undefined;
     const partition = value['partitionIndex'] ?? value['partition'] ?? value['index'] ?? value['partitionId'];
     return {
       topic:
-        text(value['topicName']) ??
-        text(value['topic']) ??
-        text(value['name']) ??
-        named(TOPIC_RESOURCE) ??
-        (ofId === undefined ? outer.topic : visitor.topicName(ofId)),
+        nonEmptyString(value['topicName']) ??
+        nonEmptyString(value['topic']) ??
+        nonEmptyString(value['name']) ??
+        resourceNameIf(TOPIC_RESOURCE) ??
+        (validTopicId === undefined ? outer.topic : visitor.topicName(validTopicId)),
       partition: typeof partition === 'number' ? partition : outer.partition,
       group:
-        text(value['groupId']) ?? named(GROUP_CONFIG_RESOURCE) ?? (keyType === 0 ? text(key) : null) ?? outer.group,
+        nonEmptyString(value['groupId']) ??
+        resourceNameIf(GROUP_CONFIG_RESOURCE) ??
+        (keyType === 0 ? nonEmptyString(key) : null) ??
+        outer.group,
       transactionalId:
-        text(value['transactionalId']) ?? (keyType === TRANSACTION_KEY ? text(key) : null) ?? outer.transactionalId,
+        nonEmptyString(value['transactionalId']) ??
+        (keyType === TRANSACTION_KEY ? nonEmptyString(key) : null) ??
+        outer.transactionalId,
     };
   };
-  const visit = ({ codes, inner }: Shape, value: Struct, outer: Subject, outerCode: number): void => {
-    const subject = subjectIn(value, outer);
+  const visit = ({ codes, inner }: ErrorFieldLayout, value: Struct, outer: ErrorResource, outerCode: number): void => {
+    const resource = resourceIn(value, outer);
     let ownCode = outerCode;
     for (const { name, messageName, versions } of codes) {
       const code = Number(value[name] ?? 0);
       if (!includesVersion(versions, version) || (outerCode !== 0 && (code === outerCode || code === 0))) continue;
-      visitor.outcome(code, subject, code === 0 ? null : (text(value['reason']) ?? text(value[messageName])));
+      visitor.outcome(
+        code,
+        resource,
+        code === 0 ? null : (nonEmptyString(value['reason']) ?? nonEmptyString(value[messageName])),
+      );
       ownCode ||= code;
     }
     for (const { name, shape, versions } of inner) {
       const child = value[name];
       if (!child || !includesVersion(versions, version)) continue;
-      for (const element of Array.isArray(child) ? child : [child]) visit(shape, element, subject, ownCode);
+      for (const element of Array.isArray(child) ? child : [child]) visit(shape, element, resource, ownCode);
     }
   };
-  const root = subjectIn(request as Struct, { ...NO_SUBJECT, transactionalId: text(v3AndBelowTransactionalId) });
+  const root = resourceIn(request as Struct, {
+    ...NO_RESOURCE,
+    transactionalId: nonEmptyString(v3AndBelowTransactionalId),
+  });
   visit(shapeOf(schema.fields), response as Struct, { ...root, topic: null }, 0);
 }
 
-function text(value: unknown): string | null {
+function nonEmptyString(value: unknown): string | null {
   return typeof value === 'string' && value !== '' ? value : null;
 }
 
 /** The error code fields of a struct, and its nested structs that contain any. */
-interface Shape {
+interface ErrorFieldLayout {
   readonly codes: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly messageName: string })[];
-  readonly inner: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly shape: Shape })[];
+  readonly inner: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly shape: ErrorFieldLayout })[];
 }
 
-const shapes = new WeakMap<Fields, Shape>();
+const shapes = new WeakMap<Fields, ErrorFieldLayout>();
 
-function shapeOf(fields: Fields): Shape {
-  const known = shapes.get(fields);
-  if (known !== undefined) return known;
+function shapeOf(fields: Fields): ErrorFieldLayout {
+  const cached = shapes.get(fields);
+  if (cached !== undefined) return cached;
   const entries = Object.entries(fields);
-  const shape: Shape = {
+  const shape: ErrorFieldLayout = {
     codes: entries.flatMap(([name, field]) =>
       isErrorCodeField(name, field)
         ? { name, messageName: name.replace(/Code$/, 'Message'), versions: field.versions }
@@ -106,8 +118,10 @@ function shapeOf(fields: Fields): Shape {
     ),
     inner: entries.flatMap(([name, field]) => {
       const members = (field.element ?? field).fields;
-      const own = members && shapeOf(members);
-      return own && own.codes.length + own.inner.length > 0 ? { name, shape: own, versions: field.versions } : [];
+      const nestedShape = members && shapeOf(members);
+      return nestedShape && nestedShape.codes.length + nestedShape.inner.length > 0
+        ? { name, shape: nestedShape, versions: field.versions }
+        : [];
     }),
   };
   shapes.set(fields, shape);

@@ -13,7 +13,7 @@ export const MAX_STRING_BYTES = 0x7fff;
  */
 const MAX_REQUEST_ELEMENTS = 100_000;
 /** The same limit for a response; it allows the metadata of a million partitions. */
-export const MAX_ANSWER_ELEMENTS = 10_000_000;
+export const MAX_RESPONSE_ELEMENTS = 10_000_000;
 
 /**
  * Reads Kafka's primitive types from a frame. It never reads beyond `end`, and never allocates more memory than the
@@ -185,8 +185,11 @@ export class Reader {
   #checkedLength(length: number, minElementBytes: number): number {
     if (length < 0) return -1;
     if (length * minElementBytes > this.end - this.position) {
-      const left = this.end - this.position;
-      throw new KafkaError('INVALID_REQUEST', `an array of ${length} elements cannot fit in the ${left} bytes left`);
+      const remaining = this.end - this.position;
+      throw new KafkaError(
+        'INVALID_REQUEST',
+        `an array of ${length} elements cannot fit in the ${remaining} bytes left`,
+      );
     }
     this.#countElements(length);
     return length;
@@ -226,8 +229,11 @@ function byteAt(buffer: Buffer, at: number): number {
   return buffer[at] as number;
 }
 
-function underflow(expected: number, left: number): KafkaError {
-  return new KafkaError('INVALID_REQUEST', `the message ends early: ${expected} bytes were expected, ${left} are left`);
+function underflow(expected: number, remaining: number): KafkaError {
+  return new KafkaError(
+    'INVALID_REQUEST',
+    `the message ends early: ${expected} bytes were expected, ${remaining} are left`,
+  );
 }
 
 function nullNotAllowed(type: string): KafkaError {

@@ -1,7 +1,7 @@
 /** The fields in which the requests of clients, and their responses, name groups, transactional ids, topics and partitions. */
 
 /** The names of nested array fields, outermost first. The elements of `outer` are neither groups nor topics. */
-export interface PartLists {
+export interface ResourceFields {
   readonly outer?: string;
   readonly groups?: string;
   readonly transactions?: string;
@@ -10,80 +10,94 @@ export interface PartLists {
 }
 
 /** The resource arrays of an API. Of several entries, a version uses the one whose outermost array it has. */
-export interface ApiParts {
-  readonly request: readonly PartLists[];
+export interface ApiResourceFields {
+  readonly request: readonly ResourceFields[];
   /** Empty when the response has no per-resource error codes. */
-  readonly response: readonly PartLists[];
-  readonly onlyReads: boolean;
+  readonly response: readonly ResourceFields[];
+  readonly isReadOnly: boolean;
 }
 
-function lists(topics: string, partitions?: string): PartLists[] {
+function topicFields(topics: string, partitions?: string): ResourceFields[] {
   return [partitions === undefined ? { topics } : { topics, partitions }];
 }
 
-function inGroups(partitions: string): PartLists[] {
+function groupTopicFields(partitions: string): ResourceFields[] {
   return [{ groups: 'groups', topics: 'topics', partitions }];
 }
 
-const writes = (request: PartLists[], response = request): ApiParts => ({ request, response, onlyReads: false });
-const reads = (request: PartLists[], response = request): ApiParts => ({ request, response, onlyReads: true });
+const writes = (request: ResourceFields[], response = request): ApiResourceFields => ({
+  request,
+  response,
+  isReadOnly: false,
+});
+const reads = (request: ResourceFields[], response = request): ApiResourceFields => ({
+  request,
+  response,
+  isReadOnly: true,
+});
 
-const TOPICS = lists('topics', 'partitions');
-const INDEXES = lists('topics', 'partitionIndexes');
-const RESPONSES = lists('responses', 'partitions');
+const TOPICS = topicFields('topics', 'partitions');
+const INDEXES = topicFields('topics', 'partitionIndexes');
+const RESPONSES = topicFields('responses', 'partitions');
 const DESCRIBED_GROUPS = reads([{ groups: 'groupIds' }], [{ groups: 'groups' }]);
 
 /** The APIs with lists of groups, transactional ids or topics, by name. */
-export const API_PARTS: ReadonlyMap<string, ApiParts> = new Map(
+export const RESOURCE_FIELDS_BY_API: ReadonlyMap<string, ApiResourceFields> = new Map(
   Object.entries({
-    Produce: writes(lists('topicData', 'partitionData'), lists('responses', 'partitionResponses')),
+    Produce: writes(topicFields('topicData', 'partitionData'), topicFields('responses', 'partitionResponses')),
     Fetch: reads(TOPICS, RESPONSES),
     ListOffsets: reads(TOPICS),
     // It may create the topics.
-    Metadata: writes(lists('topics'), TOPICS),
+    Metadata: writes(topicFields('topics'), TOPICS),
     OffsetCommit: writes(TOPICS),
-    OffsetFetch: reads([...INDEXES, ...inGroups('partitionIndexes')], [...TOPICS, ...inGroups('partitions')]),
+    OffsetFetch: reads(
+      [...INDEXES, ...groupTopicFields('partitionIndexes')],
+      [...TOPICS, ...groupTopicFields('partitions')],
+    ),
     FindCoordinator: reads([{ groups: 'coordinatorKeys' }], [{ groups: 'coordinators' }]),
     DescribeGroups: reads([{ groups: 'groups' }]),
-    CreateTopics: writes(lists('topics')),
-    DeleteTopics: writes([...lists('topics'), ...lists('topicNames')], lists('responses')),
+    CreateTopics: writes(topicFields('topics')),
+    DeleteTopics: writes([...topicFields('topics'), ...topicFields('topicNames')], topicFields('responses')),
     DeleteRecords: writes(TOPICS),
     OffsetForLeaderEpoch: reads(TOPICS),
     AddPartitionsToTxn: writes(
-      lists('v3AndBelowTopics', 'partitions'),
-      lists('resultsByTopicV3AndBelow', 'resultsByPartition'),
+      topicFields('v3AndBelowTopics', 'partitions'),
+      topicFields('resultsByTopicV3AndBelow', 'resultsByPartition'),
     ),
     TxnOffsetCommit: writes(TOPICS),
-    DescribeConfigs: reads(lists('resources'), lists('results')),
-    AlterConfigs: writes(lists('resources'), lists('responses')),
+    DescribeConfigs: reads(topicFields('resources'), topicFields('results')),
+    AlterConfigs: writes(topicFields('resources'), topicFields('responses')),
     AlterReplicaLogDirs: writes(
       [{ outer: 'dirs', topics: 'topics', partitions: 'partitions' }],
-      lists('results', 'partitions'),
+      topicFields('results', 'partitions'),
     ),
     DescribeLogDirs: reads(TOPICS, []),
-    CreatePartitions: writes(lists('topics'), lists('results')),
+    CreatePartitions: writes(topicFields('topics'), topicFields('results')),
     DeleteGroups: writes([{ groups: 'groupsNames' }], [{ groups: 'results' }]),
-    ElectLeaders: writes(lists('topicPartitions', 'partitions'), lists('replicaElectionResults', 'partitionResult')),
-    IncrementalAlterConfigs: writes(lists('resources'), lists('responses')),
+    ElectLeaders: writes(
+      topicFields('topicPartitions', 'partitions'),
+      topicFields('replicaElectionResults', 'partitionResult'),
+    ),
+    IncrementalAlterConfigs: writes(topicFields('resources'), topicFields('responses')),
     AlterPartitionReassignments: writes(TOPICS, RESPONSES),
     ListPartitionReassignments: reads(INDEXES, []),
     OffsetDelete: writes(TOPICS),
     DescribeProducers: reads(INDEXES, TOPICS),
     DescribeTransactions: reads([{ transactions: 'transactionalIds' }], [{ transactions: 'transactionStates' }]),
     ConsumerGroupDescribe: DESCRIBED_GROUPS,
-    DescribeTopicPartitions: reads(lists('topics'), TOPICS),
+    DescribeTopicPartitions: reads(topicFields('topics'), TOPICS),
     ShareGroupDescribe: DESCRIBED_GROUPS,
     ShareFetch: writes(TOPICS, RESPONSES),
     ShareAcknowledge: writes(TOPICS, RESPONSES),
     StreamsGroupDescribe: DESCRIBED_GROUPS,
-    DescribeShareGroupOffsets: reads(inGroups('partitions')),
+    DescribeShareGroupOffsets: reads(groupTopicFields('partitions')),
     AlterShareGroupOffsets: writes(TOPICS, RESPONSES),
-    DeleteShareGroupOffsets: writes(lists('topics'), lists('responses')),
+    DeleteShareGroupOffsets: writes(topicFields('topics'), topicFields('responses')),
   }),
 );
 
 /** The APIs with one `groupId` for the whole request. */
-const APIS_OF_ONE_GROUP: ReadonlySet<string> = new Set([
+const SINGLE_GROUP_APIS: ReadonlySet<string> = new Set([
   ...['OffsetCommit', 'JoinGroup', 'Heartbeat', 'LeaveGroup', 'SyncGroup', 'AddOffsetsToTxn', 'TxnOffsetCommit'],
   ...['OffsetDelete', 'ConsumerGroupHeartbeat', 'ShareGroupHeartbeat', 'ShareFetch', 'ShareAcknowledge'],
   ...['StreamsGroupHeartbeat', 'AlterShareGroupOffsets', 'DeleteShareGroupOffsets'],
@@ -91,20 +105,20 @@ const APIS_OF_ONE_GROUP: ReadonlySet<string> = new Set([
 ]);
 
 /** The APIs with one transactional id for the whole request. The keys of FindCoordinator may be such ids, too. */
-const APIS_OF_TRANSACTIONS: ReadonlySet<string> = new Set([
+const TRANSACTIONAL_APIS: ReadonlySet<string> = new Set([
   ...['Produce', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
   'FindCoordinator',
 ]);
 
 /** True when the requests of an API are about groups, transactional ids, topics or partitions. */
-export function isAbout(api: string, kind: Exclude<keyof PartLists, 'outer'>): boolean {
-  if (kind === 'transactions' && APIS_OF_TRANSACTIONS.has(api)) return true;
-  if (kind === 'groups' && APIS_OF_ONE_GROUP.has(api)) return true;
-  const parts = API_PARTS.get(api);
-  return parts !== undefined && [...parts.request, ...parts.response].some((found) => kind in found);
+export function apiHasResource(api: string, kind: Exclude<keyof ResourceFields, 'outer'>): boolean {
+  if (kind === 'transactions' && TRANSACTIONAL_APIS.has(api)) return true;
+  if (kind === 'groups' && SINGLE_GROUP_APIS.has(api)) return true;
+  const apiFields = RESOURCE_FIELDS_BY_API.get(api);
+  return apiFields !== undefined && [...apiFields.request, ...apiFields.response].some((fields) => kind in fields);
 }
 
-export const NODE_APIS: ReadonlySet<string> = new Set([
+export const INTER_NODE_APIS: ReadonlySet<string> = new Set([
   ...['LeaderAndIsr', 'StopReplica', 'UpdateMetadata', 'ControlledShutdown', 'WriteTxnMarkers', 'Vote'],
   ...['BeginQuorumEpoch', 'EndQuorumEpoch', 'AlterPartition', 'Envelope', 'FetchSnapshot', 'BrokerRegistration'],
   ...['BrokerHeartbeat', 'AllocateProducerIds', 'ControllerRegistration', 'AssignReplicasToDirs', 'UpdateRaftVoter'],
@@ -116,9 +130,9 @@ export const NODE_APIS: ReadonlySet<string> = new Set([
 const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
 
 /** True for a request that only a node sends, whatever its client id is. Nodes of Apache Kafka may be in the cluster. */
-export function isFromNode(api: string, version: number, body: Readonly<Record<string, unknown>>): boolean {
+export function isInterNodeRequest(api: string, version: number, body: Readonly<Record<string, unknown>>): boolean {
   if (api === 'AddPartitionsToTxn') return version >= FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS;
-  if (api !== 'Fetch') return NODE_APIS.has(api);
+  if (api !== 'Fetch') return INTER_NODE_APIS.has(api);
   return (
     Number(body['replicaId']) >= 0 || Number((body['replicaState'] as typeof body | undefined)?.['replicaId']) >= 0
   );

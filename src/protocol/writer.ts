@@ -49,7 +49,7 @@ export class Writer {
   }
 
   /** Returns everything that was written in one buffer. The writer must not be used afterwards. */
-  finishWhole(): Buffer {
+  toBuffer(): Buffer {
     if (this.#chunks.length > 0) return Buffer.concat(this.finish());
     return this.#buffer.subarray(this.#chunkStart, this.#position);
   }
@@ -349,17 +349,17 @@ function stringBytes(value: string): number {
 }
 
 /** Truncates oversized strings, for responses whose error message quotes a string from the peer. */
-export class ShorteningWriter extends Writer {
+export class TruncatingWriter extends Writer {
   override string(value: string): void {
-    super.string(shortened(value));
+    super.string(truncate(value));
   }
 
   override compactString(value: string): void {
-    super.compactString(shortened(value));
+    super.compactString(truncate(value));
   }
 }
 
-function shortened(value: string): string {
+function truncate(value: string): string {
   if (value.length * 3 <= MAX_STRING_BYTES || Buffer.byteLength(value) <= MAX_STRING_BYTES) return value;
   const bytes = Buffer.from(value);
   let end = MAX_STRING_BYTES;

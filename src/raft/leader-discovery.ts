@@ -76,7 +76,7 @@ function responseEndpoints(core: RaftCore, response: ResponseLeader): readonly R
   if (leaderId < 0) return [];
   // Fetch and UpdateRaftVoter responses have an int32 port. This node passes it on in responses that have a uint16.
   const endpoint = nodeEndpoints.find(({ nodeId, port }) => nodeId === leaderId && isPort(port));
-  if (endpoint === undefined) return core.control.voters.endpoints(leaderId);
+  if (endpoint === undefined) return core.controlState.voters.endpoints(leaderId);
   return [{ name: core.options.listenerName, host: endpoint.host, port: endpoint.port }];
 }
 
@@ -88,7 +88,7 @@ function hasConsistentLeader(core: RaftCore, epoch: number, leaderId: number | u
 }
 
 /** Applies the epoch and leader of a message. Returns false when they contradict the known leader of the epoch. */
-export function learnLeader(
+export function maybeTransition(
   core: RaftCore,
   epoch: number,
   leaderId: number | undefined,
@@ -127,9 +127,9 @@ export function handleCommonResponse(core: RaftCore, response: ResponseLeader): 
     leaderEpoch > state.epoch ||
     errorCode === ErrorCode.FENCED_LEADER_EPOCH ||
     errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  if (isAboutEpoch) return learnLeader(core, leaderEpoch, leaderId, endpoints);
+  if (isAboutEpoch) return maybeTransition(core, leaderEpoch, leaderId, endpoints);
   if (leaderId !== undefined && (state.leaderId === undefined || state.name === 'Unattached')) {
-    if (!learnLeader(core, leaderEpoch, leaderId, endpoints)) return false;
+    if (!maybeTransition(core, leaderEpoch, leaderId, endpoints)) return false;
     return errorCode === ErrorCode.NONE ? undefined : true;
   }
   if (errorCode === ErrorCode.BROKER_NOT_AVAILABLE) return false;

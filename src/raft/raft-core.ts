@@ -20,13 +20,13 @@ import { RaftListeners } from './raft-listeners.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { LeaderAndEpoch, RaftDestination, RaftEndpoint, ReplicaKey } from './raft-types.ts';
 import type { Instant } from './replication/leader-progress.ts';
-import { LogMatch } from './replication/log-match.ts';
-import { ParkedFetches } from './replication/parked-fetches.ts';
+import { LogMatchCheck } from './replication/log-match.ts';
+import { FetchPurgatory } from './replication/parked-fetches.ts';
 import { RequestManager } from './request-manager.ts';
 import { LogSyncer } from './storage/log-syncer.ts';
 import type { MetadataLog } from './storage/metadata-log.ts';
 import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './storage/snapshot-format.ts';
-import { checkIdentity, checkLoss, openLog } from './storage/start-checks.ts';
+import { checkIdentity, checkMetadataLoss, openLog } from './storage/start-checks.ts';
 import { ControlState } from './voters/control-state.ts';
 import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
@@ -41,12 +41,12 @@ export class RaftCore {
   readonly options: RaftNodeOptions;
   readonly localKey: ReplicaKey;
   readonly log: MetadataLog;
-  readonly control: ControlState;
+  readonly controlState: ControlState;
   readonly requests: RequestManager;
   readonly syncer: LogSyncer;
   readonly listeners: RaftListeners;
-  readonly logMatch: LogMatch;
-  readonly parked: ParkedFetches;
+  readonly logMatch: LogMatchCheck;
+  readonly fetchPurgatory: FetchPurgatory;
   /** Performs the due actions of the current state and returns the ms until the next one. Set by the node. */
   poll: () => number = () => Number.POSITIVE_INFINITY;
   /** Called when the leader's high watermark has moved. Set by the node. */
@@ -73,13 +73,13 @@ export class RaftCore {
       filePool: new FilePool(options.fileSystem),
     };
     this.log = openLog(options, environment);
-    this.control = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
+    this.controlState = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
-    checkLoss(this.log, this.control.voters, this.localKey, options);
+    checkMetadataLoss(this.log, this.controlState.voters, this.localKey, options);
     if (this.log.truncation !== undefined) options.onDamage?.(this.log.truncation);
-    checkIdentity(this.log, this.control.voters, this.localKey, options);
+    checkIdentity(this.log, this.controlState.voters, this.localKey, options);
     const { transport, config, random, clock } = options;
-    const sources = leaderSources(options, this.control);
+    const sources = leaderSources(options, this.controlState);
     this.requests = new RequestManager(transport, sources, config, random, clock, () => this.advance());
     this.syncer = new LogSyncer(
       this.log,
@@ -87,18 +87,18 @@ export class RaftCore {
       (error) => this.fail(error),
     );
     this.listeners = new RaftListeners(this.log);
-    this.parked = new ParkedFetches(options.clock);
+    this.fetchPurgatory = new FetchPurgatory(options.clock);
     this.#quorumStateFile = new QuorumStateFile(options.fileSystem, options.directory, options.logger);
-    const hasOtherVoters = options.canBecomeVoter && !this.control.voters.isOnlyVoter(this.localKey);
+    const hasOtherVoters = options.canBecomeVoter && !this.controlState.voters.isOnlyVoter(this.localKey);
     const stored = this.#quorumStateFile.read(hasOtherVoters);
     this.#state = initialState(this, stored);
-    this.logMatch = new LogMatch(this);
+    this.logMatch = new LogMatchCheck(this);
     if (stored !== undefined && stored.epoch < this.#state.epoch) this.#persist(this.#state);
   }
 
   #loadControlState(): void {
     const snapshot = this.log.loadLatestSnapshot();
-    if (snapshot !== undefined) this.control.observe(snapshot.bytes, snapshot.content.snapshotId.offset - 1);
+    if (snapshot !== undefined) this.controlState.observe(snapshot.bytes, snapshot.content.snapshotId.offset - 1);
     this.observeFrom(Math.max(snapshot?.content.snapshotId.offset ?? 0, this.log.startOffset));
   }
 
@@ -107,7 +107,7 @@ export class RaftCore {
     let offset = fromOffset;
     while (offset < this.log.endOffset) {
       const { chunks, nextOffset } = this.log.read(offset, MAX_BATCH_SIZE_BYTES, this.log.endOffset);
-      for (const chunk of chunks) this.control.observe(chunk);
+      for (const chunk of chunks) this.controlState.observe(chunk);
       if (nextOffset <= offset) throw new KafkaError('KAFKA_STORAGE_ERROR', `the metadata log ends at ${offset}`);
       offset = nextOffset;
     }
@@ -115,7 +115,7 @@ export class RaftCore {
 
   /** Reloads the voters and kraft.version after a snapshot replaced the log. */
   reloadControlState(): void {
-    this.control.clear();
+    this.controlState.clear();
     this.#loadControlState();
   }
 
@@ -132,11 +132,11 @@ export class RaftCore {
   }
 
   get isVoter(): boolean {
-    return this.control.voters.isVoter(this.localKey);
+    return this.controlState.voters.isVoter(this.localKey);
   }
 
   get isOnlyVoter(): boolean {
-    return this.control.voters.isOnlyVoter(this.localKey);
+    return this.controlState.voters.isOnlyVoter(this.localKey);
   }
 
   get isStopped(): boolean {
@@ -203,14 +203,18 @@ export class RaftCore {
     logger.info(`raft state ${from.name} -> ${next.name} in epoch ${next.epoch}, leader ${next.leaderId ?? 'unknown'}`);
     if (from.name === 'Leader') this.onLeadershipLost();
     if (next.name === 'Follower' || next.name === 'Resigned' || from.name === 'Leader') {
-      this.parked.failAll();
+      this.fetchPurgatory.failAll();
     }
     if (next.name !== 'Prospective' || from.name !== 'Prospective') this.requests.resetAll();
     this.#mustRunAgain = true;
   }
 
   #persist({ epoch, leaderId, votedKey }: EpochState): void {
-    this.#quorumStateFile.write({ epoch, leaderId, votedKey }, this.control.kraftVersion, this.control.voters.ids);
+    this.#quorumStateFile.write(
+      { epoch, leaderId, votedKey },
+      this.controlState.kraftVersion,
+      this.controlState.voters.ids,
+    );
   }
 
   becomeUnattached(epoch: number, leaderId?: number): void {
@@ -246,9 +250,9 @@ export class RaftCore {
 
   becomeProspective(): void {
     const { epoch, leaderId, leaderEndpoints, votedKey, highWatermark } = this.#state;
-    const kept = { epoch, leaderId, leaderEndpoints, votedKey, highWatermark };
+    const retained = { epoch, leaderId, leaderEndpoints, votedKey, highWatermark };
     const election = newElection(this);
-    this.transitionTo({ ...kept, name: 'Prospective', election, electionDeadlineMs: this.electionDeadlineMs() });
+    this.transitionTo({ ...retained, name: 'Prospective', election, electionDeadlineMs: this.electionDeadlineMs() });
     if (election.isGranted) this.becomeCandidate();
   }
 
@@ -263,7 +267,7 @@ export class RaftCore {
     const state = this.#state;
     if (state.name !== 'Candidate' || !state.election.isGranted) return;
     const { epoch } = state;
-    const { voters } = this.control;
+    const { voters } = this.controlState;
     this.transitionTo(leaderState(this, epoch));
     this.log.startEpoch(epoch);
     const voterIds = (ids: readonly number[]): { voterId: number }[] => ids.map((voterId) => ({ voterId }));
@@ -278,7 +282,7 @@ export class RaftCore {
 
   // The first leader copies the voters from the bootstrap checkpoint into the log. A later one updates its own endpoints.
   #firstQuorumRecords(voters: VoterSet): ControlRecord[] {
-    const { kraftVersion, votersOffset, isReconfigurable } = this.control;
+    const { kraftVersion, votersOffset, isReconfigurable } = this.controlState;
     if (!isReconfigurable) return [];
     if (votersOffset !== -1 && !voters.needsUpdate(this.localVoterNode)) return [];
     return quorumControlRecords(kraftVersion, voters.withUpdated(this.localVoterNode) ?? voters);
@@ -292,8 +296,8 @@ export class RaftCore {
 
   becomeFollower(epoch: number, leaderId: number, endpoints: readonly RaftEndpoint[]): void {
     const { epoch: oldEpoch, votedKey, highWatermark } = this.#state;
-    const keptVote = epoch === oldEpoch ? votedKey : undefined;
-    this.transitionTo(followerState(this, epoch, leaderId, endpoints, keptVote, highWatermark));
+    const retainedVote = epoch === oldEpoch ? votedKey : undefined;
+    this.transitionTo(followerState(this, epoch, leaderId, endpoints, retainedVote, highWatermark));
   }
 
   /** Appends control records as one batch and returns the last offset. New voters take effect immediately. */
@@ -324,7 +328,7 @@ export class RaftCore {
 
   #append(batch: Buffer): number {
     this.log.append(batch, this.epoch);
-    this.control.observe(batch);
+    this.controlState.observe(batch);
     this.syncer.sync();
     this.updateLeader();
     this.#mustRunAgain = true;
@@ -335,32 +339,33 @@ export class RaftCore {
   updateLeader(): void {
     const state = this.#state;
     if (state.name !== 'Leader') return;
-    if (state.progress.updateLocal(this.syncer.syncedOffset, this.control.voters)) this.leaderHighWatermarkMoved(state);
-    this.parked.completeBelow(this.log.endOffset);
+    if (state.progress.updateLocal(this.syncer.syncedOffset, this.controlState.voters))
+      this.onUpdateLeaderHighWatermark(state);
+    this.fetchPurgatory.completeBelow(this.log.endOffset);
   }
 
-  leaderHighWatermarkMoved(state: LeaderState): void {
+  onUpdateLeaderHighWatermark(state: LeaderState): void {
     const { highWatermark } = state.progress;
     if (highWatermark === undefined) return;
     state.highWatermark = highWatermark;
     this.log.updateHighWatermark(highWatermark);
     this.onHighWatermark(state);
-    this.parked.completeAll();
+    this.fetchPurgatory.completeAll();
     this.#mustRunAgain = true;
   }
 
   #onSynced(): void {
-    this.enter(() => this.updateLeader());
+    this.runAndPoll(() => this.updateLeader());
   }
 
   /** Runs an operation that may change the state, then performs the due actions. */
-  enter(run: () => void): void {
-    this.attempt(run);
+  runAndPoll(run: () => void): void {
+    this.runOrFail(run);
     this.advance();
   }
 
   /** Runs an operation. An error, from the disk or from a bug, stops the node. */
-  attempt(run: () => void): void {
+  runOrFail(run: () => void): void {
     if (this.#isStopped) return;
     try {
       run();
@@ -408,11 +413,11 @@ export class RaftCore {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.parked.failAll();
+    this.fetchPurgatory.failAll();
     this.onLeadershipLost();
     this.syncer.close();
     this.log.close(isClean);
-    if (isClean) this.syncer.restarted(this.log.endOffset);
+    if (isClean) this.syncer.resetTo(this.log.endOffset);
   }
 
   /** Stops the node after a fatal error. */

@@ -27,7 +27,7 @@ import {
   buildFetchSnapshotRequest,
   handleFetchResponse,
   handleFetchSnapshotResponse,
-  noteSuccessfulFetch,
+  resetFetchTimeout,
 } from './replication/replication.ts';
 import type { SendResult } from './request-manager.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from './voters/voter-set.ts';
@@ -72,7 +72,7 @@ export class RaftDriver {
     const { nowMs, log, options } = this.#core;
     if (nowMs >= this.#cleaningDeadlineMs) {
       this.#cleaningDeadlineMs = nowMs + options.config.cleaningIntervalMs;
-      if (log.clean()) this.#core.control.dropBefore(log.startOffset);
+      if (log.clean()) this.#core.controlState.dropBefore(log.startOffset);
     }
     return this.#cleaningDeadlineMs - nowMs;
   }
@@ -91,7 +91,7 @@ export class RaftDriver {
     const core = this.#core;
     return core.requests.trySend(destination, api, makeRequest, (result) => {
       let isHandled = false;
-      core.attempt(() => {
+      core.runOrFail(() => {
         isHandled = handle(result);
       });
       return isHandled;
@@ -99,7 +99,7 @@ export class RaftDriver {
   }
 
   /** Like #send, but a transport error only causes a retry after the backoff. */
-  #sendPlain<A extends RaftApi>(
+  #sendOrBackOff<A extends RaftApi>(
     destination: RaftDestination,
     api: A,
     makeRequest: () => RaftApis[A]['request'],
@@ -111,10 +111,10 @@ export class RaftDriver {
   }
 
   #sendToVoters(voters: readonly ReplicaKey[], send: (voter: ReplicaKey, to: RaftDestination) => SendResult): number {
-    const { control, options } = this.#core;
+    const { controlState, options } = this.#core;
     let waitMs = NEVER;
     for (const voter of voters) {
-      const destination = control.voters.destination(voter.id, options.listenerName);
+      const destination = controlState.voters.destination(voter.id, options.listenerName);
       if (destination !== undefined) waitMs = Math.min(waitMs, send(voter, destination).waitMs);
     }
     return waitMs;
@@ -137,12 +137,12 @@ export class RaftDriver {
     if (server === undefined) return core.requests.backoffBeforeBootstrapServerMs();
     const { epoch, leaderId } = core.leaderAndEpoch;
     // Back off from a server that reports no new leader or epoch. Otherwise it would be queried in a busy loop.
-    const hasLearned = (): boolean => core.epoch !== epoch || core.leaderAndEpoch.leaderId !== leaderId;
-    return this.#sendPlain(
+    const hasNewLeaderOrEpoch = (): boolean => core.epoch !== epoch || core.leaderAndEpoch.leaderId !== leaderId;
+    return this.#sendOrBackOff(
       server,
       'Fetch',
       () => buildFetchRequest(core),
-      (response) => handleFetchResponse(core, server, response) && hasLearned(),
+      (response) => handleFetchResponse(core, server, response) && hasNewLeaderOrEpoch(),
     ).waitMs;
   }
 
@@ -192,8 +192,8 @@ export class RaftDriver {
 
   // With kraft.version 0 the endpoints are not in the log, so each new leader must get them.
   #mustUpdateVoter(state: FollowerState): boolean {
-    const { control, localVoterNode } = this.#core;
-    return control.isReconfigurable ? control.voters.needsUpdate(localVoterNode) : !state.hasUpdatedLeader;
+    const { controlState, localVoterNode } = this.#core;
+    return controlState.isReconfigurable ? controlState.voters.needsUpdate(localVoterNode) : !state.hasUpdatedLeader;
   }
 
   #sendUpdateVoter(state: FollowerState): SendResult {
@@ -234,14 +234,14 @@ export class RaftDriver {
     }
     if (core.state.name !== 'Follower') return true;
     core.state.hasUpdatedLeader = true;
-    noteSuccessfulFetch(core, core.state);
+    resetFetchTimeout(core, core.state);
     return true;
   }
 
   #pollObservingFollower(state: FollowerState): number {
     const core = this.#core;
     if (core.isShuttingDown) return NEVER;
-    const mayJoin = core.control.isReconfigurable && core.options.canBecomeVoter && core.options.config.autoJoin;
+    const mayJoin = core.controlState.isReconfigurable && core.options.canBecomeVoter && core.options.config.autoJoin;
     if (mayJoin && core.nowMs >= state.updateVoterDeadlineMs) {
       const sent = this.#sendJoin(state);
       if (sent.isSent) this.#resetUpdateVoter(state);
@@ -255,7 +255,7 @@ export class RaftDriver {
     const core = this.#core;
     const { clusterId, localListeners, config } = core.options;
     const destination = core.leaderDestination(state);
-    const old = core.control.voters.get(core.localKey.id);
+    const old = core.controlState.voters.get(core.localKey.id);
     const acceptedErrorCodes: readonly number[] = [ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT];
     const handle = (errorCode: number, noChangeErrorCode: number): boolean => {
       if (!acceptedErrorCodes.includes(errorCode) && errorCode !== noChangeErrorCode) return false;
@@ -263,14 +263,14 @@ export class RaftDriver {
       return true;
     };
     if (old !== undefined) {
-      return this.#sendPlain(
+      return this.#sendOrBackOff(
         destination,
         'RemoveRaftVoter',
         () => ({ clusterId, voterId: old.key.id, voterDirectoryId: old.key.directoryId ?? ZERO_UUID }),
         (response) => handle(response.errorCode, ErrorCode.VOTER_NOT_FOUND),
       );
     }
-    return this.#sendPlain(
+    return this.#sendOrBackOff(
       destination,
       'AddRaftVoter',
       () => ({
@@ -308,14 +308,14 @@ export class RaftDriver {
     const core = this.#core;
     const { download } = state;
     if (download === undefined) {
-      return this.#sendPlain(
+      return this.#sendOrBackOff(
         leader,
         'Fetch',
         () => buildFetchRequest(core),
         (response) => handleFetchResponse(core, leader, response),
       ).waitMs;
     }
-    return this.#sendPlain(
+    return this.#sendOrBackOff(
       leader,
       'FetchSnapshot',
       () => buildFetchSnapshotRequest(core, download),
@@ -335,8 +335,8 @@ export class RaftDriver {
     }
     if (progress.timeUntilBeginQuorumEpochMs(core.nowMs) <= 0) {
       progress.resetBeginQuorumEpoch(core.nowMs);
-      this.#sendToVoters(progress.votersToRemind(core.nowMs), (voter, destination) =>
-        this.#sendPlain(
+      this.#sendToVoters(progress.votersNeedingBeginQuorumEpoch(core.nowMs), (voter, destination) =>
+        this.#sendOrBackOff(
           destination,
           'BeginQuorumEpoch',
           () => buildBeginQuorumEpochRequest(core, voter),
@@ -349,11 +349,11 @@ export class RaftDriver {
 
   #pollResigned(state: ResignedState): number {
     const core = this.#core;
-    const voters = core.control.voters.nodes
+    const voters = core.controlState.voters.nodes
       .map((node) => node.key)
       .filter((key) => state.unacknowledgedVoterIds.has(key.id));
     const waitMs = this.#sendToVoters(voters, (voter, destination) =>
-      this.#sendPlain(
+      this.#sendOrBackOff(
         destination,
         'EndQuorumEpoch',
         () => buildEndQuorumEpochRequest(core, state),

@@ -7,7 +7,7 @@ import { isBootstrapSnapshot } from './storage/snapshot-format.ts';
 
 const READ_BYTES = 1024 * 1024;
 /** The first value of `nextOffset`, before the listener has received anything. */
-const NOTHING_SEEN = -1;
+const STARTING_NEXT_OFFSET = -1;
 
 interface ListenerContext {
   readonly listener: RaftListener;
@@ -51,7 +51,7 @@ export class RaftListeners {
 
   add(listener: RaftListener): void {
     if (this.#contexts.some((context) => context.listener === listener)) return;
-    this.#contexts.push({ listener, nextOffset: NOTHING_SEEN, lastFired: { leaderId: undefined, epoch: 0 } });
+    this.#contexts.push({ listener, nextOffset: STARTING_NEXT_OFFSET, lastFired: { leaderId: undefined, epoch: 0 } });
   }
 
   remove(listener: RaftListener): void {
@@ -76,7 +76,7 @@ export class RaftListeners {
 
   #catchUp(context: ListenerContext, highWatermark: number): void {
     const log = this.#log;
-    const isBehindLog = context.nextOffset === NOTHING_SEEN || context.nextOffset < log.startOffset;
+    const isBehindLog = context.nextOffset === STARTING_NEXT_OFFSET || context.nextOffset < log.startOffset;
     if (context.nextOffset < highWatermark && isBehindLog) this.#loadSnapshot(context);
     while (context.nextOffset < highWatermark) {
       const from = context.nextOffset;

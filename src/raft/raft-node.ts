@@ -36,7 +36,7 @@ import type {
 import { handleFetch, handleFetchSnapshot } from './replication/replication.ts';
 import { buildSnapshot } from './storage/snapshot-format.ts';
 import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
-import { VoterWatch } from './voters/voter-watch.ts';
+import { VoterMonitor } from './voters/voter-watch.ts';
 
 export type { RaftNodeOptions } from './raft-options.ts';
 
@@ -71,7 +71,7 @@ export interface QuorumStatus {
 export class RaftNode {
   readonly #core: RaftCore;
   readonly #voterChanges: VoterChanges;
-  #watch: VoterWatch | undefined;
+  #voterMonitor: VoterMonitor | undefined;
 
   /**
    * Opens or creates the log in `options.directory` and recovers it after an unclean shutdown. Throws
@@ -82,15 +82,15 @@ export class RaftNode {
     this.#voterChanges = new VoterChanges(this.#core);
     const driver = new RaftDriver(this.#core);
     this.#core.poll = () => driver.poll();
-    this.#core.onHighWatermark = (state) => this.#voterChanges.highWatermarkMoved(state);
-    this.#core.onLeadershipLost = () => this.#voterChanges.leadershipLost();
+    this.#core.onHighWatermark = (state) => this.#voterChanges.onHighWatermarkUpdated(state);
+    this.#core.onLeadershipLost = () => this.#voterChanges.onLeadershipLost();
   }
 
   /** Starts the node. A single voter leads when this returns; its first record is committed after the first sync. */
   start(): void {
     const core = this.#core;
     core.start();
-    core.enter(() => {
+    core.runAndPoll(() => {
       const { state } = core;
       if (!core.isOnlyVoter) return;
       if (state.name === 'Candidate') core.maybeBecomeLeader();
@@ -100,12 +100,12 @@ export class RaftNode {
 
   /** Starts probing the other voters, so that shutdown does not wait for a lost quorum. */
   prepareClose(): void {
-    this.#watch ??= new VoterWatch(this.#core);
+    this.#voterMonitor ??= new VoterMonitor(this.#core);
   }
 
   /** True when too few voters run for a quorum. This is known only after {@link prepareClose}. */
-  get isQuorumGone(): boolean {
-    return this.#watch?.isMajorityGone === true;
+  get isQuorumLost(): boolean {
+    return this.#voterMonitor?.isQuorumLost === true;
   }
 
   /**
@@ -132,8 +132,8 @@ export class RaftNode {
     const canStop = (): boolean => {
       const { leaderId } = core.state;
       const hasRemoteLeader = leaderId !== undefined && leaderId !== core.localKey.id;
-      const isHopeless = this.isQuorumGone || core.nowMs >= deadlineMs;
-      return core.isStopped || !core.isVoter || core.isOnlyVoter || hasRemoteLeader || isHopeless;
+      const shouldStopWaiting = this.isQuorumLost || core.nowMs >= deadlineMs;
+      return core.isStopped || !core.isVoter || core.isOnlyVoter || hasRemoteLeader || shouldStopWaiting;
     };
     const check = (): void => {
       if (canStop()) finish();
@@ -185,7 +185,7 @@ export class RaftNode {
   /** The offset up to which the log is on disk. After damage, the old log end until all records are back. */
   get recoveryPoint(): number {
     const { log, syncer } = this.#core;
-    return log.formerEnd?.offset ?? syncer.syncedOffset;
+    return log.endBeforeLoss?.offset ?? syncer.syncedOffset;
   }
 
   /** The log end offset and the epoch of the last record. */
@@ -203,7 +203,7 @@ export class RaftNode {
   }
 
   get status(): QuorumStatus {
-    const { state, log, control, isVoter, nowMs } = this.#core;
+    const { state, log, controlState, isVoter, nowMs } = this.#core;
     const isFollowing = state.name === 'Follower' && state.hasFetchedFromLeader && nowMs < state.fetchDeadlineMs;
     return {
       leader: this.leaderAndEpoch,
@@ -215,8 +215,8 @@ export class RaftNode {
       state: state.name,
       votedId: state.votedKey?.id,
       isVoter,
-      kraftVersion: control.kraftVersion,
-      voters: control.voters.nodes.map(({ key, endpoints }) => ({ ...key, endpoints })),
+      kraftVersion: controlState.kraftVersion,
+      voters: controlState.voters.nodes.map(({ key, endpoints }) => ({ ...key, endpoints })),
     };
   }
 
@@ -271,13 +271,13 @@ export class RaftNode {
   }
 
   /** Checks whether another process has written to the log. Each append does that, too. */
-  lookForForeignWrite(): void {
-    this.#core.attempt(() => this.#core.log.lookForForeignWrite());
+  checkForExternalWrite(): void {
+    this.#core.runOrFail(() => this.#core.log.checkForExternalWrite());
   }
 
   /** True when a snapshot up to `offset` must be taken immediately, independent of the configs. */
   needsSnapshot(offset: number): boolean {
-    return this.#core.log.mustStartAnewAt(offset);
+    return this.#core.log.needsResetAt(offset);
   }
 
   /**
@@ -286,11 +286,11 @@ export class RaftNode {
    * Returns false when the snapshot exists already or the log starts later. Throws RangeError for an invalid offset or epoch.
    */
   createSnapshot(snapshotId: OffsetAndEpoch, lastContainedLogTimestamp: number, values: Iterable<Uint8Array>): boolean {
-    const { log, control, options, syncer } = this.#core;
+    const { log, controlState, options, syncer } = this.#core;
     const { offset, epoch } = snapshotId;
     if (offset < log.startOffset) return false;
     if (log.snapshots.has(snapshotId)) {
-      if (log.mustStartAnewAt(offset) && log.truncateToLatestSnapshot()) syncer.restarted(log.endOffset);
+      if (log.needsResetAt(offset) && log.truncateToLatestSnapshot()) syncer.resetTo(log.endOffset);
       return false;
     }
     if (offset > log.highWatermark) {
@@ -304,65 +304,65 @@ export class RaftNode {
     const bytes = buildSnapshot({
       id: snapshotId,
       lastContainedLogTimestamp,
-      kraftVersion: control.kraftVersionAt(offset - 1),
-      voters: control.votersAt(offset - 1),
+      kraftVersion: controlState.kraftVersionAt(offset - 1),
+      voters: controlState.votersAt(offset - 1),
       values,
       timestampMs: options.clock.nowMs(),
     });
     log.snapshots.store(snapshotId, bytes);
-    if (log.truncateToLatestSnapshot()) syncer.restarted(log.endOffset);
+    if (log.truncateToLatestSnapshot()) syncer.resetTo(log.endOffset);
     return true;
   }
 
   /** Handles a request with an immediate response; BROKER_NOT_AVAILABLE when the node has stopped, or stops now. */
-  #answer<R extends object>(handle: () => R): R | { errorCode: number } {
+  #handleSync<R extends object>(handle: () => R): R | { errorCode: number } {
     let response: R | undefined;
-    this.#core.enter(() => {
+    this.#core.runAndPoll(() => {
       response = handle();
     });
     return response ?? { errorCode: ErrorCode.BROKER_NOT_AVAILABLE };
   }
 
   /** Handles a request whose response may come later. */
-  #handle<R extends object>(
+  #handleAsync<R extends object>(
     reply: (response: R | { errorCode: number }) => void,
     handle: (reply: (response: R) => void) => void,
   ): void {
-    let isAnswered = false;
+    let hasResponded = false;
     const replyOnce = (response: R | { errorCode: number }): void => {
-      if (isAnswered) return;
-      isAnswered = true;
+      if (hasResponded) return;
+      hasResponded = true;
       reply(response);
     };
-    this.#core.enter(() => handle(replyOnce));
+    this.#core.runAndPoll(() => handle(replyOnce));
     if (this.#core.isStopped) replyOnce({ errorCode: ErrorCode.BROKER_NOT_AVAILABLE });
   }
 
   handleVote(request: VoteRequest, context: RaftRequestContext): VoteResponseInput {
-    return this.#answer(() => handleVote(this.#core, request, context));
+    return this.#handleSync(() => handleVote(this.#core, request, context));
   }
 
   handleBeginQuorumEpoch(request: BeginQuorumEpochRequest, context: RaftRequestContext): BeginQuorumEpochResponseInput {
-    return this.#answer(() => handleBeginQuorumEpoch(this.#core, request, context));
+    return this.#handleSync(() => handleBeginQuorumEpoch(this.#core, request, context));
   }
 
   handleEndQuorumEpoch(request: EndQuorumEpochRequest, context: RaftRequestContext): EndQuorumEpochResponseInput {
-    return this.#answer(() => handleEndQuorumEpoch(this.#core, request, context));
+    return this.#handleSync(() => handleEndQuorumEpoch(this.#core, request, context));
   }
 
   /** Handles a Fetch of the metadata topic. Without new data it waits up to maxWaitMs. */
   handleFetch(request: FetchRequest, context: RaftRequestContext, reply: (response: FetchResponseInput) => void): void {
-    this.#handle(reply, (answer: (response: FetchResponseInput) => void) =>
-      handleFetch(this.#core, request, context, answer),
+    this.#handleAsync(reply, (respond: (response: FetchResponseInput) => void) =>
+      handleFetch(this.#core, request, context, respond),
     );
   }
 
   handleFetchSnapshot(request: FetchSnapshotRequest, context: RaftRequestContext): FetchSnapshotResponseInput {
-    return this.#answer(() => handleFetchSnapshot(this.#core, request, context));
+    return this.#handleSync(() => handleFetchSnapshot(this.#core, request, context));
   }
 
   handleDescribeQuorum(request: DescribeQuorumRequest, context: RaftRequestContext): DescribeQuorumResponseInput {
-    return this.#answer(() => handleDescribeQuorum(this.#core, request, context));
+    return this.#handleSync(() => handleDescribeQuorum(this.#core, request, context));
   }
 
   /** Responds when the new voter set is committed or rejected. */
@@ -371,8 +371,8 @@ export class RaftNode {
     _context: RaftRequestContext,
     reply: (response: AddRaftVoterResponseInput) => void,
   ): void {
-    this.#handle(reply, (answer: (response: AddRaftVoterResponseInput) => void) =>
-      this.#voterChanges.handleAdd(request, answer),
+    this.#handleAsync(reply, (respond: (response: AddRaftVoterResponseInput) => void) =>
+      this.#voterChanges.handleAdd(request, respond),
     );
   }
 
@@ -382,13 +382,13 @@ export class RaftNode {
     _context: RaftRequestContext,
     reply: (response: RemoveRaftVoterResponseInput) => void,
   ): void {
-    this.#handle(reply, (answer: (response: RemoveRaftVoterResponseInput) => void) =>
-      this.#voterChanges.handleRemove(request, answer),
+    this.#handleAsync(reply, (respond: (response: RemoveRaftVoterResponseInput) => void) =>
+      this.#voterChanges.handleRemove(request, respond),
     );
   }
 
   handleUpdateRaftVoter(request: UpdateRaftVoterRequest, context: RaftRequestContext): UpdateRaftVoterResponseInput {
-    return this.#answer(() => this.#voterChanges.handleUpdate(request, context));
+    return this.#handleSync(() => this.#voterChanges.handleUpdate(request, context));
   }
 }
 

@@ -16,7 +16,7 @@ interface ConnectionState {
  * How long an unresponsive server is skipped, in request timeouts. A frozen node still accepts connections, so each
  * leader discovery could otherwise lose another timeout to it.
  */
-const SILENCE_TIMEOUTS = 3;
+const UNRESPONSIVE_BACKOFF_FACTOR = 3;
 
 function addressOf({ host, port }: RaftDestination): string {
   return `${host}:${port}`;
@@ -40,7 +40,7 @@ export class RequestManager {
   readonly #onSettled: () => void;
   readonly #connections = new Map<number, ConnectionState>();
   /** The monotonic times until which unresponsive servers are skipped, by address. */
-  readonly #silentUntilMs = new Map<string, number>();
+  readonly #unresponsiveUntilMs = new Map<string, number>();
 
   constructor(
     transport: RaftTransport,
@@ -80,8 +80,8 @@ export class RequestManager {
     const isExpected = (): boolean => this.#connections.get(id)?.inFlight === inFlight;
     this.#transport.send(destination, api, makeRequest(), this.#requestTimeoutMs, (result) => {
       if (!isExpected()) return;
-      if (result.error === undefined) this.#silentUntilMs.delete(address);
-      else if (result.error.errorName === 'REQUEST_TIMED_OUT') this.#noteSilence(address);
+      if (result.error === undefined) this.#unresponsiveUntilMs.delete(address);
+      else if (result.error.errorName === 'REQUEST_TIMED_OUT') this.#markUnresponsive(address);
       const isSuccess = handle(result);
       // The handler may have reset all connections.
       if (isExpected()) {
@@ -101,14 +101,14 @@ export class RequestManager {
     });
   }
 
-  #noteSilence(address: string): void {
-    const untilMs = this.#clock.monotonicMs() + SILENCE_TIMEOUTS * this.#requestTimeoutMs;
-    this.#silentUntilMs.set(address, untilMs);
+  #markUnresponsive(address: string): void {
+    const untilMs = this.#clock.monotonicMs() + UNRESPONSIVE_BACKOFF_FACTOR * this.#requestTimeoutMs;
+    this.#unresponsiveUntilMs.set(address, untilMs);
   }
 
   /** Removes a connection whose request timed out or whose back-off is over. */
   #expire(id: number, { address, inFlight }: ConnectionState): void {
-    if (inFlight !== undefined) this.#noteSilence(address);
+    if (inFlight !== undefined) this.#markUnresponsive(address);
     this.#connections.delete(id);
   }
 
@@ -149,16 +149,16 @@ export class RequestManager {
   }
 
   /** The servers for leader discovery. Unresponsive ones are skipped, unless all are unresponsive. */
-  #answeringServers(): readonly RaftDestination[] {
+  #responsiveServers(): readonly RaftDestination[] {
     const servers = this.#bootstrapServers();
     const nowMs = this.#clock.monotonicMs();
-    const answering = servers.filter((server) => nowMs >= (this.#silentUntilMs.get(addressOf(server)) ?? 0));
-    return answering.length > 0 ? answering : servers;
+    const responsive = servers.filter((server) => nowMs >= (this.#unresponsiveUntilMs.get(addressOf(server)) ?? 0));
+    return responsive.length > 0 ? responsive : servers;
   }
 
   /** Selects a random bootstrap server that is ready; undefined while any request is open. */
   findReadyBootstrapServer(): RaftDestination | undefined {
-    const servers = this.#answeringServers();
+    const servers = this.#responsiveServers();
     if (servers.length === 0 || this.hasAnyInFlight()) return undefined;
     const start = this.#random.int(servers.length);
     for (let i = 0; i < servers.length; i++) {
@@ -177,7 +177,7 @@ export class RequestManager {
       else if (connection.inFlight !== undefined) return connection.deadlineMs - nowMs;
       else waitMs = Math.min(waitMs, connection.deadlineMs - nowMs);
     }
-    const servers = this.#answeringServers();
+    const servers = this.#responsiveServers();
     if (servers.length === 0) return Number.POSITIVE_INFINITY;
     return servers.some((server) => this.isReady(server.id)) ? 0 : waitMs;
   }

@@ -33,7 +33,7 @@ export interface BatchOptions {
   readonly maxTimestamp?: number;
   /** Compaction sets it, because a batch keeps its last offset even when its last records are removed. */
   readonly lastOffsetDelta?: number;
-  /** True when the base timestamp, see {@link BatchBuilder.startAt}, is the delete horizon (KIP-534). */
+  /** True when the base timestamp, see {@link BatchBuilder.setBaseTimestamp}, is the delete horizon (KIP-534). */
   readonly hasDeleteHorizon?: boolean;
 }
 
@@ -63,7 +63,7 @@ export class BatchBuilder {
   // Reading these two from the source takes as long as a copy.
   #sourceMemory: ArrayBufferLike = EMPTY_VIEW.buffer;
   #sourceOffset = 0;
-  #lent: Buffer = EMPTY_BUFFER;
+  #lastFinishedBuffer: Buffer = EMPTY_BUFFER;
 
   /** @param initialBytes the first size of the buffer, e.g. the producer's batch size; it grows as needed */
   constructor(initialBytes = 512) {
@@ -97,7 +97,7 @@ export class BatchBuilder {
   }
 
   /** Sets the base timestamp in ms. Without this call it is the timestamp of the first record. */
-  startAt(baseTimestamp: number): void {
+  setBaseTimestamp(baseTimestamp: number): void {
     this.#baseTimestamp = baseTimestamp;
     this.#hasBaseTimestamp = true;
   }
@@ -183,7 +183,7 @@ export class BatchBuilder {
     const keyBytes = Math.max(keyLength, 0);
     const valueBytes = Math.max(valueLength, 0);
     this.#reserve(MAX_RECORD_OVERHEAD + keyBytes + valueBytes + tailBytes);
-    if (!this.#hasBaseTimestamp) this.startAt(timestamp);
+    if (!this.#hasBaseTimestamp) this.setBaseTimestamp(timestamp);
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp;
     const delta = timestamp - this.#baseTimestamp;
     const length =
@@ -286,7 +286,7 @@ export class BatchBuilder {
     const codec = options.codec ?? 'none';
     if (codec === 'none') {
       const bytes = this.#buffer.subarray(0, this.#end);
-      this.#lent = this.#buffer;
+      this.#lastFinishedBuffer = this.#buffer;
       this.#buffer = EMPTY_BUFFER;
       this.#view = EMPTY_VIEW;
       return bytes;
@@ -300,8 +300,8 @@ export class BatchBuilder {
   /** Resets the builder and reuses the buffer of the last finished batch, which must no longer be in use. */
   recycle(): void {
     this.reset();
-    if (this.#lent.length > this.#buffer.length) this.#use(this.#lent);
-    this.#lent = EMPTY_BUFFER;
+    if (this.#lastFinishedBuffer.length > this.#buffer.length) this.#use(this.#lastFinishedBuffer);
+    this.#lastFinishedBuffer = EMPTY_BUFFER;
   }
 
   reset(): void {

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import { type CodecName, codecName } from './compression.ts';
-import { ordinary } from './ordinary-records.ts';
+import { fastScanResult } from './ordinary-records.ts';
 import * as batch from './record-batch.ts';
 import { RecordCursor } from './record-cursor.ts';
 import { type RecordError, RecordValidationError } from './record-errors.ts';
@@ -118,7 +118,7 @@ export function validateAndAssign(
   leaderEpoch: number,
   nowMs: number,
 ): ValidatedBatch {
-  checkWhole(bytes, rules);
+  checkBatchIntegrity(bytes, rules);
   if (rules.isFromClient) checkClientBatch(bytes, rules.topicPartition);
   const isControl = batch.isControl(bytes, 0);
   const sourceCodec = codecName(batch.codecId(bytes, 0));
@@ -136,10 +136,13 @@ export function validateAndAssign(
   return { bytes: result, lastOffset, maxTimestamp };
 }
 
-function checkWhole(bytes: Buffer, rules: ValidationRules): void {
-  const where = rules.topicPartition;
+function checkBatchIntegrity(bytes: Buffer, rules: ValidationRules): void {
+  const topicPartition = rules.topicPartition;
   if (bytes.length < batch.BATCH_HEADER_SIZE || batch.batchSizeBytes(bytes, 0) !== bytes.length) {
-    throw new KafkaError('CORRUPT_MESSAGE', `Record is corrupt (${bytes.length} bytes) in topic partition ${where}.`);
+    throw new KafkaError(
+      'CORRUPT_MESSAGE',
+      `Record is corrupt (${bytes.length} bytes) in topic partition ${topicPartition}.`,
+    );
   }
   if (batch.magic(bytes, 0) !== batch.CURRENT_MAGIC) {
     throw new KafkaError('CORRUPT_MESSAGE', `Invalid magic found in record: ${batch.magic(bytes, 0)}`);
@@ -147,52 +150,55 @@ function checkWhole(bytes: Buffer, rules: ValidationRules): void {
   if (rules.isFromClient && batch.baseOffset(bytes, 0) !== 0) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `The baseOffset of the record batch in the append to ${where} should be 0, but it is ${batch.baseOffset(bytes, 0)}`,
+      `The baseOffset of the record batch in the append to ${topicPartition} should be 0, but it is ${batch.baseOffset(bytes, 0)}`,
     );
   }
   if (bytes.length > rules.maxMessageBytes) {
     throw new KafkaError(
       'MESSAGE_TOO_LARGE',
-      `The record batch size in the append to ${where} is ${bytes.length} bytes which exceeds the maximum configured value of ${rules.maxMessageBytes}).`,
+      `The record batch size in the append to ${topicPartition} is ${bytes.length} bytes which exceeds the maximum configured value of ${rules.maxMessageBytes}).`,
     );
   }
   if (!batch.hasValidCrc(bytes, 0)) {
     throw new KafkaError(
       'CORRUPT_MESSAGE',
-      `Record is corrupt (stored crc = ${batch.storedCrc(bytes, 0)}) in topic partition ${where}.`,
+      `Record is corrupt (stored crc = ${batch.storedCrc(bytes, 0)}) in topic partition ${topicPartition}.`,
     );
   }
 }
 
-function checkClientBatch(bytes: Buffer, where: string): void {
+function checkClientBatch(bytes: Buffer, topicPartition: string): void {
   const lastDelta = batch.lastOffsetDelta(bytes, 0);
   const count = batch.recordCount(bytes, 0);
   const range = `[0, ${lastDelta}]`;
   if (lastDelta < 0) {
-    throw new KafkaError('INVALID_RECORD', `Batch has an invalid offset range: ${range} in topic partition ${where}`);
+    throw new KafkaError(
+      'INVALID_RECORD',
+      `Batch has an invalid offset range: ${range} in topic partition ${topicPartition}`,
+    );
   }
   if (count <= 0) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `Invalid reported count for record batch: ${count} in topic partition ${where}`,
+      `Invalid reported count for record batch: ${count} in topic partition ${topicPartition}`,
     );
   }
   if (count !== lastDelta + 1) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `Inconsistent batch offset range ${range} and count of records ${count} in topic partition ${where}`,
+      `Inconsistent batch offset range ${range} and count of records ${count} in topic partition ${topicPartition}`,
     );
   }
   if (batch.isControl(bytes, 0)) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `Clients are not allowed to write control records in topic partition ${where}`,
+      `Clients are not allowed to write control records in topic partition ${topicPartition}`,
     );
   }
   if (batch.hasProducerId(bytes, 0) && batch.baseSequence(bytes, 0) < 0) {
     throw new KafkaError(
       'INVALID_RECORD',
-      `Invalid sequence number ${batch.baseSequence(bytes, 0)} in record batch with producerId ${batch.producerId(bytes, 0)} in topic partition ${where}`,
+      `Invalid sequence number ${batch.baseSequence(bytes, 0)} in record batch with producerId ${batch.producerId(bytes, 0)} in topic partition ${topicPartition}`,
     );
   }
 }
@@ -212,17 +218,17 @@ function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan
   if (
     !mayHaveTooLargeRecord(bytes, rules) &&
     batch.timestampType(bytes, 0) === 'CreateTime' &&
-    cursor.areAllOrdinary(rules.isCompacted)
+    cursor.passesFastScan(rules.isCompacted)
   ) {
-    const least = baseTimestamp + ordinary.minTimestampDelta;
-    const maxTimestamp = baseTimestamp + ordinary.maxTimestampDelta;
-    const isInRange = least >= Math.max(earliest, 0) && maxTimestamp <= latest;
+    const minTimestamp = baseTimestamp + fastScanResult.minTimestampDelta;
+    const maxTimestamp = baseTimestamp + fastScanResult.maxTimestampDelta;
+    const isInRange = minTimestamp >= Math.max(earliest, 0) && maxTimestamp <= latest;
     if (isInRange || rules.timestampType === 'LogAppendTime') {
       cursor.release();
       return { maxTimestamp, recordCount: batch.recordCount(bytes, 0), hasExpectedDeltas: true };
     }
   }
-  return scanCarefully(bytes, rules, earliest, latest);
+  return scanSlowPath(bytes, rules, earliest, latest);
 }
 
 function mayHaveTooLargeRecord(bytes: Buffer, rules: ValidationRules): boolean {
@@ -236,7 +242,7 @@ function checkRecordSize(maxBytes: number): void {
 }
 
 // The cursor must be before the first record. Memory is allocated only for invalid records.
-function scanCarefully(bytes: Buffer, rules: ValidationRules, earliest: number, latest: number): Scan {
+function scanSlowPath(bytes: Buffer, rules: ValidationRules, earliest: number, latest: number): Scan {
   const isCreateTime = rules.timestampType === 'CreateTime';
   const claimsAppendTime = batch.timestampType(bytes, 0) === 'LogAppendTime';
   const errors = new RecordErrors();
@@ -297,10 +303,12 @@ class RecordErrors {
       const message = 'One or more records have been rejected due to invalid timestamp';
       throw new RecordValidationError('INVALID_TIMESTAMP', message, errors);
     }
-    const shown = errors.slice(0, 3).map((e) => `RecordError(batchIndex=${e.batchIndex}, message='${e.message}')`);
+    const firstErrors = errors
+      .slice(0, 3)
+      .map((e) => `RecordError(batchIndex=${e.batchIndex}, message='${e.message}')`);
     throw new RecordValidationError(
       'INVALID_RECORD',
-      `One or more records have been rejected due to ${errors.length} record errors in total, and only showing the first three errors at most: [${shown.join(', ')}]`,
+      `One or more records have been rejected due to ${errors.length} record errors in total, and only showing the first three errors at most: [${firstErrors.join(', ')}]`,
       errors,
     );
   }

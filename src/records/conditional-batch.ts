@@ -11,7 +11,7 @@ const BASE_OFFSET_BYTES = 8;
 export const conditionalBaseOffset = (offset: number): number => -1 - offset;
 
 /** Makes a conditional batch an ordinary one. Throws KafkaError OFFSET_OUT_OF_RANGE when the log ends at another offset. */
-export function checkCondition(batch: Buffer, logEndOffset: number): void {
+export function checkExpectedOffset(batch: Buffer, logEndOffset: number): void {
   if (batch.length < BASE_OFFSET_BYTES) return;
   const expected = -1n - batch.readBigInt64BE(0);
   if (expected < 0n) return;

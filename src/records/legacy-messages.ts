@@ -41,7 +41,7 @@ export function hasLegacyMessages(bytes: Buffer): boolean {
  * Replaces each legacy message with a batch that has the same records and offsets. The result ends before a corrupt
  * message. Throws KafkaError CORRUPT_MESSAGE when that is the first one.
  */
-export function withoutLegacyMessages(name: string, bytes: Buffer, checksCrcs: boolean): Buffer {
+export function upConvertLegacyMessages(name: string, bytes: Buffer, checksCrcs: boolean): Buffer {
   const crc32: { buf(bytes: Buffer): number } = loadDependency('crc-32');
   const read = (entry: Buffer): Message => {
     const offset = Number(entry.readBigInt64BE(0));
@@ -77,19 +77,19 @@ function readMessage(entry: Buffer, offset: number): Message {
   return { offset, magic, attributes: entry.readUInt8(MAGIC_AT + 1), timestamp, key: nextBytes(), value: nextBytes() };
 }
 
-function batchOf(outer: Message, read: (entry: Buffer) => Message): Buffer {
-  const codec = codecName(outer.attributes & CODEC_MASK);
+function batchOf(wrapper: Message, read: (entry: Buffer) => Message): Buffer {
+  const codec = codecName(wrapper.attributes & CODEC_MASK);
   const inner =
-    codec === 'none' || outer.value === null
-      ? [outer]
-      : Array.from(entriesOf(decompress(codec, outer.value, MAX_INNER_BYTES)), read);
+    codec === 'none' || wrapper.value === null
+      ? [wrapper]
+      : Array.from(entriesOf(decompress(codec, wrapper.value, MAX_INNER_BYTES)), read);
   // The wrapper message has the offset of the last inner one. With magic 1 the inner offsets are relative.
-  const shift = outer.offset - (inner.at(-1)?.offset ?? outer.offset);
-  const firstOffset = inner[0]?.offset ?? outer.offset;
-  const isAppendTime = outer.magic > 0 && (outer.attributes & batch.LOG_APPEND_TIME_FLAG) !== 0;
+  const shift = wrapper.offset - (inner.at(-1)?.offset ?? wrapper.offset);
+  const firstOffset = inner[0]?.offset ?? wrapper.offset;
+  const isAppendTime = wrapper.magic > 0 && (wrapper.attributes & batch.LOG_APPEND_TIME_FLAG) !== 0;
   const builder = new BatchBuilder();
   for (const { offset, timestamp, key, value } of inner)
-    builder.appendAt(offset - firstOffset, isAppendTime ? outer.timestamp : timestamp, key, value);
+    builder.appendAt(offset - firstOffset, isAppendTime ? wrapper.timestamp : timestamp, key, value);
   return builder.finish({
     baseOffset: firstOffset + shift,
     timestampType: isAppendTime ? 'LogAppendTime' : 'CreateTime',

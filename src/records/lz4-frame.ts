@@ -32,24 +32,24 @@ const DICTIONARY_ID = 0x01;
 export function compressLz4(records: Buffer): Buffer {
   const parts: Buffer[] = [FRAME_HEADER];
   for (let at = 0; at < records.length; at += BLOCK_BYTES) {
-    const plain = records.subarray(at, at + BLOCK_BYTES);
+    const uncompressed = records.subarray(at, at + BLOCK_BYTES);
     // The library writes the uncompressed size into the first four bytes, where the frame needs the size of the block.
-    const block = library().compressSync(plain);
-    if (block.length - 4 < plain.length) {
+    const block = library().compressSync(uncompressed);
+    if (block.length - 4 < uncompressed.length) {
       block.writeUInt32LE(block.length - 4, 0);
       parts.push(block);
     } else {
       const size = Buffer.allocUnsafe(4);
-      size.writeUInt32LE(UNCOMPRESSED_BLOCK + plain.length, 0);
-      parts.push(size, plain);
+      size.writeUInt32LE(UNCOMPRESSED_BLOCK + uncompressed.length, 0);
+      parts.push(size, uncompressed);
     }
   }
   parts.push(END_MARK);
   return Buffer.concat(parts);
 }
 
-function corrupt(why: string): KafkaError {
-  return new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with lz4: ${why}`);
+function corrupt(reason: string): KafkaError {
+  return new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with lz4: ${reason}`);
 }
 
 interface Frame {
@@ -86,12 +86,13 @@ export function decompressLz4(compressed: Buffer, maxBytes: number, maxBlocks: n
     const start = at + 4;
     if (size > maxBlockBytes || start + size > compressed.length) throw corrupt(`a block of ${size} bytes`);
     const stored = compressed.subarray(start, start + size);
-    const room = Math.min(maxBlockBytes, maxBytes - total);
-    const plain = word >= UNCOMPRESSED_BLOCK ? stored : decompressBlock(stored, room, isLinked ? window : EMPTY_BUFFER);
-    total += plain.length;
+    const capacity = Math.min(maxBlockBytes, maxBytes - total);
+    const uncompressed =
+      word >= UNCOMPRESSED_BLOCK ? stored : decompressBlock(stored, capacity, isLinked ? window : EMPTY_BUFFER);
+    total += uncompressed.length;
     if (total > maxBytes) throw tooLarge(maxBytes);
-    blocks.push(plain);
-    if (isLinked) window = Buffer.concat([window, plain]).subarray(-WINDOW_BYTES);
+    blocks.push(uncompressed);
+    if (isLinked) window = Buffer.concat([window, uncompressed]).subarray(-WINDOW_BYTES);
     at = start + size + checksumBytes;
   }
   if ((flags & CONTENT_CHECKSUM) !== 0 && at + 8 > compressed.length) throw corrupt('the content checksum is missing');
@@ -103,16 +104,17 @@ function tooLarge(maxBytes: number): KafkaError {
   return new KafkaError('MESSAGE_TOO_LARGE', `lz4 records are larger than ${maxBytes} bytes when decompressed`);
 }
 
-function decompressBlock(block: Buffer, room: number, dictionary: Buffer): Buffer {
+function decompressBlock(block: Buffer, capacity: number, dictionary: Buffer): Buffer {
   const sized = Buffer.allocUnsafe(4 + block.length);
-  sized.writeUInt32LE(room, 0);
+  sized.writeUInt32LE(capacity, 0);
   block.copy(sized, 4);
   try {
     return dictionary.length === 0 ? library().uncompressSync(sized) : library().uncompressSync(sized, dictionary);
   } catch (error) {
-    const why = messageOf(error);
+    const reason = messageOf(error);
     // The native package reports this only in its text.
-    if (why.includes('too small')) throw new KafkaError('MESSAGE_TOO_LARGE', `an lz4 block exceeds ${room} bytes`);
-    throw corrupt(why);
+    if (reason.includes('too small'))
+      throw new KafkaError('MESSAGE_TOO_LARGE', `an lz4 block exceeds ${capacity} bytes`);
+    throw corrupt(reason);
   }
 }

@@ -1,5 +1,5 @@
 /** The timestamp deltas of the last batch that passed {@link fastScanRecords}. */
-export const ordinary = { minTimestampDelta: 0, maxTimestampDelta: 0 };
+export const fastScanResult = { minTimestampDelta: 0, maxTimestampDelta: 0 };
 
 /** The first number that is too large for a varint of three bytes. */
 const LARGEST_DELTA = 1 << 20;
@@ -44,16 +44,10 @@ function positionAfterHeaders(buffer: Buffer, from: number, count: number, end: 
  * (RecordCursor) must decide. This runs for every produced record, ten million per GB, so it neither allocates nor
  * writes.
  */
-export function scanOrdinaryRecords(
-  buffer: Buffer,
-  from: number,
-  end: number,
-  count: number,
-  needsKeys: boolean,
-): boolean {
+export function fastScanRecords(buffer: Buffer, from: number, end: number, count: number, needsKeys: boolean): boolean {
   if (count <= 0) return false;
-  let least = LARGEST_DELTA;
-  let greatest = -LARGEST_DELTA;
+  let minDelta = LARGEST_DELTA;
+  let maxDelta = -LARGEST_DELTA;
   let at = from;
   for (let index = 0; index < count; index++) {
     // The varints are read in place, which saves a third of the time. The `- 1` removes the high bit of the byte before.
@@ -68,8 +62,8 @@ export function scanOrdinaryRecords(
     if (timestamp >= 1 << 7) timestamp += ((buffer[at++] ?? 0) - 1) << 7;
     if (timestamp >= 1 << 14) timestamp += ((buffer[at++] ?? 0) - 1) << 14;
     const delta = (timestamp >> 1) ^ -(timestamp & 1);
-    if (delta > greatest) greatest = delta;
-    if (delta < least) least = delta;
+    if (delta > maxDelta) maxDelta = delta;
+    if (delta < minDelta) minDelta = delta;
     let offset = buffer[at++] ?? 0;
     if (offset >= 1 << 7) offset += ((buffer[at++] ?? 0) - 1) << 7;
     if (offset >= 1 << 14) offset += ((buffer[at++] ?? 0) - 1) << 14;
@@ -98,7 +92,7 @@ export function scanOrdinaryRecords(
     at = recordEnd;
   }
   if (at !== end) return false;
-  ordinary.minTimestampDelta = least;
-  ordinary.maxTimestampDelta = greatest;
+  fastScanResult.minTimestampDelta = minDelta;
+  fastScanResult.maxTimestampDelta = maxDelta;
   return true;
 }

@@ -188,13 +188,13 @@ export function writeBatchHeader(buffer: Buffer, at: number, sizeBytes: number, 
 /**
  * Fills `target` with the header of the batch at `at`, and with `count` of its records, which are given uncompressed.
  */
-export function writePart(part: Buffer, buffer: Buffer, at: number, records: Buffer, count: number): void {
-  buffer.copy(part, 0, at, at + BATCH_HEADER_SIZE);
-  records.copy(part, BATCH_HEADER_SIZE);
-  part.writeInt32BE(part.length - LOG_OVERHEAD, BATCH_LENGTH_AT);
-  part.writeInt16BE(attributes(part, 0) & ~CODEC_MASK, ATTRIBUTES_AT);
-  part.writeInt32BE(count, RECORD_COUNT_AT);
-  writeCrc(part, 0);
+export function writeSubBatch(target: Buffer, buffer: Buffer, at: number, records: Buffer, count: number): void {
+  buffer.copy(target, 0, at, at + BATCH_HEADER_SIZE);
+  records.copy(target, BATCH_HEADER_SIZE);
+  target.writeInt32BE(target.length - LOG_OVERHEAD, BATCH_LENGTH_AT);
+  target.writeInt16BE(attributes(target, 0) & ~CODEC_MASK, ATTRIBUTES_AT);
+  target.writeInt32BE(count, RECORD_COUNT_AT);
+  writeCrc(target, 0);
 }
 
 /** The positions of the complete batches in bytes from a log. A fetch can end within a batch. */

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { codecName, decompress } from './compression.ts';
-import { scanOrdinaryRecords } from './ordinary-records.ts';
+import { fastScanRecords } from './ordinary-records.ts';
 import * as batch from './record-batch.ts';
 
 /** A header of a record; `value` is null when it has none. */
@@ -57,8 +57,8 @@ function readByte(buffer: Buffer, at: number, end: number): number {
   return at < end ? (buffer[at] ?? 0) : -1;
 }
 
-function invalidRecord(why: string): KafkaError {
-  return new KafkaError('INVALID_RECORD', `Found an invalid record: ${why}.`);
+function invalidRecord(reason: string): KafkaError {
+  return new KafkaError('INVALID_RECORD', `Found an invalid record: ${reason}.`);
 }
 
 /**
@@ -128,8 +128,8 @@ export class RecordCursor {
   }
 
   /** True when all records pass {@link fastScanRecords}. May only be called before the first record. */
-  areAllOrdinary(needKeys: boolean): boolean {
-    return scanOrdinaryRecords(this.buffer, this.end, this.#recordsEnd, this.#remaining, needKeys);
+  passesFastScan(needKeys: boolean): boolean {
+    return fastScanRecords(this.buffer, this.end, this.#recordsEnd, this.#remaining, needKeys);
   }
 
   /** Moves to the next record; false after the last one. Throws INVALID_RECORD when the bytes are not a record. */

@@ -28,12 +28,12 @@ export function compressSnappy(records: Buffer): Buffer {
   return Buffer.concat(parts);
 }
 
-function corrupt(why: string): KafkaError {
-  return new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with snappy: ${why}`);
+function corrupt(reason: string): KafkaError {
+  return new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with snappy: ${reason}`);
 }
 
 // Raw snappy starts with its uncompressed size. The library trusts this number, so it is checked first.
-function plainSize(raw: Buffer): number {
+function uncompressedSize(raw: Buffer): number {
   let size = 0;
   for (let i = 0; i < 5; i++) {
     const byte = raw[i];
@@ -44,12 +44,12 @@ function plainSize(raw: Buffer): number {
   throw corrupt('the plain size is missing');
 }
 
-function decompressRaw(raw: Buffer, room: number, maxBytes: number): Buffer {
-  if (plainSize(raw) > room) {
+function decompressRaw(raw: Buffer, remainingBytes: number, maxBytes: number): Buffer {
+  if (uncompressedSize(raw) > remainingBytes) {
     throw new KafkaError('MESSAGE_TOO_LARGE', `snappy records are larger than ${maxBytes} bytes when decompressed`);
   }
-  const plain = library().uncompressSync(raw);
-  return typeof plain === 'string' ? Buffer.from(plain) : plain;
+  const uncompressed = library().uncompressSync(raw);
+  return typeof uncompressed === 'string' ? Buffer.from(uncompressed) : uncompressed;
 }
 
 export function decompressSnappy(compressed: Buffer, maxBytes: number, maxBlocks: number): Buffer {
@@ -63,9 +63,9 @@ export function decompressSnappy(compressed: Buffer, maxBytes: number, maxBlocks
     if (at + 4 > compressed.length) throw corrupt('it ends within a block size');
     const size = compressed.readInt32BE(at);
     if (size < 0 || at + 4 + size > compressed.length) throw corrupt(`a block of ${size} bytes`);
-    const plain = decompressRaw(compressed.subarray(at + 4, at + 4 + size), maxBytes - total, maxBytes);
-    total += plain.length;
-    blocks.push(plain);
+    const uncompressed = decompressRaw(compressed.subarray(at + 4, at + 4 + size), maxBytes - total, maxBytes);
+    total += uncompressed.length;
+    blocks.push(uncompressed);
     at += 4 + size;
   }
   const singleBlock = blocks.length === 1 ? blocks[0] : undefined;

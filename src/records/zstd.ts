@@ -10,7 +10,7 @@ import { dependencyPath, missingDependency } from '../base/system/dependencies.t
  * but appending is synchronous. So the module is compiled here, synchronously, for the first zstd batch.
  */
 
-interface ZstdOfNode {
+interface NodeZstd {
   readonly constants: Record<string, number>;
   zstdCompressSync(data: Buffer, options: { params: Record<number, number> }): Buffer;
   zstdDecompressSync(data: Buffer, options: { maxOutputLength: number }): Buffer;
@@ -36,7 +36,7 @@ interface ZstdModule {
 }
 
 const FRAME_MAGIC = 0xfd2fb528;
-const FIRST_GUESS_BYTES = 256 * 1024;
+const INITIAL_OUTPUT_BYTES = 256 * 1024;
 const DESTINATION_TOO_SMALL = -70;
 // The limit for decompressed records. WebAssembly memory never shrinks, so the process keeps all that was ever used.
 const MAX_WASM_BYTES = 512 * 1024 * 1024;
@@ -45,17 +45,17 @@ const MAX_WASM_BYTES = 512 * 1024 * 1024;
 const TWO_FRAMES = Buffer.from('28b52ffd200109000061'.repeat(2), 'hex');
 
 let wasm: ZstdModule | undefined;
-let isNodeDecoderSound: boolean | undefined;
+let isNodeDecoderCorrect: boolean | undefined;
 
-function nodeZstd(): ZstdOfNode | undefined {
-  const candidate: Partial<ZstdOfNode> = zlib;
+function nodeZstd(): NodeZstd | undefined {
+  const candidate: Partial<NodeZstd> = zlib;
   const { zstdCompressSync, zstdDecompressSync, constants } = candidate;
   if (zstdCompressSync === undefined || zstdDecompressSync === undefined || constants === undefined) return undefined;
   return { zstdCompressSync, zstdDecompressSync, constants };
 }
 
 /** Some versions of Node stop after the first frame, or accept a frame that is cut off (nodejs/node, issues 64741 and 64592). */
-function isSound(native: ZstdOfNode): boolean {
+function decodesCorrectly(native: NodeZstd): boolean {
   const read = (data: Buffer): string | undefined => {
     try {
       return native.zstdDecompressSync(data, { maxOutputLength: 2 }).toString();
@@ -63,8 +63,8 @@ function isSound(native: ZstdOfNode): boolean {
       return undefined;
     }
   };
-  isNodeDecoderSound ??= read(TWO_FRAMES) === 'aa' && read(TWO_FRAMES.subarray(0, -1)) === undefined;
-  return isNodeDecoderSound;
+  isNodeDecoderCorrect ??= read(TWO_FRAMES) === 'aa' && read(TWO_FRAMES.subarray(0, -1)) === undefined;
+  return isNodeDecoderCorrect;
 }
 
 const WASM_PACKAGE = '@bokuweb/zstd-wasm';
@@ -136,13 +136,13 @@ export function decompressZstd(compressed: Buffer, maxBytes: number): Buffer {
     throw new KafkaError('CORRUPT_MESSAGE', 'Failed to decompress record batch with zstd: the frame magic is missing');
   }
   const native = nodeZstd();
-  if (native !== undefined && isSound(native))
+  if (native !== undefined && decodesCorrectly(native))
     return native.zstdDecompressSync(compressed, { maxOutputLength: maxBytes });
   // Kafka's frames do not state their decompressed size, so the output buffer grows until it is large enough.
   const limit = Math.min(maxBytes, MAX_WASM_BYTES);
-  let room = Math.min(limit, Math.max(FIRST_GUESS_BYTES, compressed.length * 4));
+  let capacity = Math.min(limit, Math.max(INITIAL_OUTPUT_BYTES, compressed.length * 4));
   for (;;) {
-    const toBytes = room;
+    const toBytes = capacity;
     const result = withMemory(compressed, toBytes, (module, from, to) =>
       module._ZSTD_decompress(to, toBytes, from, compressed.length),
     );
@@ -150,9 +150,9 @@ export function decompressZstd(compressed: Buffer, maxBytes: number): Buffer {
     if (result !== DESTINATION_TOO_SMALL) {
       throw new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with zstd: code ${result}`);
     }
-    if (room >= limit) {
+    if (capacity >= limit) {
       throw new KafkaError('MESSAGE_TOO_LARGE', `zstd records are larger than ${maxBytes} bytes when decompressed`);
     }
-    room = Math.min(limit, room * 4);
+    capacity = Math.min(limit, capacity * 4);
   }
 }

@@ -63,11 +63,11 @@ export const invalidMode = (problem = 'Invalid mode'): RegistryError =>
   invalid(42204, `${problem}. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT`);
 export const notPermitted = (message: string): RegistryError => invalid(42205, message);
 /** Rejects a field or a parameter of Confluent's interface that would have no effect here. */
-export const notSupported = (name: string, advice: string): RegistryError =>
-  notPermitted(`This registry does not support ${name}. ${advice}.`);
+export const notSupported = (name: string, hint: string): RegistryError =>
+  notPermitted(`This registry does not support ${name}. ${hint}.`);
 export const missingFeature = (name: string): RegistryError =>
   notFound(404, `HTTP 404 Not Found: this registry does not support ${name}`);
-export const isReferenced = ({ subject, version }: StoredSchema): RegistryError => {
+export const referenceExists = ({ subject, version }: StoredSchema): RegistryError => {
   const key = `{magic=1,keytype=SCHEMA,subject=${subject},version=${version}}`;
   return invalid(42206, `One or more references exist to the schema ${key}.`);
 };

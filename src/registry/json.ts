@@ -26,6 +26,6 @@ export function objectIn(object: JsonObject, field: string): JsonObject | undefi
 }
 
 /** Removes the fields without a value, and keeps the order of the others. */
-export function withoutMissing(object: JsonObject): JsonObject {
+export function omitUndefined(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
 }

@@ -7,7 +7,7 @@ const mayBeTruncated = (list: readonly unknown[]): boolean => list.length >= 100
  * Completes a list whose first page came from `path`. Registries truncate lists silently, and some ignore `offset` or `limit`, so the
  * list ends with the first page that adds nothing.
  */
-export async function withLaterPages<T>(
+export async function fetchRemainingPages<T>(
   path: string,
   firstPage: readonly T[],
   get: (path: string) => Promise<readonly T[]>,
@@ -21,7 +21,10 @@ export async function withLaterPages<T>(
   }
 }
 
-export async function allPages<T>(path: string, get: (path: string) => Promise<readonly T[]>): Promise<readonly T[]> {
+export async function fetchAllPages<T>(
+  path: string,
+  get: (path: string) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
   const firstPage = await get(path);
-  return mayBeTruncated(firstPage) ? withLaterPages(path, firstPage, get) : firstPage;
+  return mayBeTruncated(firstPage) ? fetchRemainingPages(path, firstPage, get) : firstPage;
 }

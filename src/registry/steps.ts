@@ -1,15 +1,15 @@
 import type { Clock } from '../base/clock.ts';
 
 /** The time budget per event loop iteration. No further step starts once it is used up. */
-const MAX_TURN_MS = 10;
+const TIME_SLICE_MS = 10;
 
 /** A CPU-bound task that yields wherever it can be paused for the event loop. */
-export type Work<T> = Generator<void, T, void>;
+export type SteppedTask<T> = Generator<void, T, void>;
 
 /** Runs all steps synchronously. */
-export function finish<T>(work: Work<T>): T {
+export function runToCompletion<T>(task: SteppedTask<T>): T {
   for (;;) {
-    const next = work.next();
+    const next = task.next();
     if (next.done) return next.value;
   }
 }
@@ -17,36 +17,39 @@ export function finish<T>(work: Work<T>): T {
 /**
  * Spreads the CPU-bound steps of all requests over event loop iterations, so that other clients are served in between.
  */
-export class Steps {
+export class TimeSlicer {
   readonly #clock: Clock;
-  #turn: { readonly startMs: number; readonly ended: Promise<void> } | undefined;
+  #slice: { readonly startMs: number; readonly ended: Promise<void> } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Runs work whose time grows with the size of a schema. */
-  readonly run = async <T>(work: () => T): Promise<T> => {
+  readonly run = async <T>(task: () => T): Promise<T> => {
     for (;;) {
-      this.#turn ??= { startMs: this.#clock.monotonicMs(), ended: new Promise((resolve) => this.#endLater(resolve)) };
-      if (this.#clock.monotonicMs() - this.#turn.startMs < MAX_TURN_MS) return work();
-      await this.#turn.ended;
+      this.#slice ??= {
+        startMs: this.#clock.monotonicMs(),
+        ended: new Promise((resolve) => this.#scheduleSliceEnd(resolve)),
+      };
+      if (this.#clock.monotonicMs() - this.#slice.startMs < TIME_SLICE_MS) return task();
+      await this.#slice.ended;
     }
   };
 
   /** Runs a task to completion, one step at a time. */
-  readonly runAll = async <T>(work: Work<T>): Promise<T> => {
+  readonly runAll = async <T>(task: SteppedTask<T>): Promise<T> => {
     for (;;) {
-      const next = await this.run(() => work.next());
+      const next = await this.run(() => task.next());
       if (next.done) return next.value;
     }
   };
 
   // A timer that became due during the work runs before any socket is read. The second one does not.
-  #endLater(ended: () => void): void {
+  #scheduleSliceEnd(ended: () => void): void {
     this.#clock.schedule(0, () => {
       this.#clock.schedule(0, () => {
-        this.#turn = undefined;
+        this.#slice = undefined;
         ended();
       });
     });

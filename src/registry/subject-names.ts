@@ -20,34 +20,37 @@ export function contextOf(subject: string): string {
 }
 
 /** The full name of a subject of a context; without a name, that of the context itself. */
-export function qualified(context: string, name: string): string {
+export function qualifySubject(context: string, name: string): string {
   return context === DEFAULT_CONTEXT ? name : `:${context}:${name}`;
 }
 
 /** Removes the prefix `:.:`, which names the default context. */
 export function normalizeSubject(subject: string): string {
   const { context, name } = split(subject);
-  return qualified(context, name);
+  return qualifySubject(context, name);
 }
 
 /** Puts a subject or a prefix into a context, unless it names one itself. */
 export function inContext(context: string, subject: string): string {
-  return subject.startsWith(':.') || subject.startsWith(ANY_CONTEXT) ? subject : qualified(context, subject);
+  return subject.startsWith(':.') || subject.startsWith(ANY_CONTEXT) ? subject : qualifySubject(context, subject);
 }
 
 /** True for a name such as `:.staging:`, which has no subject. */
 export const isContext = (scope: string): boolean => split(scope).name === '';
 
 /** True when a scope is the subject, its context, or all contexts. */
-export function isWithin(subject: string, scope: string | undefined): boolean {
+export function isInScope(subject: string, scope: string | undefined): boolean {
   return (
-    scope === undefined || scope === GLOBAL_SCOPE || scope === subject || scope === qualified(contextOf(subject), '')
+    scope === undefined ||
+    scope === GLOBAL_SCOPE ||
+    scope === subject ||
+    scope === qualifySubject(contextOf(subject), '')
   );
 }
 
 /** The scopes from which a scope inherits its settings, nearest first. The default context is the empty string. */
-export function scopesAround(scope = ''): string[] {
-  return [...new Set([scope, qualified(contextOf(scope), ''), GLOBAL_SCOPE])];
+export function scopeChain(scope = ''): string[] {
+  return [...new Set([scope, qualifySubject(contextOf(scope), ''), GLOBAL_SCOPE])];
 }
 
 /** The full name of a subject that a schema of `parent` refers to: without its own context it is in that of `parent`. */
@@ -58,15 +61,15 @@ export function referencedSubject(parent: string, subject: string): string {
 }
 
 /** Returns a test for subjects that begin with `prefix`, within its context. */
-export function startsWith(prefix: string): (schema: { readonly subject: string }) => boolean {
+export function subjectPrefixFilter(prefix: string): (schema: { readonly subject: string }) => boolean {
   if (prefix.startsWith(ANY_CONTEXT)) {
     const name = prefix.slice(ANY_CONTEXT.length);
     return ({ subject }) => split(subject).name.startsWith(name);
   }
-  const wanted = split(prefix);
+  const parsedPrefix = split(prefix);
   return ({ subject }) => {
     const { context, name } = split(subject);
-    return context === wanted.context && name.startsWith(wanted.name);
+    return context === parsedPrefix.context && name.startsWith(parsedPrefix.name);
   };
 }
 
@@ -78,5 +81,5 @@ export function isValidSubject(subject: string, { mayBeContext = false } = {}): 
     if (code < 0x20 || (code >= 0x7f && code < 0xa0)) return false;
   }
   if (name === '') return mayBeContext;
-  return qualified(context, '') !== GLOBAL_SCOPE && name !== '*' && name !== '__GLOBAL' && name !== '__EMPTY';
+  return qualifySubject(context, '') !== GLOBAL_SCOPE && name !== '*' && name !== '__GLOBAL' && name !== '__EMPTY';
 }

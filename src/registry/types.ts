@@ -1,6 +1,6 @@
 /** The schemas of the registry. Each format (Avro, JSON Schema, Protobuf) implements {@link SchemaFormat}. */
 
-import type { Work } from './steps.ts';
+import type { SteppedTask } from './steps.ts';
 
 type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
@@ -36,7 +36,7 @@ export interface ParsedSchema {
   /** The text for requests with `normalize=true`: equivalent schemas have the same one. */
   readonly normalizedText: string;
   /** Time-sliced variant, for formats in which it is slow. */
-  normalizedInSteps?(): Work<string>;
+  normalizedInSteps?(): SteppedTask<string>;
   /** The names of the fields at the top level. */
   readonly fieldNames: readonly string[];
   /** Extra validation for new schemas; stored and imported ones are exempt. Throws {@link InvalidSchemaError}. */
@@ -44,13 +44,13 @@ export interface ParsedSchema {
   /** The text in the form that `?format=` names, e.g. `serialized`; an unknown form gives the canonical text. */
   formatted(format: string): string;
   /** Time-sliced variant, for formats in which it is slow. */
-  formattedInSteps?(format: string): Work<string>;
+  formattedInSteps?(format: string): SteppedTask<string>;
   /**
    * The reasons why readers with this schema cannot read all data that was written with `writer`; empty when they can. The
    * texts are those of Confluent's registry as far as clients show them. They call this schema "the new schema" and the writer
    * "the old schema"; with `reader` "old" it is the other way round.
    */
-  problemsReading(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
+  readIncompatibilities(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
   /**
    * Decodes a record's payload, without the schema id prefix, to JSON text. Numbers keep all their digits. Throws when
    * the payload does not match the schema.
@@ -62,7 +62,7 @@ export interface ParsedSchema {
    * Encodes JSON text in the format of `toJson`. `example`, the payload before an edit, resolves ambiguities. Throws,
    * with the path of the value, when the text does not match the schema.
    */
-  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer;
+  fromJson(text: string, example?: Buffer, options?: EncodingOptions): Buffer;
   /** The same as `toJson`, in the form of Confluent's console consumers. */
   toConsoleJson(payload: Buffer, options: ConsoleOptions): string;
   /** Encodes a line of Confluent's console producers. Null is a tombstone. */
@@ -82,14 +82,14 @@ export interface ParsedSchema {
 export type ValueShape = 'object' | 'array' | 'string' | 'bytes' | 'null' | 'other';
 
 /** Options that resolve ambiguities when encoding JSON text. */
-export interface EncodingChoices {
+export interface EncodingOptions {
   /** The name of a Protobuf message; the package may be left out. */
   readonly message?: string | undefined;
   /** True when the text is known to be in the JSON encoding of Avro's specification. */
   readonly isAvroJson?: boolean | undefined;
 }
 
-export interface ConsoleOptions extends Pick<EncodingChoices, 'message'> {
+export interface ConsoleOptions extends Pick<EncodingOptions, 'message'> {
   /** True to print Protobuf fields by their names in the schema, not in camel case. */
   readonly keepsFieldNames?: boolean;
   /** True to accept JSON that does not match its JSON Schema. */
@@ -101,25 +101,25 @@ export interface SchemaFormat {
   /** Throws {@link InvalidSchemaError}. */
   parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema;
   /** Time-sliced variant, which does not block a broker's event loop. */
-  parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema>;
+  parseInSteps(text: string, references: readonly ReferencedSchema[]): SteppedTask<ParsedSchema>;
 }
 
 export class InvalidSchemaError extends Error {
   /** The invalid declaration or JSON value. The schema file reader maps it to a line. */
-  culprit: object | undefined;
+  invalidNode: object | undefined;
 
-  constructor(message: string, culprit?: object) {
+  constructor(message: string, invalidNode?: object) {
     super(message);
-    this.culprit = culprit;
+    this.invalidNode = invalidNode;
   }
 }
 
 /** Runs `action`, and sets `invalidNode` on its {@link InvalidSchemaError} unless an inner call already has. */
-export function blaming<T>(culprit: object, work: () => T): T {
+export function withErrorNode<T>(invalidNode: object, action: () => T): T {
   try {
-    return work();
+    return action();
   } catch (error) {
-    if (error instanceof InvalidSchemaError) error.culprit ??= culprit;
+    if (error instanceof InvalidSchemaError) error.invalidNode ??= invalidNode;
     throw error;
   }
 }

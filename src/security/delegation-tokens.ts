@@ -37,7 +37,7 @@ export function requestedOwner(request: CreateDelegationTokenRequest, requester:
 }
 
 /** The owner and requester fields of a response. */
-export function tokenParties(owner: KafkaPrincipal, requester: KafkaPrincipal) {
+export function tokenPrincipalFields(owner: KafkaPrincipal, requester: KafkaPrincipal) {
   return {
     principalType: owner.type,
     principalName: owner.name,
@@ -46,17 +46,17 @@ export function tokenParties(owner: KafkaPrincipal, requester: KafkaPrincipal) {
   };
 }
 
-export function refusedToken(
+export function createTokenErrorResponse(
   errorCode: number,
   owner: KafkaPrincipal,
   requester: KafkaPrincipal,
 ): CreateDelegationTokenResponseInput {
   const times = { issueTimestampMs: -1, expiryTimestampMs: -1, maxTimestampMs: -1 };
-  return { errorCode, ...tokenParties(owner, requester), ...times };
+  return { errorCode, ...tokenPrincipalFields(owner, requester), ...times };
 }
 
 /** Reads a principal of a DelegationTokenRecord: `User:alice`. The name may contain colons. */
-export function recordedPrincipal(text: string): KafkaPrincipal {
+export function parseTokenPrincipal(text: string): KafkaPrincipal {
   const at = text.indexOf(':');
   return { type: text.slice(0, Math.max(at, 0)), name: text.slice(at + 1) };
 }

@@ -1,7 +1,7 @@
 /** The ACLs that a test declares in the option `acls`. */
 
 import { KafkaError } from '../base/kafka-error.ts';
-import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
+import { TEST_API_CLIENT_ID } from '../base/own-clients.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
@@ -34,39 +34,39 @@ const POLL_MS = 10;
 
 /** The ACLs of a rule: one for each resource and operation. Throws KafkaError INVALID_CONFIG. */
 export function aclsOfRule(rule: AclRule): Acl[] {
-  const refuse = (why: string): KafkaError =>
+  const invalid = (why: string): KafkaError =>
     new KafkaError('INVALID_CONFIG', `${why}, received ${JSON.stringify(rule)}`);
-  if (typeof rule !== 'object' || rule === null) throw refuse('an ACL must be { principal, operation, topic, … }');
+  if (typeof rule !== 'object' || rule === null) throw invalid('an ACL must be { principal, operation, topic, … }');
   const unknown = unknownOption('an ACL', rule, RULE_OPTIONS);
   if (unknown !== undefined) throw new KafkaError('INVALID_CONFIG', unknown);
   const { principal, host = '*' } = rule;
-  if (!/^User:./.test(principal)) throw refuse("the principal of an ACL must be 'User:name' or 'User:*'");
+  if (!/^User:./.test(principal)) throw invalid("the principal of an ACL must be 'User:name' or 'User:*'");
   const resources = RESOURCE_TYPES.filter(([option]) => rule[option]);
-  if (resources.length === 0) throw refuse(`an ACL needs a resource (${RESOURCE_OPTIONS.join(', ')})`);
+  if (resources.length === 0) throw invalid(`an ACL needs a resource (${RESOURCE_OPTIONS.join(', ')})`);
   const permissionType = rule.deny ? AclPermission.DENY : AclPermission.ALLOW;
   return resources.flatMap(([option, type]) => {
     const isCluster = type === 'CLUSTER';
     const resourceName = isCluster ? CLUSTER_NAME : rule[option];
-    if (typeof resourceName !== 'string') throw refuse(`the ${option} of an ACL must be one name`);
+    if (typeof resourceName !== 'string') throw invalid(`the ${option} of an ACL must be one name`);
     const patternType = rule.prefixed && !isCluster ? AclPattern.PREFIXED : AclPattern.LITERAL;
     const resource = { resourceType: AclResource[type], resourceName, patternType };
     const valid = [...OPERATIONS_BY_RESOURCE[type], 'ALL' as const];
     return [rule.operation].flat().map((text) => {
       const name = valid.find((candidate) => operationOption(candidate) === text);
       if (name === undefined)
-        throw refuse(`the operations on a ${option} are ${valid.map(operationOption).join(', ')}`);
+        throw invalid(`the operations on a ${option} are ${valid.map(operationOption).join(', ')}`);
       return { ...resource, principal, host, operation: AclOperation[name], permissionType };
     });
   });
 }
 
 /** Creates the ACLs of the option `acls`. Resolves when every broker has them, because a client gives up at its first rejection. */
-export async function createRules(helpers: SuiteHelpers, rules: SecurityOptions['acls']): Promise<void> {
+export async function createAclRules(helpers: SuiteHelpers, rules: SecurityOptions['acls']): Promise<void> {
   const acls = Array.isArray(rules) ? rules.flatMap(aclsOfRule) : [];
   if (acls.length === 0) return;
   const client = await KafkaClient.create(
     'admin',
-    new Map(Object.entries({ ...helpers.clientOptions().properties, 'client.id': CONTROL_CLIENT_ID })),
+    new Map(Object.entries({ ...helpers.clientOptions().properties, 'client.id': TEST_API_CLIENT_ID })),
   );
   try {
     const failure = (await createAcls(client, acls)).find((error) => error !== undefined);

@@ -2,13 +2,13 @@
  * Writes the initial data of a broker or cluster that the library starts: the records of the `topics` option, and the
  * seed.
  */
-import { hasPending } from '../control/seeds/keeping/pending.ts';
+import { hasPendingMarker } from '../control/seeds/keeping/pending.ts';
 import type { SeedSource } from '../control/seeds/source.ts';
 import type { Seed } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
-import { asWrongOption, warnProcess } from './options.ts';
+import { rethrowAsConfigError, warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
-import { definitionOf, type TopicDefinition, writeFirstRecords } from './topics.ts';
+import { definitionOf, type TopicDefinition, writeInitialRecords } from './topics.ts';
 
 /** The startup seed option. */
 export interface SeedOptions {
@@ -23,21 +23,21 @@ export interface SeedOptions {
  * The topics exist already. They are stored as a seed when one of them has records, or when there is a seed.
  * @param startedMs when startup began
  */
-export async function writeFirstState(
+export async function writeInitialData(
   session: Session,
   topics: readonly (TopicDefinition | string)[],
   seed: SeedSource | undefined,
   startedMs: number,
 ): Promise<void> {
-  if (hasPending(session.target.folder?.())) {
-    const { finishAtStart } = await import('../control/seeds/finish.ts');
-    for (const remark of await finishAtStart(session, startedMs)) warnProcess(remark);
+  if (hasPendingMarker(session.target.directory?.())) {
+    const { resumeAtStartup } = await import('../control/seeds/finish.ts');
+    for (const warning of await resumeAtStartup(session, startedMs)) warnProcess(warning);
   }
-  await writeFirstRecords(suiteHelpers(session), topics);
+  await writeInitialRecords(suiteHelpers(session), topics);
   const definitions = topics.map(definitionOf);
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
-    (await import('../control/seeds/first-topics.ts')).rememberTopics(session.target, definitions);
+    (await import('../control/seeds/first-topics.ts')).storeInitialTopics(session.target, definitions);
   if (seed === undefined) return;
   const { seedAtStart } = await import('../control/seeds/seed.ts');
-  for (const warning of await seedAtStart(session, seed).catch(asWrongOption)) warnProcess(warning);
+  for (const warning of await seedAtStart(session, seed).catch(rethrowAsConfigError)) warnProcess(warning);
 }

@@ -10,9 +10,9 @@ export function forceHelpers(
 ): ForceCalls {
   return {
     rebalance: (group) => call('rebalance', { group }),
-    async expireMember(group, choice = {}) {
-      checkOptions('expireMember', choice, ['clientId', 'memberId', 'groupInstanceId']);
-      return call('expireMember', { ...choice, group });
+    async expireMember(group, selector = {}) {
+      checkOptions('expireMember', selector, ['clientId', 'memberId', 'groupInstanceId']);
+      return call('expireMember', { ...selector, group });
     },
     async compact(topic, options = {}) {
       checkOptions('compact', options, TIME_OPTIONS);

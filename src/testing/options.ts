@@ -6,11 +6,11 @@ import { workingDirectory } from '../base/system/processes/working-directory.ts'
 import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 import { checkFields } from '../control/call.ts';
-import { flag, mapOf, wholeNumber } from '../control/fields.ts';
-import { shown, unknownOptions } from '../control/options.ts';
+import { flag, integerField, mapOf } from '../control/fields.ts';
+import { formatInput, unknownOptions } from '../control/options.ts';
 import {
   type OptionName,
-  optionsTakenBy,
+  optionsAcceptedBy,
   type StartFunction,
   type StartOptions,
   type ValueType,
@@ -37,11 +37,12 @@ const USERS = "an object with the passwords by name, such as { alice: 'secret' }
 
 function usersOf(passwords: object): User[] {
   const users = Object.entries(passwords).map(([name, password]) => ({ name, password }));
-  if (users.length === 0) refuse('users is empty; name a user, or omit the option to disable authentication');
-  const wrong = users.find(({ password }) => typeof password !== 'string');
-  if (wrong === undefined) return users;
-  return refuse(
-    `the password of ${wrong.name} must be a string, received a value of the type ${typeof wrong.password}`,
+  if (users.length === 0)
+    throwInvalidConfig('users is empty; name a user, or omit the option to disable authentication');
+  const invalid = users.find(({ password }) => typeof password !== 'string');
+  if (invalid === undefined) return users;
+  return throwInvalidConfig(
+    `the password of ${invalid.name} must be a string, received a value of the type ${typeof invalid.password}`,
   );
 }
 
@@ -52,7 +53,7 @@ function checksAcls(acls: boolean | unknown[]): boolean {
 }
 
 /** In Kafka's protocol, -1 asks for the default. */
-const countOrDefault = v.optional(v.lazy((value) => (value === -1 ? v.number() : wholeNumber('', 1))));
+const countOrDefault = v.optional(v.lazy((value) => (value === -1 ? v.number() : integerField('', 1))));
 const TOPIC_FIELDS = {
   name: v.string('a string'),
   partitions: countOrDefault,
@@ -64,7 +65,7 @@ const topic = v.pipe(
   v.lazy((value) =>
     typeof value === 'string' ? v.string() : v.object(TOPIC_FIELDS, 'a name or { name, partitions, … }'),
   ),
-  v.transform((given) => topicSpecOf(given as TopicDefinition | string, warnProcess)),
+  v.transform((input) => topicSpecOf(input as TopicDefinition | string, warnProcess)),
 );
 
 /** The schemas of the types that the library has. Each gives the value that `StartOptions` has. */
@@ -75,10 +76,10 @@ const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
   port: v.pipe(
     v.unknown(),
     v.transform((value) => (typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value)),
-    wholeNumber('', 0, 65_535) as v.GenericSchema,
+    integerField('', 0, 65_535) as v.GenericSchema,
   ),
-  count: wholeNumber('', 1, 100),
-  countFromZero: wholeNumber('', 0, 100),
+  count: integerField('', 1, 100),
+  countFromZero: integerField('', 0, 100),
   properties: mapOf('', v.pipe(v.unknown(), v.transform(String))),
   topics: v.array(topic, 'a list of names or of { name, partitions, … }'),
   seed: v.unknown(),
@@ -92,15 +93,15 @@ const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
 };
 
 /** An unknown option or property is ignored with a warning, as in Kafka. */
-function warnOfUnknownNames(starter: StartFunction, given: Readonly<Record<string, unknown>>): void {
-  const { config, topics } = given;
+function warnOfUnknownNames(entryPoint: StartFunction, input: Readonly<Record<string, unknown>>): void {
+  const { config, topics } = input;
   const properties = Object.keys(config ?? {}).filter((name) => !isBrokerProperty(name));
   const definitions = Array.isArray(topics) ? topics.filter((it) => typeof it === 'object' && it) : [];
   const texts = [
     ...unknownOptions(
-      starter,
-      given,
-      optionsTakenBy(starter).map(([name]) => name),
+      entryPoint,
+      input,
+      optionsAcceptedBy(entryPoint).map(([name]) => name),
     ),
     ...properties.map((name) => {
       const [similar] = closest(name, [...BROKER_TABLE.keys()]);
@@ -111,46 +112,51 @@ function warnOfUnknownNames(starter: StartFunction, given: Readonly<Record<strin
   for (const text of new Set(texts)) warnProcess(`ignored: ${text}`);
 }
 
-function refuse(problem: string): never {
+function throwInvalidConfig(problem: string): never {
   throw new KafkaError('INVALID_CONFIG', problem);
 }
 
 /** Rethrows a seed validation error as INVALID_CONFIG. */
-export function asWrongOption(error: unknown): never {
-  if (error instanceof KafkaError && error.errorName === 'INVALID_REQUEST') refuse(error.message);
+export function rethrowAsConfigError(error: unknown): never {
+  if (error instanceof KafkaError && error.errorName === 'INVALID_REQUEST') throwInvalidConfig(error.message);
   throw error;
 }
 
 /** Tolerates JavaScript idioms: `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
-function forgiven(starter: StartFunction, name: OptionName, value: unknown): unknown {
+function coerceOption(entryPoint: StartFunction, name: OptionName, value: unknown): unknown {
   if (value === undefined || value === null || (name === 'onFatal' && !value)) return undefined;
-  return name === 'ephemeral' && starter === 'startCluster' ? Boolean(value) : value;
+  return name === 'ephemeral' && entryPoint === 'startCluster' ? Boolean(value) : value;
 }
 
 /** Checks the options, and reads the seed, before anything starts. Throws KafkaError INVALID_CONFIG. */
-export async function readOptions(starter: StartFunction, object: unknown): Promise<StartOptions> {
-  if (typeof object !== 'object' || object === null) refuse(`${starter} takes an object, received ${shown(object)}`);
-  const given = object as Readonly<Record<string, unknown>>;
+export async function readOptions(entryPoint: StartFunction, object: unknown): Promise<StartOptions> {
+  if (typeof object !== 'object' || object === null)
+    throwInvalidConfig(`${entryPoint} takes an object, received ${formatInput(object)}`);
+  const input = object as Readonly<Record<string, unknown>>;
   const values: Record<string, unknown> = {};
-  for (const [name, { type, mayBeSecret, advice }] of optionsTakenBy(starter)) {
-    const value = forgiven(starter, name, given[name]);
+  for (const [name, { type, mayBeSecret, hint }] of optionsAcceptedBy(entryPoint)) {
+    const value = coerceOption(entryPoint, name, input[name]);
     if (value === undefined) continue;
-    const show = mayBeSecret ? (wrong: unknown) => `a value of the type ${typeof wrong}` : shown;
+    const show = mayBeSecret ? (invalid: unknown) => `a value of the type ${typeof invalid}` : formatInput;
     try {
-      Object.assign(values, checkFields(starter, { [name]: SCHEMAS[type] ?? v.never() }, { [name]: value }, show));
+      Object.assign(values, checkFields(entryPoint, { [name]: SCHEMAS[type] ?? v.never() }, { [name]: value }, show));
     } catch (error) {
-      refuse(advice === undefined ? messageOf(error) : `${messageOf(error)}; ${advice}`);
+      throwInvalidConfig(hint === undefined ? messageOf(error) : `${messageOf(error)}; ${hint}`);
     }
   }
-  warnOfUnknownNames(starter, given);
+  warnOfUnknownNames(entryPoint, input);
   const { users, noUsers, brokers = 3, replicationFactor = 1, seed }: StartOptions = values;
-  if (noUsers === true && users !== undefined) refuse('noUsers cannot be used with users');
+  if (noUsers === true && users !== undefined) throwInvalidConfig('noUsers cannot be used with users');
   if (replicationFactor > brokers)
-    refuse(`replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`);
+    throwInvalidConfig(
+      `replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`,
+    );
   if (seed === undefined) return values;
-  const { loadStartSeed } = await import('../control/seeds/reading/start-seed.ts');
+  const { loadStartupSeed } = await import('../control/seeds/reading/start-seed.ts');
   const { seed: _, ...others }: StartOptions = values;
-  const folder = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
-  const source = await loadStartSeed(seed, { cwd: workingDirectory(), folder, warn: warnProcess }).catch(asWrongOption);
+  const dataDir = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
+  const source = await loadStartupSeed(seed, { cwd: workingDirectory(), dataDir, warn: warnProcess }).catch(
+    rethrowAsConfigError,
+  );
   return source === undefined ? others : { ...others, seed: source };
 }

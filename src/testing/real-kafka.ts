@@ -5,10 +5,10 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import { parseHostPort } from '../client/connections/bootstrap.ts';
-import { joinRealKafka, settingsOf } from '../control/use/real-kafka.ts';
-import { notWithRealKafka, RUN_MARK } from '../control/use/refusal.ts';
-import { type StartOptions, unfitForRealKafka } from '../node/options/table.ts';
-import { writeFirstState } from './first-state.ts';
+import { externalClusterSettings, startExternalRun } from '../control/use/real-kafka.ts';
+import { needsOttlaBrokerError, RUN_MARKER } from '../control/use/refusal.ts';
+import { type StartOptions, unsupportedOnExternalCluster } from '../node/options/table.ts';
+import { writeInitialData } from './first-state.ts';
 import { warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
 import type { TopicDefinition } from './topics.ts';
@@ -16,19 +16,20 @@ import type { TopicDefinition } from './topics.ts';
 const NODE_CALLS = ['kill', 'stop', 'start', 'restart', 'pause', 'resume', 'partition', 'heal'];
 
 /** Returns an object with the members of a `Broker` or a `RunningCluster`. Throws KafkaError. */
-export async function useRealKafka(
+export async function useExternalCluster(
   kind: 'broker' | 'cluster',
   options: StartOptions,
-  givenTopics: readonly (TopicDefinition | string)[],
+  topicDefinitions: readonly (TopicDefinition | string)[],
 ): Promise<unknown> {
-  const settings = settingsOf(process.env, workingDirectory());
-  const refusal = (what: string): KafkaError => notWithRealKafka(settings, what);
-  const [refused] = unfitForRealKafka(options, 'refused');
-  if (refused !== undefined) throw new KafkaError('INVALID_CONFIG', refusal(`the option ${refused[0]}`).message);
-  const ignored = unfitForRealKafka(options, 'ignored').map(([name]) => name);
+  const settings = externalClusterSettings(process.env, workingDirectory());
+  const unsupportedError = (feature: string): KafkaError => needsOttlaBrokerError(settings, feature);
+  const [rejected] = unsupportedOnExternalCluster(options, 'refused');
+  if (rejected !== undefined)
+    throw new KafkaError('INVALID_CONFIG', unsupportedError(`the option ${rejected[0]}`).message);
+  const ignored = unsupportedOnExternalCluster(options, 'ignored').map(([name]) => name);
   if (ignored.length > 0) warnProcess(`ignored, because OTTLA_USE names a running Kafka: ${ignored.join(', ')}`);
   const { topics = [], seed } = options;
-  const { use, session, clusterId, nodeId, close } = await joinRealKafka(
+  const { external, session, clusterId, nodeId, close } = await startExternalRun(
     settings,
     topics.map(({ name }) => name),
     warnProcess,
@@ -40,22 +41,31 @@ export async function useRealKafka(
         helpers.createTopic({ name, partitions, replicationFactor, configs }),
       ),
     );
-    await writeFirstState(session, givenTopics, seed, session.clock.nowMs());
+    await writeInitialData(session, topicDefinitions, seed, session.clock.nowMs());
   } catch (error) {
     await close().catch(() => {});
     throw error;
   }
-  const refuse = (what: string) => (): never => {
-    throw refusal(what);
+  const throwUnsupported = (feature: string) => (): never => {
+    throw unsupportedError(feature);
   };
-  const own =
+  const kindSpecific =
     kind === 'broker'
-      ? { nodeId, ...parseHostPort(use.address.split(',')[0] ?? ''), fail: refuse('fail') }
-      : Object.fromEntries(NODE_CALLS.map((name) => [name, () => Promise.reject(refusal(name))]));
+      ? { nodeId, ...parseHostPort(external.address.split(',')[0] ?? ''), fail: throwUnsupported('fail') }
+      : Object.fromEntries(NODE_CALLS.map((name) => [name, () => Promise.reject(unsupportedError(name))]));
   const getters = ['url', 'containers', ...(kind === 'broker' ? [] : ['nodes', 'controllerBootstrapServers'])];
-  const common = { clusterId, bootstrapServers: use.address, dataDir: use.folder, close, [Symbol.asyncDispose]: close };
+  const common = {
+    clusterId,
+    bootstrapServers: external.address,
+    dataDir: external.directory,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
   return Object.defineProperties(
-    { ...helpers, ...own, ...common },
-    { ...Object.fromEntries(getters.map((name) => [name, { get: refuse(name) }])), [RUN_MARK]: { value: use.mark } },
+    { ...helpers, ...kindSpecific, ...common },
+    {
+      ...Object.fromEntries(getters.map((name) => [name, { get: throwUnsupported(name) }])),
+      [RUN_MARKER]: { value: external.mark },
+    },
   );
 }

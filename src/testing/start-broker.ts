@@ -8,7 +8,7 @@ import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import type { ContainerAddresses } from '../cluster/container-addresses.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
-import { defaultsWith, lenienciesOf } from '../configs/leniencies.ts';
+import { applicableDefaults, lenienciesOf } from '../configs/leniencies.ts';
 import { dataDirsOf } from '../configs/log-dirs.ts';
 import { checkOptions } from '../control/options.ts';
 import { BROKER_HANDLE, localOperations } from '../control/remote.ts';
@@ -17,9 +17,9 @@ import type { BrokerHandle } from '../control/target.ts';
 import { nodeOptionsOf, otherHostsOf } from '../node/options/node-options.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
-import { clientProperties, OPEN_ACCESS } from '../security/setup/client-settings.ts';
-import { createRules } from './acl-rules.ts';
-import { type SeedOptions, writeFirstState } from './first-state.ts';
+import { clientProperties, UNSECURED_LISTENER } from '../security/setup/client-settings.ts';
+import { createAclRules } from './acl-rules.ts';
+import { type SeedOptions, writeInitialData } from './first-state.ts';
 import { type FaultOptions, readOptions, warnProcess } from './options.ts';
 import type { SecurityOptions } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -107,7 +107,7 @@ export interface Broker extends SuiteHelpers {
 }
 
 /** The longest delay of a timer: almost 25 days. */
-const VERY_LONG_MS = 0x7fffffff;
+const MAX_TIMER_MS = 0x7fffffff;
 /** A consumer finishes its fetch before it stops; in kafkajs this takes five seconds on an idle topic. */
 const MAX_FETCH_WAIT_MS = 200;
 
@@ -119,26 +119,28 @@ const MAX_FETCH_WAIT_MS = 200;
  * not writable or on a full disk; NETWORK_EXCEPTION for a port that cannot be used.
  */
 export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
-  return keepingProcess(start(options));
+  return keepProcessAlive(start(options));
 }
 
-async function start(given: StartBrokerOptions): Promise<Broker> {
-  const options = await readOptions('startBroker', given);
+async function start(input: StartBrokerOptions): Promise<Broker> {
+  const options = await readOptions('startBroker', input);
   if (process.env['OTTLA_USE'])
-    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, given.topics ?? [])) as Broker;
+    return (await (
+      await import('./real-kafka.ts')
+    ).useExternalCluster('broker', options, input.topics ?? [])) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
   const startedMs = systemClock.nowMs();
   const node = await startNode(nodeOptions(options, properties));
   try {
-    const hold = new ProcessHold();
+    const keepAlive = new KeepAlive();
     const containers = options.containers
       ? (await import('../node/containers.ts')).containerAddressesOfNode(node)
       : undefined;
-    const { broker, session } = embeddedBroker(node, hold, containers);
-    await createRules(broker, given.acls);
-    await writeFirstState(session, given.topics ?? [], options.seed, startedMs);
-    if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
+    const { broker, session } = embeddedBroker(node, keepAlive, containers);
+    await createAclRules(broker, input.acls);
+    await writeInitialData(session, input.topics ?? [], options.seed, startedMs);
+    if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) keepAlive.start();
     return broker;
   } catch (error) {
     await node.close();
@@ -150,17 +152,17 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
   const { dataDir, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
   const command = (): string => commandName(process.env, workingDirectory());
-  const forTools =
+  const cliOnlyHttp =
     options.page === false
       ? undefined
-      : { isForEverybody: false, isOnlyForTools: true, allowedHosts: [], command: () => 'ottla' };
+      : { allowsRemote: false, isDiagnosticsOnly: true, allowedHosts: [], command: () => 'ottla' };
   const hasShortFetch = !keepAlive && lenienciesOf(options.likeKafka).has('short-fetch');
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
   return nodeOptionsOf(options, {
     properties,
-    folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
-    security: { namesListeners: 'listeners' in config, wording: 'library' },
-    http: hasHttp ? { isForEverybody: true, allowedHosts: otherHostsOf(options), command } : forTools,
+    dataDirectory: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
+    security: { hasExplicitListeners: 'listeners' in config, optionStyle: 'library' },
+    http: hasHttp ? { allowsRemote: true, allowedHosts: otherHostsOf(options), command } : cliOnlyHttp,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
     environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
@@ -180,21 +182,21 @@ function isInTestRunner(): boolean {
 }
 
 /** Keeps the process alive until the promise settles. The timers and sockets of a background broker do not. */
-async function keepingProcess<T>(work: Promise<T>): Promise<T> {
-  const timer = systemClock.schedule(VERY_LONG_MS, () => {});
+async function keepProcessAlive<T>(promise: Promise<T>): Promise<T> {
+  const timer = systemClock.schedule(MAX_TIMER_MS, () => {});
   try {
-    return await work;
+    return await promise;
   } finally {
     timer.cancel();
   }
 }
 
 /** Keeps the process running until the broker is closed, or a test call shows that the program is a test. */
-class ProcessHold {
+class KeepAlive {
   #timer: Timer | undefined;
 
   start(): void {
-    this.#timer = systemClock.schedule(VERY_LONG_MS, () => this.start());
+    this.#timer = systemClock.schedule(MAX_TIMER_MS, () => this.start());
   }
 
   end(): void {
@@ -204,33 +206,33 @@ class ProcessHold {
 
 function embeddedBroker(
   started: StartedNode,
-  hold: ProcessHold,
+  keepAlive: KeepAlive,
   addresses: ContainerAddresses | undefined,
 ): { broker: Broker; session: Session } {
   const { bootstrapServers, node, clusterId, port } = started.broker;
-  const { access = OPEN_ACCESS } = started;
-  const findings = () => keepingProcess(started.findings());
+  const { access = UNSECURED_LISTENER } = started;
+  const findings = () => keepProcessAlive(started.findings());
   const handle: BrokerHandle = { id: node.nodeId, operations: localOperations(started.operations), findings };
   const properties = Object.entries({ 'bootstrap.servers': bootstrapServers, ...clientProperties(access, 'PLAIN') });
   const session = new Session({
     kind: 'broker',
-    forClients: () => ({ bootstrapServers, access }),
-    folder: () => node.logDirs[0] ?? '',
+    connectionInfo: () => ({ bootstrapServers, access }),
+    directory: () => node.logDirs[0] ?? '',
     // Using the test API releases the process: a test run must exit even if it never closes its broker.
     clientProperties() {
-      hold.end();
+      keepAlive.end();
       return properties;
     },
     brokers() {
-      hold.end();
+      keepAlive.end();
       return [handle];
     },
   });
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
-    hold.end();
+    keepAlive.end();
     session.end();
-    closing ??= keepingProcess(started.close());
+    closing ??= keepProcessAlive(started.close());
     return closing;
   };
   const helpers = suiteHelpers(session);
@@ -243,7 +245,7 @@ function embeddedBroker(
     port: port(),
     dataDir: node.logDirs[0] ?? '',
     fail(api, errorName, options = {}) {
-      hold.end();
+      keepAlive.end();
       checkOptions('fail', options, ['times']);
       const { times = 1 } = options;
       started.operations.failRequests({ api, errorName, times });
@@ -273,5 +275,5 @@ function brokerProperties(options: StartOptions): Map<string, string> {
     for (const prefix of ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'])
       properties.set(`${prefix}.num.partitions`, '1');
   }
-  return new Map([...defaultsWith(lenienciesOf(options.likeKafka), properties), ...Object.entries(config)]);
+  return new Map([...applicableDefaults(lenienciesOf(options.likeKafka), properties), ...Object.entries(config)]);
 }

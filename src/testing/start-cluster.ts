@@ -2,12 +2,12 @@ import { resolve } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { asClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, launchCluster } from '../cluster/running-cluster.ts';
-import { clusterTarget } from '../control/cluster-target.ts';
+import { launchedTestCluster } from '../control/cluster-target.ts';
 import { Session } from '../control/session.ts';
 import { planOf } from '../node/options/cluster-plan.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
-import { createRules } from './acl-rules.ts';
-import { type SeedOptions, writeFirstState } from './first-state.ts';
+import { createAclRules } from './acl-rules.ts';
+import { type SeedOptions, writeInitialData } from './first-state.ts';
 import { readOptions } from './options.ts';
 import type { SecurityOptions } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -59,34 +59,34 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const checked = await readOptions('startCluster', options).catch(asClusterError);
   const { seed } = checked;
   if (process.env['OTTLA_USE']) {
-    const { useRealKafka } = await import('./real-kafka.ts');
-    return (await useRealKafka('cluster', checked, options.topics ?? []).catch(asClusterError)) as RunningCluster;
+    const { useExternalCluster } = await import('./real-kafka.ts');
+    return (await useExternalCluster('cluster', checked, options.topics ?? []).catch(asClusterError)) as RunningCluster;
   }
   const startedMs = systemClock.nowMs();
-  const { running, cluster } = await launchAlone(checked);
+  const { running, cluster } = await launchExclusively(checked);
   const closeNodes = running.close.bind(running);
-  const session = new Session(clusterTarget(cluster, running));
+  const session = new Session(launchedTestCluster(cluster, running));
   const helpers = suiteHelpers(session);
   const close = (): Promise<void> => {
     session.end();
     return closeNodes();
   };
-  const whole = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
+  const runningCluster = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
   try {
-    await createRules(whole, options.acls);
-    await writeFirstState(session, options.topics ?? [], seed, startedMs).catch(seed ? asClusterError : undefined);
+    await createAclRules(runningCluster, options.acls);
+    await writeInitialData(session, options.topics ?? [], seed, startedMs).catch(seed ? asClusterError : undefined);
   } catch (error) {
     await close();
     throw error;
   }
-  return whole;
+  return runningCluster;
 }
 
 /** The latest start in each directory. */
 const lastStarts = new Map<string, Promise<unknown>>();
 
 /** Runs the starts in one directory one after another, so that the second start finds the cluster of the first. */
-function launchAlone(options: StartOptions): ReturnType<typeof launchCluster> {
+function launchExclusively(options: StartOptions): ReturnType<typeof launchCluster> {
   const plan = { ...planOf(options), configOrigin: 'the option config' };
   if (options.dataDir === undefined) return launchCluster(plan, options);
   const directory = resolve(options.dataDir);

@@ -3,13 +3,13 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
-import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
+import { type ClearOptions, checkClearOptions, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
-import { findings, refusals } from '../control/findings.ts';
+import { findings, listRejections } from '../control/findings.ts';
 import type { ForceCalls } from '../control/force/types.ts';
-import { type GroupExpectation, type GroupWaitResult, resultOf } from '../control/groups/status.ts';
+import { type GroupExpectation, type GroupWaitResult, toGroupWaitResult } from '../control/groups/status.ts';
 import { waitForGroup } from '../control/groups/wait.ts';
-import { checkOptions, shown } from '../control/options.ts';
+import { checkOptions, formatInput } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { eachRecord, hasRecords, listRecords } from '../control/records/read.ts';
 import {
@@ -120,7 +120,7 @@ function limitOf(call: string, options: ReadOptions, others: readonly string[] =
   checkOptions(call, options, [...others, 'limit']);
   const { limit } = options;
   if (limit === undefined || (Number.isInteger(limit) && limit >= 0)) return limit;
-  throw new KafkaError('INVALID_REQUEST', `limit must be a whole number, 0 or more, received ${shown(limit)}`);
+  throw new KafkaError('INVALID_REQUEST', `limit must be a whole number, 0 or more, received ${formatInput(limit)}`);
 }
 
 /** The methods do not use `this`, so they can be destructured. */
@@ -131,10 +131,10 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     clientOptions: (user) => clientOptionsOf(session.target, user),
     async createTopic(topic) {
       const { records = [], ...definition } = definitionOf(topic);
-      const first = recordsToProduce(records);
+      const initialRecords = recordsToProduce(records);
       await call(session, 'createTopic', definition);
-      if (first.length > 0 && !(await hasRecords(session, definition.name)))
-        await produce(session, definition.name, first);
+      if (initialRecords.length > 0 && !(await hasRecords(session, definition.name)))
+        await produce(session, definition.name, initialRecords);
     },
     topics: async () => (await call(session, 'topics', {})).topics,
     async deleteTopic(topic) {
@@ -151,19 +151,19 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       if (Number.isNaN(Number(count)))
         throw new KafkaError(
           'INVALID_REQUEST',
-          `waitForRecords takes a count before its options, received ${shown(count)}`,
+          `waitForRecords takes a count before its options, received ${formatInput(count)}`,
         );
       return listRecords(session, { topic, count: Number(count), timeoutMs: timeoutOf(options), limit });
     },
     async waitForGroup(groupId, expected = {}) {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
-      const result = resultOf(await waitForGroup(session, groupId, expected, timeoutOf(expected)));
+      const result = toGroupWaitResult(await waitForGroup(session, groupId, expected, timeoutOf(expected)));
       return result.skipped.length === 0 ? undefined : (result as Discardable<GroupWaitResult>);
     },
-    async seed(given) {
+    async seed(input) {
       const { loadSeed } = await import('../control/seeds/reading/load.ts');
       const { seed } = await import('../control/seeds/seed.ts');
-      const result = await seed(session, await loadSeed(given, workingDirectory()));
+      const result = await seed(session, await loadSeed(input, workingDirectory()));
       for (const warning of result.warnings ?? []) warnProcess(warning);
       return result;
     },
@@ -172,10 +172,10 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       checkOptions('restore', options, ['keepMembers', 'keepRecords', 'timeoutMs']);
       return call(session, 'restore', { state, ...options });
     },
-    refusals: () => refusals(session),
+    refusals: () => listRejections(session),
     doctor: () => findings(session),
     async clear(options = {}) {
-      checkClear(options);
+      checkClearOptions(options);
       await clear(session, options);
     },
   };

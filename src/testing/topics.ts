@@ -1,6 +1,6 @@
-import { plainConfigs, type TopicSpec } from '../configs/topic-spec.ts';
+import { normalizeConfigs, type TopicSpec } from '../configs/topic-spec.ts';
 import type { RecordToWrite } from '../control/records/records.ts';
-import { withShortForm } from '../control/topic-form.ts';
+import { expandTopicShorthand } from '../control/topic-form.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
 /** A topic that exists when the broker or cluster is ready. */
@@ -20,16 +20,16 @@ type Topics = readonly (TopicDefinition | string)[];
 
 /** Reads the short form `name:partitions:replication-factor:key=value,...`. Throws KafkaError INVALID_REQUEST. */
 export function definitionOf(topic: TopicDefinition | string): TopicDefinition {
-  return withShortForm(typeof topic === 'object' && topic !== null ? topic : { name: topic });
+  return expandTopicShorthand(typeof topic === 'object' && topic !== null ? topic : { name: topic });
 }
 
 /** Converts a topic to the broker's form. */
 export function topicSpecOf(topic: TopicDefinition | string, warn: (warning: string) => void): TopicSpec {
   const { records: _, configs = {}, ...definition } = definitionOf(topic);
-  return { ...definition, configs: plainConfigs(configs, warn) };
+  return { ...definition, configs: normalizeConfigs(configs, warn) };
 }
 
-export async function writeFirstRecords(helpers: SuiteHelpers, topics: Topics = []): Promise<void> {
+export async function writeInitialRecords(helpers: SuiteHelpers, topics: Topics = []): Promise<void> {
   for (const topic of topics.map(definitionOf)) {
     if (topic.records === undefined) continue;
     if ((await helpers.records(topic.name)).length === 0) await helpers.produce(topic.name, topic.records);

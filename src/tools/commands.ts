@@ -133,13 +133,13 @@ export async function loadCommand(name: string): Promise<CommandDeclaration | To
 }
 
 /** The key of {@link COMMANDS} for a name or an alias. Kafka's tools work with or without `kafka-` and `.sh`. */
-export async function resolveName(word: string): Promise<string | undefined> {
-  const plain = word.replace(/\.sh$/, '').replace(/^kafka-topic$/, 'kafka-topics');
-  const name = [plain, `kafka-${plain}`].find((candidate) => COMMANDS.has(candidate));
+export async function resolveCommandName(input: string): Promise<string | undefined> {
+  const baseName = input.replace(/\.sh$/, '').replace(/^kafka-topic$/, 'kafka-topics');
+  const name = [baseName, `kafka-${baseName}`].find((candidate) => COMMANDS.has(candidate));
   if (name !== undefined) return name;
-  for (const [own, load] of COMMANDS) {
-    const module = isScriptName(own) ? undefined : await load();
-    if (module !== undefined && 'command' in module && module.command.aliases?.includes(plain)) return own;
+  for (const [commandName, load] of COMMANDS) {
+    const module = isScriptName(commandName) ? undefined : await load();
+    if (module !== undefined && 'command' in module && module.command.aliases?.includes(baseName)) return commandName;
   }
   return undefined;
 }

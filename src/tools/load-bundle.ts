@@ -10,30 +10,31 @@ import { systemClock } from '../base/clock.ts';
 import { CodeCache } from '../base/system/files/code-cache.ts';
 
 /** Options that end a tool early. Only a small part of the code is compiled by then, so it is not stored. */
-const SHORT_RUNS: ReadonlySet<string> = new Set(['--help', '--version']);
+const EARLY_EXIT_OPTIONS: ReadonlySet<string> = new Set(['--help', '--version']);
 /** A broker is ready after this time. Later V8 would discard compiled code that is not in use. */
-const KEEP_AFTER_MS = 2000;
+const CACHE_WRITE_DELAY_MS = 2000;
 
 export interface LoadedBundle {
   readonly exports: unknown;
   /** Writes the code cache now, unless it is already written. */
-  keepCode(): void;
+  flushCompileCache(): void;
 }
 
 /**
  * Runs a CommonJS file.
  * @param digest changes with the text of the file. V8 does not notice that compiled code belongs to another text.
- * @param use names the cache file. V8 compiles a function at its first call, so each command has a file of its own.
+ * @param cacheName names the cache file. V8 compiles a function at its first call, so each command has a file of its own.
  * @param require resolves the imports of the file
  */
-export function loadBundle(filename: string, digest: string, use: string, require: NodeJS.Require): LoadedBundle {
-  const cache = CodeCache.open(use, digest, process.env);
+export function loadBundle(filename: string, digest: string, cacheName: string, require: NodeJS.Require): LoadedBundle {
+  const cache = CodeCache.open(cacheName, digest, process.env);
   const script = new Script(readAsFunction(filename), { filename, cachedData: cache?.read() });
   // V8 rejects code that it has compiled with other flags.
-  const keepCode = cache === undefined || script.cachedDataRejected === false ? () => {} : keepLater(cache, script);
+  const flushCompileCache =
+    cache === undefined || script.cachedDataRejected === false ? () => {} : scheduleCacheWrite(cache, script);
   const module = { exports: {} };
   script.runInThisContext()(module.exports, require, module, filename, dirname(filename));
-  return { exports: module.exports, keepCode };
+  return { exports: module.exports, flushCompileCache };
 }
 
 /** Reads the file into the function that Node puts around a module. Joining strings would leave two copies in V8's heap. */
@@ -53,17 +54,17 @@ function readAsFunction(filename: string): string {
  * Writes the code cache after a successful run or a delay, once the functions in use are compiled. Returns a function
  * that does it at once.
  */
-function keepLater(cache: CodeCache, script: Script): () => void {
-  let isKept = false;
-  const keep = (): void => {
+function scheduleCacheWrite(cache: CodeCache, script: Script): () => void {
+  let isWritten = false;
+  const writeCache = (): void => {
     process.off('exit', onExit);
-    if (!isKept) cache.write(script.createCachedData());
-    isKept = true;
+    if (!isWritten) cache.write(script.createCachedData());
+    isWritten = true;
   };
   const onExit = (exitCode: number): void => {
-    if (exitCode === 0 && !process.argv.some((argument) => SHORT_RUNS.has(argument))) keep();
+    if (exitCode === 0 && !process.argv.some((argument) => EARLY_EXIT_OPTIONS.has(argument))) writeCache();
   };
   process.once('exit', onExit);
-  systemClock.schedule(KEEP_AFTER_MS, keep, true);
-  return keep;
+  systemClock.schedule(CACHE_WRITE_DELAY_MS, writeCache, true);
+  return writeCache;
 }

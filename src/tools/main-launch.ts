@@ -13,14 +13,14 @@ export async function launch(name: string): Promise<void> {
   const command = name === 'ottla' && /^[a-z][a-z\d-]*$/.test(argv[0] ?? '') ? `ottla-${argv[0]}` : name;
   // A process that only spawns a detached broker compiles no broker code, so sharing its cache would slow later broker
   // starts.
-  const isLauncher = /serve/.test(command) && argv.some((word) => ['--detach', '-d', '-daemon'].includes(word));
-  const use = isLauncher ? `${command}-detach` : command;
+  const isLauncher = /serve/.test(command) && argv.some((arg) => ['--detach', '-d', '-daemon'].includes(arg));
+  const cacheName = isLauncher ? `${command}-detach` : command;
   const bundle = CLIENT_COMMANDS.includes(command) ? 'client-bundle.js' : 'commands-bundle.js';
-  const { exports, keepCode } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, use, require);
-  process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, keepCode);
+  const { exports, flushCompileCache } = loadBundle(join(__dirname, bundle), BUILD_DIGEST, cacheName, require);
+  process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, flushCompileCache);
 }
 
 /** Returns the exports of src/library.ts. */
-export function loadLibrary(use: string): unknown {
-  return loadBundle(join(__dirname, 'library-bundle.js'), BUILD_DIGEST, use, require).exports;
+export function loadLibrary(cacheName: string): unknown {
+  return loadBundle(join(__dirname, 'library-bundle.js'), BUILD_DIGEST, cacheName, require).exports;
 }

@@ -1,12 +1,12 @@
 /** The entry of all commands. */
-import { isScriptName, loadCommand, resolveName } from './commands.ts';
+import { isScriptName, loadCommand, resolveCommandName } from './commands.ts';
 import { createContext, ioWith, type ProcessIo } from './framework/context.ts';
-import { endSoon, processIo } from './framework/process-io.ts';
-import { hideSecretsOfProcess } from './framework/process-title.ts';
+import { processIo, scheduleExit } from './framework/process-io.ts';
+import { redactProcessTitle } from './framework/process-title.ts';
 import type { Tool } from './kafka/runner/tool.ts';
 
 async function dispatch(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
-  const toolName = isScriptName(name) ? await resolveName(name) : undefined;
+  const toolName = isScriptName(name) ? await resolveCommandName(name) : undefined;
   if (toolName === undefined)
     return (await import('./program.ts')).runProgram(name === 'ottla' ? argv : [name, ...argv], createContext(io));
   const { runKafkaTool } = await import('./kafka/runner/run-tool.ts');
@@ -14,9 +14,9 @@ async function dispatch(name: string, argv: readonly string[], io: ProcessIo): P
 }
 
 /** Runs `ottla`, or one of Kafka's tools by its own name. Resolves to the exit code. Exported for tests. */
-export async function runNamed(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
+export async function runByName(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
   const exitCode = await dispatch(name, argv, io);
-  if (exitCode === 1 && argv.some((word) => word.endsWith('.properties')))
+  if (exitCode === 1 && argv.some((arg) => arg.endsWith('.properties')))
     (await import('./instances/shipped-configs.ts')).suggestShippedConfig(argv, io);
   return exitCode;
 }
@@ -25,19 +25,19 @@ export async function runNamed(name: string, argv: readonly string[], io: Proces
  * Runs the tool `name` with this process's streams. Resolves to the exit code when all output is written. The name may also be
  * `ottla`; its first argument is then the tool's name.
  */
-export async function runTool(name: string, argv: readonly string[], keepCompiledCode: () => void): Promise<number> {
-  hideSecretsOfProcess();
-  const io = ioWith(processIo(), { keepCompiledCode });
+export async function runTool(name: string, argv: readonly string[], flushCompileCache: () => void): Promise<number> {
+  redactProcessTitle();
+  const io = ioWith(processIo(), { flushCompileCache });
   // Scripts send SIGQUIT to get a thread dump, after which the JVM goes on.
   if (name !== 'ottla')
     process.on('SIGQUIT', () => io.stderr.write('ottla: SIGQUIT ignored; there is no JVM thread dump\n'));
   // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
-  const endTooEarly = (): void => {
+  const onPrematureExit = (): void => {
     io.stderr.write('ottla: the command ended before its work was done. This is a bug in ottla\n');
     process.exitCode = 1;
   };
-  process.once('beforeExit', endTooEarly);
-  let exitCode = await runNamed(name, argv, io).finally(() => process.off('beforeExit', endTooEarly));
+  process.once('beforeExit', onPrematureExit);
+  let exitCode = await runByName(name, argv, io).finally(() => process.off('beforeExit', onPrematureExit));
   io.showStatus?.('');
   await io.stdout.drained();
   if (io.stdout.failure !== undefined) {
@@ -45,6 +45,6 @@ export async function runTool(name: string, argv: readonly string[], keepCompile
     exitCode ||= 1;
   }
   await io.stderr.drained();
-  endSoon(io, exitCode);
+  scheduleExit(io, exitCode);
   return exitCode;
 }

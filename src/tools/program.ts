@@ -2,17 +2,17 @@
 import { CommanderError } from 'commander';
 import { attempt } from '../base/errors.ts';
 import { packageVersion } from '../base/package-version.ts';
-import { COMMANDS, resolveName, shortName } from './commands.ts';
+import { COMMANDS, resolveCommandName, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
-import { checkLeadingOptions, checkLine } from './framework/line-checks.ts';
-import { pastedWordIn } from './framework/options/stray-words.ts';
+import { checkCommandLine, checkLeadingOptions } from './framework/line-checks.ts';
+import { findPastedArg } from './framework/options/stray-words.ts';
 import { CommandParser } from './framework/parser.ts';
 import { contextFor, reportError, runAction } from './framework/run-command.ts';
 import { hintFor, unknownCommand, unknownOption } from './framework/suggestions.ts';
 import { KAFKA_VERSION } from './kafka/java/kafka-version.ts';
-import { FIRST_HELP, listOfCommands, ROOT } from './root.ts';
+import { listOfCommands, ROOT, SHORT_HELP } from './root.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
@@ -22,13 +22,13 @@ const HELP = /^(?:help|--help|-h)$/;
  */
 function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly string[]): string | undefined {
   const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
-  const names = options.flatMap((word) => /^--?([^=]+)/.exec(word)?.[1] ?? []);
+  const names = options.flatMap((arg) => /^--?([^=]+)/.exec(arg)?.[1] ?? []);
   return Object.keys(kafkaTools).find((tool) => kafkaTools[tool]?.some((action) => names.includes(action)));
 }
 
-function unknownWord(root: CommandParser, word: string): CommandError {
+function unknownArgumentError(root: CommandParser, arg: string): CommandError {
   // The value of an option may be a password.
-  const [name = ''] = word.split('=');
+  const [name = ''] = arg.split('=');
   const hint = hintFor(ROOT.hints, name);
   if (name.startsWith('-'))
     return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
@@ -37,23 +37,23 @@ function unknownWord(root: CommandParser, word: string): CommandError {
 }
 
 async function runDeclared(parser: CommandParser, argv: readonly string[], io: CommandContext): Promise<number> {
-  let reached = parser;
+  let activeParser = parser;
   for (const command of [parser, ...parser.commands]) if (command.declaration?.run) command.action(() => {});
-  parser.hook('preSubcommand', (_, inner) => {
-    reached = inner as CommandParser;
+  parser.hook('preSubcommand', (_, subcommand) => {
+    activeParser = subcommand as CommandParser;
   });
   try {
     await parser.parseAsync(argv, { from: 'user' }).catch((error: unknown) => {
-      const pasted = pastedWordIn(argv);
+      const pasted = findPastedArg(argv);
       throw error instanceof CommandError && pasted !== undefined
         ? error.with({ hint: `Note that ${pasted}.` })
         : error;
     });
-    checkLine(reached, argv, io);
-    return await runAction(reached, io);
+    checkCommandLine(activeParser, argv, io);
+    return await runAction(activeParser, io);
   } catch (error) {
     // Commander has printed help.
-    return error instanceof CommanderError ? error.exitCode : reportError(contextFor(reached, io), error);
+    return error instanceof CommanderError ? error.exitCode : reportError(contextFor(activeParser, io), error);
   }
 }
 
@@ -66,38 +66,40 @@ async function runHelp(
   const isAll = /^(?:--all|-a|all)$/.test(topic);
   const subcommand = topic !== 'exec' && /^[a-z][a-z-]*$/.test(next) ? [next] : [];
   if (!isAll && !HELP.test(topic)) return dispatch(root, [topic, ...subcommand, '--help'], io);
-  io.stdout.write(isAll ? await listOfCommands(io.columns) : FIRST_HELP);
+  io.stdout.write(isAll ? await listOfCommands(io.columns) : SHORT_HELP);
   return 0;
 }
 
 async function dispatch(
   root: CommandParser,
-  [word = '', ...argv]: readonly string[],
+  [arg = '', ...argv]: readonly string[],
   outer: CommandContext,
 ): Promise<number> {
-  if (HELP.test(word)) return runHelp(root, argv, outer);
+  if (HELP.test(arg)) return runHelp(root, argv, outer);
   // rpk has these two commands below `topic`.
-  if (word === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
-  const io = ioWith(outer, { name: `ottla ${word}`, calledAs: `ottla ${word}` });
+  if (arg === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
+  const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}` });
   const runNamed = async (name = ''): Promise<number> => {
     const module = await COMMANDS.get(name)?.();
     if (module === undefined) {
       // The remaining arguments may request JSON output.
       attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
-      throw unknownWord(root, word);
+      throw unknownArgumentError(root, arg);
     }
     if ('tool' in module)
       return (await import('./kafka/runner/run-tool.ts')).runKafkaTool(
         module.tool,
         root.outputFormat === 'json' ? [...argv, '--json'] : argv,
         io,
-        !word.startsWith('kafka-'),
+        !arg.startsWith('kafka-'),
       );
     const tool = kafkaToolFor(module.command, argv);
-    const own = tool === undefined ? argv : module.command.ownForm?.(argv);
-    return own === undefined ? runNamed(tool) : runDeclared(await root.addDeclared(module.command, io), own, io);
+    const commandArgs = tool === undefined ? argv : module.command.translateKafkaArgs?.(argv);
+    return commandArgs === undefined
+      ? runNamed(tool)
+      : runDeclared(await root.addSubcommand(module.command, io), commandArgs, io);
   };
-  return runNamed(await resolveName(word));
+  return runNamed(await resolveCommandName(arg));
 }
 
 /** Runs the CLI with the arguments after `ottla`, and resolves to the exit code. */
@@ -111,7 +113,7 @@ export async function runProgram(argv: readonly string[], io: CommandContext): P
       return 0;
     }
     if (root.args.length > 0) return await dispatch(root, root.args, io);
-    io.stderr.write(FIRST_HELP);
+    io.stderr.write(SHORT_HELP);
     return 1;
   } catch (error) {
     return reportError(contextFor(root, io), error);

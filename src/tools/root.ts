@@ -6,7 +6,7 @@ import { option } from './framework/options/option.ts';
 import { wrappedLines } from './terminal/table-width.ts';
 
 /** With the prompts before and after it, this fits a screen of 24 lines and 80 columns. */
-export const FIRST_HELP = `Examples:
+export const SHORT_HELP = `Examples:
   ottla start                        # run a broker on 127.0.0.1:9092
   ottla serve                        # the same in the foreground
   ottla topics create orders -p 3    # create a topic with three partitions
@@ -30,7 +30,7 @@ Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.
   ottla help --all                   # all commands, also those for tests
 `;
 
-const meant = (line: string): string => `Did you mean ottla ${line}?`;
+const didYouMean = (commandLine: string): string => `Did you mean ottla ${commandLine}?`;
 
 export const ROOT = defineCommand({
   name: 'ottla',
@@ -45,30 +45,30 @@ export const ROOT = defineCommand({
   connects: true,
   json: 'lines',
   hints: {
-    'run server': meant('serve'),
-    daemon: meant('start'),
-    'consumer cat query read tail subscribe -C': meant('consume'),
-    'producer send write publish -P': meant('produce'),
-    'list ls metadata -L': meant('topics'),
-    create: meant('topics create NAME'),
-    delete: meant('topics delete NAME'),
-    describe: meant('topics describe NAME'),
-    'lag consumers -G': meant('groups'),
-    'reset seek': meant('groups reset NAME --to start'),
-    'offset offsets -Q': meant('get-offsets --topic NAME'),
-    container: meant('cluster up'),
-    running: meant('ps'),
-    'rm remove wipe destroy': meant('purge'),
-    'info node nodes': meant('brokers'),
+    'run server': didYouMean('serve'),
+    daemon: didYouMean('start'),
+    'consumer cat query read tail subscribe -C': didYouMean('consume'),
+    'producer send write publish -P': didYouMean('produce'),
+    'list ls metadata -L': didYouMean('topics'),
+    create: didYouMean('topics create NAME'),
+    delete: didYouMean('topics delete NAME'),
+    describe: didYouMean('topics describe NAME'),
+    'lag consumers -G': didYouMean('groups'),
+    'reset seek': didYouMean('groups reset NAME --to start'),
+    'offset offsets -Q': didYouMean('get-offsets --topic NAME'),
+    container: didYouMean('cluster up'),
+    running: didYouMean('ps'),
+    'rm remove wipe destroy': didYouMean('purge'),
+    'info node nodes': didYouMean('brokers'),
     security: 'Use ottla acls and ottla users.',
-    'health check': meant('doctor'),
-    'console web': meant('ui'),
-    'context contexts use-context': meant('profile'),
+    'health check': didYouMean('doctor'),
+    'console web': didYouMean('ui'),
+    'context contexts use-context': didYouMean('profile'),
     'registry schema-registry sr subject subjects':
       'Use ottla schemas, with list, get SUBJECT, create SUBJECT FILE, check SUBJECT FILE or delete SUBJECT.',
     up: 'For a broker, use ottla start. For a cluster, use ottla cluster up -d. For a compose file, use ottla compose up -d',
     down: "For any instance, use ottla stop. Docker's form exists as ottla cluster down and ottla compose down",
-    '--all commands': meant('help --all'),
+    '--all commands': didYouMean('help --all'),
   },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });

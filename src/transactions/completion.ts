@@ -1,7 +1,7 @@
 import { PartitionSet, type TopicPartitions } from '../base/partition-set.ts';
-import { TimerSlot, type TimerStarter } from '../coordinator/timer-slot.ts';
+import { type CoordinatorTimer, TimerSlot } from '../coordinator/timer-slot.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
-import type { Marker, MarkerReport, TransactionCoordinatorOptions } from './types.ts';
+import type { Marker, MarkerCallback, TransactionCoordinatorOptions } from './types.ts';
 
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 1000;
@@ -10,51 +10,51 @@ const MAX_BACKOFF_MS = 1000;
  * Completes a prepared transaction: sends its markers, then writes CompleteCommit or CompleteAbort. Retries until
  * stopped.
  */
-export class Completion {
+export class TransactionCompletion {
   readonly #options: TransactionCoordinatorOptions;
-  readonly #timers: TimerStarter;
+  readonly #timers: CoordinatorTimer;
   readonly #marker: Marker;
-  readonly #writeLastRecord: () => void;
+  readonly #writeCompleteRecord: () => void;
   readonly #retryTimer = new TimerSlot();
-  readonly #unmarked: PartitionSet;
+  readonly #awaitingMarker: PartitionSet;
   /** The partitions that need a marker and have none in flight. */
   #unsent: TopicPartitions[];
   #backoffMs = FIRST_BACKOFF_MS;
   #isStopped = false;
 
-  /** @param writeLastRecord must stop this completion, unless the log rejects the record */
+  /** @param writeCompleteRecord must stop this completion, unless the log rejects the record */
   constructor(
     options: TransactionCoordinatorOptions,
-    timers: TimerStarter,
+    timers: CoordinatorTimer,
     marker: Marker,
     topics: readonly TopicPartitions[],
-    writeLastRecord: () => void,
+    writeCompleteRecord: () => void,
   ) {
     this.#options = options;
     this.#timers = timers;
     this.#marker = marker;
-    this.#writeLastRecord = writeLastRecord;
-    this.#unmarked = new PartitionSet(topics);
+    this.#writeCompleteRecord = writeCompleteRecord;
+    this.#awaitingMarker = new PartitionSet(topics);
     this.#unsent = [...topics];
   }
 
-  get unmarkedTopics(): TopicPartitions[] {
-    return this.#unmarked.toTopics();
+  get topicsAwaitingMarker(): TopicPartitions[] {
+    return this.#awaitingMarker.toTopics();
   }
 
   run(): void {
     if (this.#isStopped) return;
-    if (this.#unmarked.isEmpty) {
-      this.#writeLastRecord();
+    if (this.#awaitingMarker.isEmpty) {
+      this.#writeCompleteRecord();
       this.#retryLater();
       return;
     }
     const topics = this.#unsent;
     this.#unsent = [];
-    this.#options.sendMarkers(this.#marker, topics, this.#report);
+    this.#options.sendMarkers(this.#marker, topics, this.#onMarkerResult);
   }
 
-  readonly #report: MarkerReport = (topic, partition, errorCode) => {
+  readonly #onMarkerResult: MarkerCallback = (topic, partition, errorCode) => {
     if (this.#isStopped) return;
     if (errorCode === ErrorCode.INVALID_PRODUCER_EPOCH) {
       // The partition will never accept this marker. Waiting for it would block the transactional id forever.
@@ -67,8 +67,8 @@ export class Completion {
       this.#retryLater();
       return;
     }
-    this.#unmarked.delete(topic, partition);
-    if (this.#unmarked.isEmpty) this.run();
+    this.#awaitingMarker.delete(topic, partition);
+    if (this.#awaitingMarker.isEmpty) this.run();
   };
 
   #retryLater(): void {

@@ -3,21 +3,21 @@ import { safeLine } from '../base/text/escape.ts';
 import { coordinatorErrorCode } from '../coordinator/errors.ts';
 import type { ShardServices } from '../coordinator/shard.ts';
 import { TimerSlot } from '../coordinator/timer-slot.ts';
-import type { CoordinatorRecord, CoordinatorState, Done, Reply } from '../coordinator/types.ts';
+import type { CommitCallback, CoordinatorRecord, CoordinatorState, Reply } from '../coordinator/types.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { NO_PRODUCER_EPOCH } from '../records/record-batch.ts';
-import { Completion } from './completion.ts';
+import { TransactionCompletion } from './completion.ts';
 import { decodeTransaction, isPrepared, type Transaction, transactionKey, transactionValue } from './transaction.ts';
-import { abortAndFence, completed, type Situation, type Transition } from './transitions.ts';
+import { abortAndFence, completeTransaction, type Transition, type TransitionContext } from './transitions.ts';
 import type { TransactionCoordinatorOptions } from './types.ts';
 
 /** Apache Kafka gives this timeout to transactions of two-phase commits (KIP-939), which never time out. */
 const NO_TIMEOUT_MS = 0x7fffffff;
 
 /** The result of a request: the transaction after it, or an error code. */
-export type Outcome = Transaction | number;
+export type TransactionResult = Transaction | number;
 
-export type Decide = (situation: Situation) => Transition;
+export type TransitionFunction = (context: TransitionContext) => Transition;
 
 interface Entry {
   /** The newest record, replicated or not. State transitions are based on it. */
@@ -26,7 +26,7 @@ interface Entry {
   committed: Transaction | undefined;
   /** See {@link TransitionContext.lastEpoch}. Kafka's records have no field for it. */
   lastEpoch: number;
-  completion: Completion | undefined;
+  completion: TransactionCompletion | undefined;
   /** The requests that wait until the prepared transaction is complete. */
   waiting: { readonly requests: (() => void)[]; readonly timer: TimerSlot } | undefined;
 }
@@ -60,29 +60,38 @@ export class TransactionShard implements CoordinatorState {
   describe(transactionalId: string): Transaction | undefined {
     const entry = this.#entries.get(transactionalId);
     if (entry?.committed === undefined || entry.completion === undefined) return entry?.committed;
-    return { ...entry.committed, topics: entry.completion.unmarkedTopics };
+    return { ...entry.committed, topics: entry.completion.topicsAwaitingMarker };
   }
 
   /**
    * Runs a transition once the previous transaction is complete, or the wait for it has timed out. Kafka returns
    * CONCURRENT_TRANSACTIONS immediately, and the sender's backoff is much longer than the markers take.
    */
-  decideAfterMarkers(transactionalId: string, decide: Decide, reply: Reply<Outcome>): void {
+  transitionAfterMarkers(
+    transactionalId: string,
+    computeTransition: TransitionFunction,
+    reply: Reply<TransactionResult>,
+  ): void {
     const { clock, config } = this.#options;
     const entry = this.#entries.get(transactionalId);
-    const isEnding = entry !== undefined && isPrepared(entry.latest);
-    const waitMs = isEnding ? config.maxMarkerWaitMs - Math.abs(clock.nowMs() - entry.latest.updateTimeMs) : 0;
-    if (!isEnding || waitMs <= 0) {
-      this.decide(transactionalId, decide, reply);
+    const isCompleting = entry !== undefined && isPrepared(entry.latest);
+    const waitMs = isCompleting ? config.maxMarkerWaitMs - Math.abs(clock.nowMs() - entry.latest.updateTimeMs) : 0;
+    if (!isCompleting || waitMs <= 0) {
+      this.transition(transactionalId, computeTransition, reply);
       return;
     }
     entry.waiting ??= { requests: [], timer: new TimerSlot() };
-    entry.waiting.requests.push(() => this.decide(transactionalId, decide, reply));
+    entry.waiting.requests.push(() => this.transition(transactionalId, computeTransition, reply));
     entry.waiting.timer.set(this.#services.timers, waitMs, () => resumeRequests(entry));
   }
 
   /** Computes a state transition and writes it. Replies when the state that the reply depends on is replicated. */
-  decide(transactionalId: string, decide: Decide, reply: Reply<Outcome>, newProducerId?: number): void {
+  transition(
+    transactionalId: string,
+    computeTransition: TransitionFunction,
+    reply: Reply<TransactionResult>,
+    newProducerId?: number,
+  ): void {
     if (!this.#isActive) {
       reply(ErrorCode.NOT_COORDINATOR);
       return;
@@ -90,7 +99,7 @@ export class TransactionShard implements CoordinatorState {
     const options = this.#options;
     const entry = this.#entries.get(transactionalId);
     const current = entry?.latest;
-    const { next, lastEpoch, error, needsProducerId } = decide({
+    const { next, lastEpoch, error, needsProducerId } = computeTransition({
       current,
       lastEpoch: entry?.lastEpoch ?? NO_PRODUCER_EPOCH,
       nowMs: options.clock.nowMs(),
@@ -100,18 +109,18 @@ export class TransactionShard implements CoordinatorState {
     if (needsProducerId === true) {
       options.nextProducerId((producerId) => {
         if (producerId instanceof KafkaError) reply(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-        else this.decide(transactionalId, decide, reply, producerId);
+        else this.transition(transactionalId, computeTransition, reply, producerId);
       });
       return;
     }
     const outcome = error === undefined ? (next ?? current ?? ErrorCode.INVALID_PRODUCER_ID_MAPPING) : ErrorCode[error];
-    const done: Done = (failure) => reply(failure === undefined ? outcome : coordinatorErrorCode(failure));
+    const done: CommitCallback = (failure) => reply(failure === undefined ? outcome : coordinatorErrorCode(failure));
     if (next !== undefined) this.#write(transactionalId, next, lastEpoch, done);
     else if (entry?.committed === current || error === 'CONCURRENT_TRANSACTIONS') reply(outcome);
     else this.#services.afterPendingWrites(done);
   }
 
-  #write(transactionalId: string, next: Transaction, lastEpoch?: number, done?: Done): void {
+  #write(transactionalId: string, next: Transaction, lastEpoch?: number, done?: CommitCallback): void {
     const records = [
       { key: transactionKey(transactionalId), value: transactionValue(next, this.#options.featureLevel()) },
     ];
@@ -120,7 +129,7 @@ export class TransactionShard implements CoordinatorState {
       if (entry !== undefined && lastEpoch !== undefined) entry.lastEpoch = lastEpoch;
       this.#startTimers(next);
     };
-    this.#services.perform({ records, onApplied }, done);
+    this.#services.write({ records, onApplied }, done);
   }
 
   apply(record: CoordinatorRecord): (() => void) | undefined {
@@ -160,8 +169,8 @@ export class TransactionShard implements CoordinatorState {
       coordinatorEpoch: this.#coordinatorEpoch,
       transactionVersion,
     };
-    const completion = new Completion(this.#options, this.#services.timers, marker, topics, () => {
-      this.#write(transactionalId, completed(prepared, this.#options.clock.nowMs()));
+    const completion = new TransactionCompletion(this.#options, this.#services.timers, marker, topics, () => {
+      this.#write(transactionalId, completeTransaction(prepared, this.#options.clock.nowMs()));
       if (entry.latest === prepared) return;
       completion.stop();
       entry.completion = undefined;
@@ -175,7 +184,7 @@ export class TransactionShard implements CoordinatorState {
   /** Does nothing: the records of this coordinator are never part of a transaction. */
   endTransaction(): void {}
 
-  loaded(): void {
+  onLoaded(): void {
     this.#isActive = true;
     for (const [transactionalId, entry] of this.#entries) {
       this.#startTimers(entry.latest);
@@ -202,9 +211,9 @@ export class TransactionShard implements CoordinatorState {
       if (state !== 'Ongoing') continue;
       this.#startTimers(latest);
       if (timeoutMs === NO_TIMEOUT_MS || startTimeMs + timeoutMs >= nowMs) continue;
-      const abort: Decide = (situation) =>
-        situation.current === latest ? abortAndFence(situation, latest) : { error: 'CONCURRENT_TRANSACTIONS' };
-      this.decide(transactionalId, abort, (outcome) => {
+      const abort: TransitionFunction = (context) =>
+        context.current === latest ? abortAndFence(context, latest) : { error: 'CONCURRENT_TRANSACTIONS' };
+      this.transition(transactionalId, abort, (outcome) => {
         if (typeof outcome === 'number') return;
         this.#options.onTimeout?.(transactionalId, timeoutMs);
         logger.info(
@@ -215,7 +224,7 @@ export class TransactionShard implements CoordinatorState {
   }
 
   /** Aborts an open transaction as its timeout does. Throws KafkaError when there is none. */
-  expire(transactionalId: string, reply: Reply<Outcome>): void {
+  expire(transactionalId: string, reply: Reply<TransactionResult>): void {
     const open = this.#entries.get(transactionalId)?.latest;
     if (open === undefined)
       throw new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${safeLine(transactionalId)}`);
@@ -223,7 +232,7 @@ export class TransactionShard implements CoordinatorState {
       const problem = `${safeLine(transactionalId)} has no open transaction; its state is ${open.state}`;
       throw new KafkaError('INVALID_TXN_STATE', `${problem}. A transaction opens with its first record or offset`);
     }
-    this.decide(transactionalId, (situation) => abortAndFence(situation, open), reply);
+    this.transition(transactionalId, (context) => abortAndFence(context, open), reply);
     this.#options.logger.info(`transaction ${JSON.stringify(transactionalId)} is aborted: requested by a test`);
   }
 
@@ -236,10 +245,10 @@ export class TransactionShard implements CoordinatorState {
       if (latest.state === 'Ongoing' || isPrepared(latest) || latest.updateTimeMs > expiredUntilMs) continue;
       tombstones.push({ key: transactionKey(transactionalId), value: null });
     }
-    this.#services.performInParts(tombstones);
+    this.#services.writeNonAtomic(tombstones);
   }
 
-  unloaded(): void {
+  onUnloaded(): void {
     this.#isActive = false;
     this.#timeoutTimer.cancel();
     this.#expiryTimer.cancel();

@@ -5,7 +5,7 @@ import { CoordinatorRuntime } from '../coordinator/runtime.ts';
 import type { Reply, TransactionProducer } from '../coordinator/types.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../records/record-batch.ts';
-import { type Decide, type Outcome, TransactionShard } from './shard.ts';
+import { type TransactionResult, TransactionShard, type TransitionFunction } from './shard.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP, type Transaction } from './transaction.ts';
 import {
   addPartitions,
@@ -30,7 +30,7 @@ export interface PartitionsToAdd extends TransactionalProducer {
 }
 
 /** The id and epoch with which a producer continues; both are -1 after an error. */
-export interface ProducerAnswer extends TransactionProducer {
+export interface ProducerIdResult extends TransactionProducer {
   readonly errorCode: number;
 }
 
@@ -48,10 +48,10 @@ export class TransactionCoordinator {
     });
   }
 
-  initProducer(sender: TransactionalProducer, timeoutMs: number, reply: Reply<ProducerAnswer>): void {
+  initProducer(sender: TransactionalProducer, timeoutMs: number, reply: Reply<ProducerIdResult>): void {
     if (timeoutMs <= 0 || timeoutMs > this.#options.config.maxTimeoutMs) {
-      reply(producerAnswer(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
-    } else this.#change(sender, (situation) => initProducer(situation, sender, timeoutMs), reply);
+      reply(producerIdResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
+    } else this.#transition(sender, (context) => initProducer(context, sender, timeoutMs), reply);
   }
 
   /** Adds partitions that need not exist yet. */
@@ -59,9 +59,9 @@ export class TransactionCoordinator {
     sender: TransactionalProducer,
     topics: readonly TopicPartitions[],
     transactionVersion: number,
-    reply: Reply<ProducerAnswer>,
+    reply: Reply<ProducerIdResult>,
   ): void {
-    this.#change(sender, (situation) => addPartitions(situation, sender, topics, transactionVersion), reply);
+    this.#transition(sender, (context) => addPartitions(context, sender, topics, transactionVersion), reply);
   }
 
   /** Adds partitions, or verifies that they were added. Does nothing when one of them does not exist. */
@@ -80,7 +80,8 @@ export class TransactionCoordinator {
     this.#onShard(
       sender,
       (outcome) => reply(verificationErrors(outcome)),
-      (shard, answer) => shard.decide(sender.transactionalId, (situation) => checkProducer(situation, sender), answer),
+      (shard, respond) =>
+        shard.transition(sender.transactionalId, (context) => checkProducer(context, sender), respond),
     );
   }
 
@@ -89,27 +90,31 @@ export class TransactionCoordinator {
     sender: TransactionalProducer,
     isCommit: boolean,
     transactionVersion: number,
-    reply: Reply<ProducerAnswer>,
+    reply: Reply<ProducerIdResult>,
   ): void {
     const end = transactionVersion >= FIRST_LEVEL_WITH_EPOCH_BUMP ? endWithEpochBump : endInSameEpoch;
-    this.#change(sender, (situation) => end(situation, sender, isCommit), reply);
+    this.#transition(sender, (context) => end(context, sender, isCommit), reply);
   }
 
-  #change(sender: TransactionalProducer, decide: Decide, reply: Reply<ProducerAnswer>): void {
+  #transition(
+    sender: TransactionalProducer,
+    computeTransition: TransitionFunction,
+    reply: Reply<ProducerIdResult>,
+  ): void {
     this.#onShard(
       sender,
-      (outcome) => reply(producerAnswer(outcome)),
-      (shard, answer) => shard.decideAfterMarkers(sender.transactionalId, decide, answer),
+      (outcome) => reply(producerIdResult(outcome)),
+      (shard, respond) => shard.transitionAfterMarkers(sender.transactionalId, computeTransition, respond),
     );
   }
 
   #onShard(
     { transactionalId }: TransactionalProducer,
-    reply: Reply<Outcome>,
-    operation: (shard: TransactionShard, answer: Reply<Outcome>) => void,
+    reply: Reply<TransactionResult>,
+    operation: (shard: TransactionShard, respond: Reply<TransactionResult>) => void,
   ): void {
     if (transactionalId === '') reply(ErrorCode.INVALID_REQUEST);
-    else this.runtime.onKey(transactionalId, reply, (errorCode) => errorCode, operation);
+    else this.runtime.runForKey(transactionalId, reply, (errorCode) => errorCode, operation);
   }
 
   /** The state of a transactional id. Throws KafkaError when this broker does not have it. */
@@ -131,20 +136,22 @@ export class TransactionCoordinator {
   }
 }
 
-function producerAnswer(outcome: Outcome): ProducerAnswer {
+function producerIdResult(outcome: TransactionResult): ProducerIdResult {
   if (typeof outcome === 'number')
     return { errorCode: outcome, producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH };
   const { producerId, producerEpoch } = nextProducer(outcome);
   return { errorCode: ErrorCode.NONE, producerId, producerEpoch };
 }
 
-function verificationErrors(outcome: Outcome): PartitionErrors {
+function verificationErrors(outcome: TransactionResult): PartitionErrors {
   if (typeof outcome === 'number') return () => outcome;
   const added = new PartitionSet(outcome.topics);
   return (topic, partition) => (added.has(topic, partition) ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE);
 }
 
 /** Replaces PRODUCER_FENCED for requests that are older than this error (KIP-588). */
-export function fencedAs(errorCode: number, knowsProducerFenced: boolean): number {
-  return errorCode === ErrorCode.PRODUCER_FENCED && !knowsProducerFenced ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode;
+export function downgradeFencedError(errorCode: number, supportsProducerFenced: boolean): number {
+  return errorCode === ErrorCode.PRODUCER_FENCED && !supportsProducerFenced
+    ? ErrorCode.INVALID_PRODUCER_EPOCH
+    : errorCode;
 }

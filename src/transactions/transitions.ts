@@ -19,7 +19,7 @@ const MAX_EPOCH = 0x7fff;
 const LAST_CLIENT_EPOCH = MAX_EPOCH - 1;
 
 /** The inputs of a state transition. */
-export interface Situation {
+export interface TransitionContext {
   readonly current: Transaction | undefined;
   /** The epoch before the current one, if its producer may continue with the current one; otherwise -1. */
   readonly lastEpoch: number;
@@ -45,9 +45,9 @@ const NEEDS_PRODUCER_ID: Transition = { needsProducerId: true };
 const FENCED: Transition = { error: 'PRODUCER_FENCED' };
 const UNKNOWN_PRODUCER: Transition = { error: 'INVALID_PRODUCER_ID_MAPPING' };
 const INVALID_STATE: Transition = { error: 'INVALID_TXN_STATE' };
-const STILL_ENDING: Transition = { error: 'CONCURRENT_TRANSACTIONS' };
+const CONCURRENT_TRANSACTIONS: Transition = { error: 'CONCURRENT_TRANSACTIONS' };
 
-function changed(current: Transaction, nowMs: number, changes: Partial<Transaction>): Transaction {
+function withChanges(current: Transaction, nowMs: number, changes: Partial<Transaction>): Transaction {
   return { ...current, previousProducerId: current.producerId, updateTimeMs: nowMs, ...changes };
 }
 
@@ -55,8 +55,8 @@ function changed(current: Transaction, nowMs: number, changes: Partial<Transacti
  * InitProducerId: bumps the epoch, which fences earlier producers. An ongoing transaction is aborted first, and the
  * client has to retry. A producer that recovers from an error passes its id and epoch in `sender`; a new one sends -1.
  */
-export function initProducer(situation: Situation, sender: TransactionProducer, timeoutMs: number): Transition {
-  const { current, lastEpoch, nowMs, newProducerId } = situation;
+export function initProducer(context: TransitionContext, sender: TransactionProducer, timeoutMs: number): Transition {
+  const { current, lastEpoch, nowMs, newProducerId } = context;
   const start = (producerId: number, producerEpoch: number): Transition => ({
     next: {
       producerId,
@@ -74,10 +74,10 @@ export function initProducer(situation: Situation, sender: TransactionProducer, 
   });
   const startWithNewId = (): Transition => (newProducerId === undefined ? NEEDS_PRODUCER_ID : start(newProducerId, 0));
   if (current === undefined) return startWithNewId();
-  if (isPrepared(current)) return STILL_ENDING;
+  if (isPrepared(current)) return CONCURRENT_TRANSACTIONS;
   const isNew = sender.producerId === NO_PRODUCER_ID;
-  if (!isNew && sender.producerId !== current.producerId && !hasUsedUpPreviousId(current, sender)) return FENCED;
-  if (current.state === 'Ongoing') return { ...abortAndFence(situation, current), ...STILL_ENDING };
+  if (!isNew && sender.producerId !== current.producerId && !isRetryOnEpochOverflow(current, sender)) return FENCED;
+  if (current.state === 'Ongoing') return { ...abortAndFence(context, current), ...CONCURRENT_TRANSACTIONS };
   if (isNew || sender.producerEpoch === current.producerEpoch) {
     if (current.producerEpoch >= LAST_CLIENT_EPOCH) return startWithNewId();
     return start(current.producerId, current.producerEpoch + 1);
@@ -86,35 +86,35 @@ export function initProducer(situation: Situation, sender: TransactionProducer, 
   return sender.producerEpoch === lastEpoch ? start(current.producerId, current.producerEpoch) : FENCED;
 }
 
-function hasUsedUpPreviousId(current: Transaction, sender: TransactionProducer): boolean {
+function isRetryOnEpochOverflow(current: Transaction, sender: TransactionProducer): boolean {
   const { previousProducerId, producerEpoch } = current;
   return sender.producerId === previousProducerId && sender.producerEpoch >= LAST_CLIENT_EPOCH && producerEpoch === 0;
 }
 
 /** Checks that the sender is the current producer, and that its previous transaction is complete. */
-export function checkProducer({ current }: Situation, sender: TransactionProducer): Transition {
+export function checkProducer({ current }: TransitionContext, sender: TransactionProducer): Transition {
   if (current?.producerId !== sender.producerId) return UNKNOWN_PRODUCER;
   if (current.producerEpoch !== sender.producerEpoch) return FENCED;
-  return isPrepared(current) ? STILL_ENDING : UNCHANGED;
+  return isPrepared(current) ? CONCURRENT_TRANSACTIONS : UNCHANGED;
 }
 
 /** Adds partitions to the open transaction, or opens one with them. */
 export function addPartitions(
-  situation: Situation,
+  context: TransitionContext,
   sender: TransactionProducer,
   addedTopics: readonly TopicPartitions[],
   transactionVersion: number,
 ): Transition {
-  const { current, nowMs } = situation;
+  const { current, nowMs } = context;
   // This check comes first, because the sender may already use the producer id that follows.
-  if (current !== undefined && isPrepared(current)) return STILL_ENDING;
-  const checked = checkProducer(situation, sender);
+  if (current !== undefined && isPrepared(current)) return CONCURRENT_TRANSACTIONS;
+  const checked = checkProducer(context, sender);
   if (current === undefined || checked.error !== undefined) return checked;
   const topics = new PartitionSet([...current.topics, ...addedTopics]).toTopics();
   const isOpen = current.state === 'Ongoing';
   if (isOpen && countPartitions(topics) === countPartitions(current.topics)) return UNCHANGED;
   const startTimeMs = isOpen ? current.startTimeMs : nowMs;
-  return { next: changed(current, nowMs, { state: 'Ongoing', topics, startTimeMs, transactionVersion }) };
+  return { next: withChanges(current, nowMs, { state: 'Ongoing', topics, startTimeMs, transactionVersion }) };
 }
 
 function countPartitions(topics: readonly TopicPartitions[]): number {
@@ -124,44 +124,48 @@ function countPartitions(topics: readonly TopicPartitions[]): number {
 /**
  * EndTxn before KIP-890. The epoch is unchanged, so the same result without an ongoing transaction counts as a retry.
  */
-export function endInSameEpoch(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
-  const { current, nowMs } = situation;
-  const checked = checkProducer(situation, sender);
+export function endInSameEpoch(context: TransitionContext, sender: TransactionProducer, isCommit: boolean): Transition {
+  const { current, nowMs } = context;
+  const checked = checkProducer(context, sender);
   if (current === undefined || checked.error !== undefined) return checked;
-  if (current.state !== 'Ongoing') return repeatedEnd(current, isCommit);
+  if (current.state !== 'Ongoing') return handleEndTxnRetry(current, isCommit);
   const state = isCommit ? 'PrepareCommit' : 'PrepareAbort';
-  return { next: changed(current, nowMs, { state, transactionVersion: 0 }) };
+  return { next: withChanges(current, nowMs, { state, transactionVersion: 0 }) };
 }
 
 /** EndTxn of KIP-890. Every commit or abort bumps the epoch, so a retry has the previous one. */
-export function endWithEpochBump(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
-  const { current } = situation;
+export function endWithEpochBump(
+  context: TransitionContext,
+  sender: TransactionProducer,
+  isCommit: boolean,
+): Transition {
+  const { current } = context;
   if (current === undefined) return UNKNOWN_PRODUCER;
-  if (isPrepared(current)) return STILL_ENDING;
+  if (isPrepared(current)) return CONCURRENT_TRANSACTIONS;
   const hasPreviousEpoch =
     sender.producerId === current.producerId && sender.producerEpoch + 1 === current.producerEpoch;
-  if (hasPreviousEpoch || hasUsedUpPreviousId(current, sender)) {
-    return current.state === 'Ongoing' || current.state === 'Empty' ? FENCED : repeatedEnd(current, isCommit);
+  if (hasPreviousEpoch || isRetryOnEpochOverflow(current, sender)) {
+    return current.state === 'Ongoing' || current.state === 'Empty' ? FENCED : handleEndTxnRetry(current, isCommit);
   }
-  const checked = checkProducer(situation, sender);
+  const checked = checkProducer(context, sender);
   if (checked.error !== undefined) return checked;
   // An abort needs no open transaction: the client cannot know whether one of its failed writes has opened one.
   if (isCommit && current.state !== 'Ongoing') return INVALID_STATE;
-  return prepareWithEpochBump(situation, current, isCommit);
+  return prepareWithEpochBump(context, current, isCommit);
 }
 
-function repeatedEnd({ state }: Transaction, isCommit: boolean): Transition {
+function handleEndTxnRetry({ state }: Transaction, isCommit: boolean): Transition {
   return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort') ? UNCHANGED : INVALID_STATE;
 }
 
 function prepareWithEpochBump(
-  { nowMs, newProducerId }: Situation,
+  { nowMs, newProducerId }: TransitionContext,
   current: Transaction,
   isCommit: boolean,
 ): Transition {
   const nextProducerId = current.producerEpoch >= LAST_CLIENT_EPOCH ? newProducerId : NO_PRODUCER_ID;
   if (nextProducerId === undefined) return NEEDS_PRODUCER_ID;
-  const next = changed(current, nowMs, {
+  const next = withChanges(current, nowMs, {
     state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
     producerEpoch: fencingEpoch(current),
     nextProducerId,
@@ -176,10 +180,10 @@ function fencingEpoch({ producerEpoch }: Transaction): number {
 }
 
 /** A coordinator-initiated abort. The markers have a bumped epoch, which fences the producer. */
-export function abortAndFence(situation: Situation, current: Transaction): Transition {
-  if (situation.featureLevel >= FIRST_LEVEL_WITH_EPOCH_BUMP) return prepareWithEpochBump(situation, current, false);
+export function abortAndFence(context: TransitionContext, current: Transaction): Transition {
+  if (context.featureLevel >= FIRST_LEVEL_WITH_EPOCH_BUMP) return prepareWithEpochBump(context, current, false);
   const producerEpoch = fencingEpoch(current);
-  const next = changed(current, situation.nowMs, { state: 'PrepareAbort', producerEpoch, transactionVersion: 0 });
+  const next = withChanges(current, context.nowMs, { state: 'PrepareAbort', producerEpoch, transactionVersion: 0 });
   return { next, lastEpoch: NO_PRODUCER_EPOCH };
 }
 
@@ -191,8 +195,8 @@ export function nextProducer({ producerId, producerEpoch, nextProducerId }: Tran
 }
 
 /** The state after all markers of a prepared transaction are replicated. */
-export function completed(prepared: Transaction, nowMs: number): Transaction {
+export function completeTransaction(prepared: Transaction, nowMs: number): Transaction {
   const { producerId, producerEpoch } = nextProducer(prepared);
   const state = prepared.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
-  return changed(prepared, nowMs, { state, producerId, producerEpoch, nextProducerId: NO_PRODUCER_ID, topics: [] });
+  return withChanges(prepared, nowMs, { state, producerId, producerEpoch, nextProducerId: NO_PRODUCER_ID, topics: [] });
 }

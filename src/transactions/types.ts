@@ -23,7 +23,7 @@ export interface Marker extends EndTransactionMarker {
 }
 
 /** Reports that a marker is replicated in a partition (error code 0), or why it may not be. */
-export type MarkerReport = (topic: string, partition: number, errorCode: number) => void;
+export type MarkerCallback = (topic: string, partition: number, errorCode: number) => void;
 
 /** The error code for each partition of a request. */
 export type PartitionErrors = (topic: string, partition: number) => number;
@@ -43,7 +43,7 @@ export interface TransactionCoordinatorOptions {
   partitionExists(topic: string, partition: number): boolean;
   nextProducerId(reply: Callback<number>): void;
   /** Tries once to write a marker to each partition. Calls `report` once for each of them, now or later. */
-  sendMarkers(marker: Marker, topics: readonly TopicPartitions[], report: MarkerReport): void;
+  sendMarkers(marker: Marker, topics: readonly TopicPartitions[], report: MarkerCallback): void;
   /** Called when a transaction was aborted because it timed out. */
   onTimeout?(transactionalId: string, timeoutMs: number): void;
 }

@@ -1,14 +1,14 @@
-/** Goal: `pollUntil` and `within` end at their time limit, and leave no timer behind. */
+/** Goal: `pollUntil` and `withTimeout` end at their time limit, and leave no timer behind. */
 import { expect, test } from 'vitest';
-import { type Polling, pollUntil, within } from '../../src/base/waiting/deadline.ts';
+import { type PollOptions, pollUntil, withTimeout } from '../../src/base/waiting/deadline.ts';
 import { ManualClock } from '../support/clock.ts';
 
-function polling(timeoutMs: number, pauseMs: Polling['pauseMs']) {
+function polling(timeoutMs: number, pauseMs: PollOptions['pauseMs']) {
   const clock = new ManualClock();
   return { clock, timeoutMs, pauseMs, sleep: async (delayMs: number) => clock.advance(delayMs) };
 }
 
-async function looksOf(timeoutMs: number, pauseMs: Polling['pauseMs']): Promise<number[]> {
+async function looksOf(timeoutMs: number, pauseMs: PollOptions['pauseMs']): Promise<number[]> {
   const left: number[] = [];
   expect(await pollUntil(polling(timeoutMs, pauseMs), (leftMs) => void left.push(leftMs))).toBeUndefined();
   return left;
@@ -44,10 +44,14 @@ test('a failure of a look or of a pause ends the wait', async () => {
 
 test('within gives the result, the failure or nothing', async () => {
   const clock = new ManualClock();
-  expect(await within(clock, 100, Promise.resolve(1))).toBe(1);
-  await expect(within(clock, 100, Promise.reject(new Error('early')))).rejects.toThrow('early');
+  expect(await withTimeout(clock, 100, Promise.resolve(1))).toBe(1);
+  await expect(withTimeout(clock, 100, Promise.reject(new Error('early')))).rejects.toThrow('early');
   expect(clock.timerCount).toBe(0);
-  const late = within(clock, 100, new Promise((_, reject) => clock.schedule(200, () => reject(new Error('late')))));
+  const late = withTimeout(
+    clock,
+    100,
+    new Promise((_, reject) => clock.schedule(200, () => reject(new Error('late')))),
+  );
   clock.advance(200);
   expect(await late).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { decodeText, readTextFile, TextStreamDecoder, withoutMark } from '../../src/base/text/decode.ts';
+import { decodeText, readTextFile, stripBom, TextStreamDecoder } from '../../src/base/text/decode.ts';
 
 const TEXT = 'name=café 🦦\r\nnext=line\n';
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
@@ -58,7 +58,7 @@ describe('decoding', () => {
 
   it('removes the marks of files that were joined, and no other', () => {
     expect(decodeText(Buffer.from('\uFEFFa\n\uFEFFb\uFEFFc'))).toBe('a\nb\uFEFFc');
-    expect(withoutMark(Buffer.from('\uFEFFb')).toString()).toBe('b');
+    expect(stripBom(Buffer.from('\uFEFFb')).toString()).toBe('b');
   });
 
   it('names the cause and the line', () => {

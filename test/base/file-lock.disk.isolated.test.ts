@@ -2,16 +2,16 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lockFile } from '../../src/base/system/files/file-lock.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 
 test('under Deno the native module is not loaded, because it ends the process there', () => {
   Object.defineProperty(process.versions, 'deno', { value: '2.9.0', configurable: true });
   onTestFinished(() => void Reflect.deleteProperty(process.versions, 'deno'));
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   const path = join(folder, '.lock');
   const taken = lockFile(path);
   onTestFinished(() => taken.release());
-  expect(taken.weakness).toBe('Deno cannot load the module for file locks');
+  expect(taken.unenforcedReason).toBe('Deno cannot load the module for file locks');
   expect(() => lockFile(path)).toThrowError(`in use by process ${process.pid}`);
 });

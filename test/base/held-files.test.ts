@@ -4,12 +4,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { HeldFiles } from '../../src/base/system/files/held-files.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { BusyFileRetrier } from '../../src/base/system/files/held-files.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 
 function scanner() {
   const time = { nowMs: 0 };
-  const files = new HeldFiles(
+  const files = new BusyFileRetrier(
     () => time.nowMs,
     (pauseMs) => {
       time.nowMs += pauseMs;
@@ -17,7 +17,7 @@ function scanner() {
   );
   const change = (code: string, heldMs: number): void => {
     const untilMs = time.nowMs + heldMs;
-    files.outwait(() => {
+    files.retry(() => {
       if (time.nowMs < untilMs) throw Object.assign(new Error(code), { code });
     });
   };
@@ -31,11 +31,11 @@ test.each(['EPERM', 'EBUSY'])('%s is tried again until the file is free', (code)
 });
 
 test('the disk tries each kind of rename and removal again', () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   onTestFinished(() => {
     vi.restoreAllMocks();
     syncBuiltinESMExports();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
   const [from, to] = [join(folder, 'from'), join(folder, 'to')];
   const changes = [

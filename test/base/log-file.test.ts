@@ -2,11 +2,11 @@
 import { appendFileSync, closeSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { LogReader, limitLog, MAX_LOG_BYTES, openLog } from '../../src/base/system/files/log-file.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { LogReader, MAX_LOG_BYTES, openLog, rotateLogIfFull } from '../../src/base/system/files/log-file.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 test('a start cuts the large log of an earlier release', () => {
   const path = join(folder, 'large.log');
@@ -25,7 +25,7 @@ test('a reader loses no line and no character when the log is emptied', () => {
   appendFileSync(path, bytes.subarray(0, -2));
   expect(reader.read()).toEqual(['first line']);
   appendFileSync(path, bytes.subarray(-2));
-  limitLog(path, 10);
+  rotateLogIfFull(path, 10);
   appendFileSync(path, 'third\n');
   expect([reader.read(), reader.read()]).toEqual([['second é', 'third'], []]);
   expect(new LogReader(path).read(2)).toEqual(['second é', 'third']);

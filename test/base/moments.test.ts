@@ -1,6 +1,6 @@
 /** Goal: times are accepted as people type them, and unclear ones are refused instead of guessed. */
 import { expect, test } from 'vitest';
-import { parseMoment, readMoment } from '../../src/base/text/moments.ts';
+import { parseTimestampInput, parseTimestampMs } from '../../src/base/text/moments.ts';
 
 const nowMs = new Date('2026-12-18T12:00:00').getTime();
 
@@ -28,7 +28,7 @@ test.each([
   ['2024-02-29', '2024-02-29T00:00:00'],
   ['1797000000000', '2026-12-11T14:40:00Z'],
 ])('%s is understood', (text, moment) => {
-  expect(parseMoment(text, nowMs)).toBe(new Date(moment).getTime());
+  expect(parseTimestampMs(text, nowMs)).toBe(new Date(moment).getTime());
 });
 
 test.each([
@@ -54,20 +54,20 @@ test.each([
   '20261217060000',
   '1797000000',
 ])('%j is refused', (text) => {
-  expect(parseMoment(text, nowMs)).toBeUndefined();
+  expect(parseTimestampMs(text, nowMs)).toBeUndefined();
 });
 
 test('a time without a zone is local or UTC, and the answer names the zone', () => {
-  expect(readMoment('2025-01-01T00:00:00.000', nowMs, 'utc')).toEqual({
+  expect(parseTimestampInput('2025-01-01T00:00:00.000', nowMs, 'utc')).toEqual({
     timeMs: Date.UTC(2025, 0, 1),
-    understood: '2025-01-01 00:00:00 UTC',
+    displayText: '2025-01-01 00:00:00 UTC',
   });
-  expect(parseMoment('2025-01-01T00:00+09:00', nowMs, 'utc')).toBe(Date.UTC(2024, 11, 31, 15));
-  const local = readMoment('2025-01-01T06:00:00.250', nowMs);
-  expect(local?.understood).toMatch(/^2025-01-01 06:00:00.250 (?:UTC|[+-]\d\d:\d\d)$/);
-  expect(parseMoment(local?.understood ?? '', nowMs, 'utc')).toBe(local?.timeMs);
+  expect(parseTimestampMs('2025-01-01T00:00+09:00', nowMs, 'utc')).toBe(Date.UTC(2024, 11, 31, 15));
+  const local = parseTimestampInput('2025-01-01T06:00:00.250', nowMs);
+  expect(local?.displayText).toMatch(/^2025-01-01 06:00:00.250 (?:UTC|[+-]\d\d:\d\d)$/);
+  expect(parseTimestampMs(local?.displayText ?? '', nowMs, 'utc')).toBe(local?.timeMs);
 });
 
 test('a number that looks like another unit keeps its meaning, with a warning', () => {
-  expect(readMoment('1797000000000000', nowMs)?.warning).toContain('looks like microseconds');
+  expect(parseTimestampInput('1797000000000000', nowMs)?.warning).toContain('looks like microseconds');
 });

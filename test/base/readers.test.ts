@@ -7,7 +7,7 @@ import { jsonMembers } from '../../src/base/text/json-members.ts';
 import { JsonReader } from '../../src/base/text/json-reader.ts';
 import { AS_WRITTEN, printJson, readJson } from '../../src/base/text/json-values.ts';
 import { yamlTrees } from '../../src/base/text/yaml-reader.ts';
-import { atOnce } from '../../src/base/waiting/steps.ts';
+import { runStepsSync } from '../../src/base/waiting/steps.ts';
 import { seedOf } from '../support/seeds.ts';
 
 test('JSON keeps its digits and its order, and has comments only on request', () => {
@@ -36,7 +36,7 @@ test.each([
   ['!!merge <<', ['a', 'b']],
   ['"<<"', ['<<', 'b']],
 ])('a map of YAML with the key %s has the members %j', (key, names) => {
-  const [tree] = atOnce(yamlTrees(`${key}: { a: 1 }\nb: 2`, 'f'));
+  const [tree] = runStepsSync(yamlTrees(`${key}: { a: 1 }\nb: 2`, 'f'));
   expect(tree?.kind === 'map' && [...tree.members.keys()]).toEqual(names);
 });
 
@@ -63,7 +63,7 @@ list:
 `;
   const read = (text: string, pieceLength: number): string => {
     try {
-      const trees = atOnce(yamlTrees(text, 'f', undefined, pieceLength));
+      const trees = runStepsSync(yamlTrees(text, 'f', undefined, pieceLength));
       // A value that is left out has no place of its own.
       const plain = (value: { text?: string }) => (value?.text === '' ? { ...value, line: 0 } : value);
       return JSON.stringify(trees, (_, value) => (value instanceof Map ? [...value] : plain(value)));

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { RecentValues, STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
 
 interface Counter {
-  notedStep: number;
+  sampledStep: number;
   sum: number;
 }
 
@@ -22,14 +22,14 @@ function counters(maxNotes?: number) {
   };
 }
 
-const newCounter = (): Counter => ({ notedStep: 0, sum: 0 });
+const newCounter = (): Counter => ({ sampledStep: 0, sum: 0 });
 
 test('an object takes one note for each step in which it changes', () => {
   const { values, add, pastOf } = counters();
   const [busy, resting] = [newCounter(), newCounter()];
   add(resting, 0, 9);
   for (const step of [2, 2, 2, 5]) add(busy, step, 10);
-  expect(values.noteCount).toBe(3);
+  expect(values.sampleCount).toBe(3);
   expect(pastOf(busy, 1, 9)).toEqual([0, 0, 30, 30, 30]);
   expect(pastOf(busy, 1, 3)).toEqual([0, 0, 30]);
   expect(pastOf(resting, 1, 9)).toBeUndefined();
@@ -50,7 +50,7 @@ test('notes go after 15 minutes', () => {
   const { values, add } = counters();
   const counter = newCounter();
   for (let step = 0; step < 3 * STEP_COUNT; step++) add(counter, step, 1);
-  expect(values.noteCount).toBe(STEP_COUNT + 1);
+  expect(values.sampleCount).toBe(STEP_COUNT + 1);
 });
 
 test('5,000 busy objects stay within the limit, and keep 15 minutes in longer steps', () => {
@@ -59,7 +59,7 @@ test('5,000 busy objects stay within the limit, and keep 15 minutes in longer st
   const all = [counter, ...Array.from({ length: 4999 }, newCounter)];
   const last = 2 * STEP_COUNT;
   for (let step = 0; step <= last; step++) for (const each of all) add(each, step, 10);
-  expect(values.noteCount).toBeLessThanOrEqual(200_000);
+  expect(values.sampleCount).toBeLessThanOrEqual(200_000);
   expect(values.firstKnownStep).toBeLessThanOrEqual(FIRST + STEP_COUNT);
   const sums = Array.from({ length: STEP_COUNT + 1 }, (_, i) => (STEP_COUNT + i) * 10);
   expect(pastOf(counter, STEP_COUNT, last)).toEqual(sums);
@@ -71,7 +71,7 @@ test('objects that come and go stay within the limit, and the forgotten time is 
   for (let step = 0; step < 100; step++) {
     add(steady, step, 1);
     for (let i = 0; i < 100; i++) add(newCounter(), step, 1);
-    expect(values.noteCount).toBeLessThanOrEqual(1000);
+    expect(values.sampleCount).toBeLessThanOrEqual(1000);
   }
   const known = values.firstKnownStep - FIRST;
   expect(known).toBeGreaterThan(80);

@@ -7,21 +7,21 @@ import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import {
   DATA_DIR_FILES,
   isPartitionDirectory,
-  leftAlone,
+  remainingFilesMessage,
   removeDataDir,
   removeOwnFiles,
 } from '../../src/base/system/files/safe-removal.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { withSlashes } from '../support/system.ts';
 
 let root: string;
 let folder: string;
 beforeEach(() => {
-  root = temporaryFolder();
+  root = createTempDir();
   folder = join(root, 'data');
 });
-afterEach(() => removeFolder(root));
+afterEach(() => removeTempDir(root));
 
 function write(...names: string[]): void {
   for (const name of names) {
@@ -82,7 +82,7 @@ describe('a data dir', () => {
     ]);
     for (const name of others) expect(existsSync(join(folder, name)), name).toBe(true);
     expect(readdirSync(folder)).toHaveLength(6);
-    expect(leftAlone(folder, kept)).toBe(
+    expect(remainingFilesMessage(folder, kept)).toBe(
       `${folder} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
         'replication-offset-checkpoint.d, src and 1 more',
     );

@@ -1,20 +1,20 @@
 /** Goal: sizes, durations and counts are printed and read in one way, in each of their styles. */
 
 import { expect, test } from 'vitest';
-import { count, counted, plural } from '../../src/base/text/counts.ts';
+import { formatCount, plural, pluralize } from '../../src/base/text/counts.ts';
 import { durationText, parseDuration, parseIsoDuration } from '../../src/base/text/durations.ts';
-import { parseMoment } from '../../src/base/text/moments.ts';
-import { configProblem, configRemarks } from '../../src/base/text/plain-value.ts';
+import { parseTimestampMs } from '../../src/base/text/moments.ts';
+import { explainConfigValue, validateConfigValue } from '../../src/base/text/plain-value.ts';
 import { parseSize, sizeText } from '../../src/base/text/sizes.ts';
-import { duration as durationOption } from '../../src/tools/framework/options/duration.ts';
+import { durationParser as durationOption } from '../../src/tools/framework/options/duration.ts';
 import { TestIo } from '../support/tool-io.ts';
 
 const duration = durationOption(new TestIo(), 'seconds');
 
 test('counts have commas, and their nouns fit', () => {
-  expect([0, 999, 1000, -1234, 1_234_567.89].map(count)).toEqual(['0', '999', '1,000', '-1,234', '1,234,567.9']);
-  expect([0, 1, 2000].map((value) => counted(value, 'record'))).toEqual(['0 records', '1 record', '2,000 records']);
-  expect(counted(2000, 'record', String)).toBe('2000 records');
+  expect([0, 999, 1000, -1234, 1_234_567.89].map(formatCount)).toEqual(['0', '999', '1,000', '-1,234', '1,234,567.9']);
+  expect([0, 1, 2000].map((value) => pluralize(value, 'record'))).toEqual(['0 records', '1 record', '2,000 records']);
+  expect(pluralize(2000, 'record', String)).toBe('2000 records');
   expect([1, 2].map((value) => plural(value, 'is', 'are'))).toEqual(['is', 'are']);
 });
 
@@ -48,7 +48,11 @@ test.each([
   ['90min', 5_400_000],
   ['2w', 1_209_600_000],
 ])('%s is a duration for an option and for a moment', (text, durationMs) => {
-  expect([parseDuration(text), duration(text), parseMoment(text, 0)]).toEqual([durationMs, durationMs, -durationMs]);
+  expect([parseDuration(text), duration(text), parseTimestampMs(text, 0)]).toEqual([
+    durationMs,
+    durationMs,
+    -durationMs,
+  ]);
 });
 
 test('a duration may have blanks and words, and an option takes a plain number for seconds', () => {
@@ -92,7 +96,7 @@ test.each([
   ['segment.bytes', '1Gb', '1 GB', 'bytes, not bits'],
   ['segment.bytes', '1048588', '1,048,588 bytes', undefined],
   ['cleanup.policy', '6M', undefined, undefined],
-])('%s=%s is understood as %s', (name, text, understood, warning) => {
-  expect(configRemarks(name, text)).toEqual({ understood, warning: warning && expect.stringContaining(warning) });
-  expect(configProblem(name, text)).toBeUndefined();
+])('%s=%s is understood as %s', (name, text, displayText, warning) => {
+  expect(explainConfigValue(name, text)).toEqual({ displayText, warning: warning && expect.stringContaining(warning) });
+  expect(validateConfigValue(name, text)).toBeUndefined();
 });

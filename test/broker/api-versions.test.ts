@@ -39,7 +39,7 @@ function header(apiKey: number, apiVersion: number, isFlexible = false): Buffer 
   writer.int32(7);
   writer.nullableString('test');
   if (isFlexible) writer.uvarint(0);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 describe('ApiVersions', () => {
@@ -70,7 +70,7 @@ describe('ApiVersions', () => {
     writer.int16(ErrorCode.UNSUPPORTED_VERSION);
     writer.int32(1);
     for (const value of [18, 0, 5]) writer.int16(value);
-    expect(received.toString('hex')).toBe(writer.finishWhole().toString('hex'));
+    expect(received.toString('hex')).toBe(writer.toBuffer().toString('hex'));
   });
 
   test.each([

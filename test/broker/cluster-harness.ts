@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
 import type { BrokerEnvironment } from '../../src/broker/config/environment.ts';
-import { ownTimeClock } from '../support/own-time.ts';
-import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { loadTolerantClock } from '../support/own-time.ts';
+import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 
@@ -36,7 +36,7 @@ export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
 }
 
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
-export function clusters(clock = ownTimeClock()) {
+export function clusters(clock = loadTolerantClock()) {
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
   const folders: string[] = [];
@@ -47,7 +47,7 @@ export function clusters(clock = ownTimeClock()) {
     opened.clear();
     await Promise.all(nodes.filter(({ node }) => node.roles.has('broker')).map((node) => node.close()));
     await Promise.all(nodes.map((node) => node.close()));
-    for (const folder of folders.splice(0)) removeFolder(folder);
+    for (const folder of folders.splice(0)) removeTempDir(folder);
   });
 
   /**
@@ -55,7 +55,7 @@ export function clusters(clock = ownTimeClock()) {
    * @param isStatic true when controller.quorum.voters names the controllers (kraft.version 0)
    */
   const plan = async (nodes: readonly TestNode[], isStatic = false) => {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     folders.push(folder);
     const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
     // A stopped node stays in the metadata. With port 0, a broker of another test could get its port, and answer in its place.

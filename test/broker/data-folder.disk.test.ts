@@ -9,7 +9,7 @@ import { describe, expect, test } from 'vitest';
 import { type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { produceBatch, readAll } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import { clusters, settle, THREE_COMBINED } from './cluster-harness.ts';
@@ -20,7 +20,7 @@ const { plan, connect: connectTo } = clusters();
 
 describe('a log whose partition.metadata is damaged', () => {
   test('is kept but not served by a single broker, and served again when the file is restored', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTempDir();
     const file = join(dataDir, 't-0', 'partition.metadata');
     try {
       const first = await start({ dataDir, topics: ['t', 'other'] });
@@ -48,7 +48,7 @@ describe('a log whose partition.metadata is damaged', () => {
       expect(await readAll(await connect(restored), 't', 0)).toEqual(['a']);
       await restored.close();
     } finally {
-      removeFolder(dataDir);
+      removeTempDir(dataDir);
     }
   });
 
@@ -90,8 +90,8 @@ describe('the metadata log of the only controller', () => {
   ])(
     'with %s loses nothing after a clean stop; without the last snapshot the broker does not start',
     async (_what, damage) => {
-      const dataDir = temporaryFolder();
-      const copy = temporaryFolder();
+      const dataDir = createTempDir();
+      const copy = createTempDir();
       const folder = join(dataDir, '__cluster_metadata-0');
       const path = join(folder, '00000000000000000000.log');
       try {
@@ -115,8 +115,8 @@ describe('the metadata log of the only controller', () => {
         expect(await readAll(await connect(restored), 't', 0)).toEqual(['a']);
         await restored.close();
       } finally {
-        removeFolder(dataDir);
-        removeFolder(copy);
+        removeTempDir(dataDir);
+        removeTempDir(copy);
       }
     },
   );

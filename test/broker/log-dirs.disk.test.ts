@@ -12,16 +12,16 @@ import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/proto
 import { tool as reassignPartitions } from '../../src/tools/kafka/reassign-partitions/command.ts';
 import { contentsOf } from '../log/harness.ts';
 import { failingDisk } from '../support/failing-disk.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
-import { answer } from '../support/side-by-side.ts';
+import { sendRawRequest } from '../support/side-by-side.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { clusters, type TestNode } from './cluster-harness.ts';
 
 const { plan, connect } = clusters();
-const root = temporaryFolder();
-afterAll(() => removeFolder(root));
+const root = createTempDir();
+afterAll(() => removeTempDir(root));
 
 const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second';
 const RECORDS = ['a', 'b'].map((letter) => letter.repeat(1000));
@@ -37,7 +37,7 @@ function lone(properties: Record<string, string>): TestNode {
 }
 
 const createTopic = (broker: BrokerServer, name: string, numPartitions = 1) =>
-  answer(broker.bootstrapServers, [
+  sendRawRequest(broker.bootstrapServers, [
     19,
     7,
     { topics: [{ name, numPartitions, replicationFactor: 1 }], timeoutMs: 30_000 },
@@ -45,14 +45,14 @@ const createTopic = (broker: BrokerServer, name: string, numPartitions = 1) =>
 
 async function expectMove(broker: BrokerServer, path: string, errorCode = 0): Promise<void> {
   const dirs = [{ path, topics: [{ name: 't', partitions: [0] }] }];
-  expect(await answer(broker.bootstrapServers, [34, 2, { dirs }])).toMatchObject({
+  expect(await sendRawRequest(broker.bootstrapServers, [34, 2, { dirs }])).toMatchObject({
     results: [{ partitions: [{ errorCode }] }],
   });
 }
 
 async function setConfig(broker: BrokerServer, name: string, value: string): Promise<void> {
   const resources = [{ resourceType: 4, resourceName: '1', configs: [{ name, value }] }];
-  await answer(broker.bootstrapServers, [44, 1, { resources }]);
+  await sendRawRequest(broker.bootstrapServers, [44, 1, { resources }]);
   await until(`${name} is set`, () => broker.config.allProperties().get(name) === value);
 }
 
@@ -137,7 +137,7 @@ test('a leader and its follower move while a producer waits for both', async () 
   );
   const nodes = await Promise.all([start(1), start(2)]);
   const topic = { name: 't', numPartitions: -1, replicationFactor: -1, assignments: [{ brokerIds: [1, 2] }] };
-  await answer(nodes[0].bootstrapServers, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
+  await sendRawRequest(nodes[0].bootstrapServers, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
   await until('both have the replica', () => nodes.every(({ internals }) => internals.replicaManager.get('t', 0)));
   const connection = await connect(nodes[0]);
   const written: string[] = [];
@@ -181,7 +181,7 @@ test('a cordoned dir gets no replicas, and a broker with only such dirs gets non
   await createTopic(broker, 't', 2);
   await until('both logs are in the other dir', () => ['t-0', 't-1'].every((name) => existsSync(join(second, name))));
   await expectMove(broker, first, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
-  expect(await answer(broker.bootstrapServers, [35, 5, {}])).toMatchObject({
+  expect(await sendRawRequest(broker.bootstrapServers, [35, 5, {}])).toMatchObject({
     results: [{ isCordoned: true }, { isCordoned: false }],
   });
   await setConfig(broker, 'cordoned.log.dirs', '*');
@@ -245,7 +245,7 @@ test('a broker stops when it cannot report a failed dir within log.dir.failure.t
   await createTopic(broker, 't');
   await untilAssigned(broker, second);
   const connection = await connect(broker);
-  broker.cutOffFrom([2]);
+  broker.isolateFrom([2]);
   disk.fail('EIO');
   await expect(produceBatch(connection, 't', 0, ['lost'])).rejects.toThrow();
   await until('the broker stops', () => errors.length > 0);

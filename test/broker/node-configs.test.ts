@@ -5,7 +5,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { attributes, CODEC_MASK } from '../../src/records/record-batch.ts';
 import { tool as configs } from '../../src/tools/kafka/configs/command.ts';
 import { tool as features } from '../../src/tools/kafka/features/command.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { clusters, type TestNode, THREE_COMBINED } from './cluster-harness.ts';
@@ -35,7 +35,7 @@ test('a topic that a broker creates by itself has the defaults of the controller
   const replicaCounts = [];
   for (const { bootstrapServers, internals, node } of nodes.slice(0, 2)) {
     const name = `of-${node.nodeId}`;
-    await answer(bootstrapServers, [3, 12, { topics: [{ name }] }]);
+    await sendRawRequest(bootstrapServers, [3, 12, { topics: [{ name }] }]);
     const { partitions } = await until('the topic exists', () => internals.loader.image.topic(name));
     replicaCounts.push(partitions.map(({ replicas }) => replicas.length));
   }
@@ -73,12 +73,12 @@ test('the level of a logger decides which lines its part writes', async () => {
   const linesAfter = async (name: string, ...change: string[]): Promise<string[]> => {
     await runCaptured(configs, ['--bootstrap-server', address, '--broker-logger', '1', '--alter', ...change]);
     lines.length = 0;
-    await untilAnswered(address, [3, 12, { topics: [{ name }] }]);
-    await answer(address, [18, 0, {}]);
+    await sendUntilSuccess(address, [3, 12, { topics: [{ name }] }]);
+    await sendRawRequest(address, [18, 0, {}]);
     return lines.flatMap((line) => /^topic \w is created|^client/.exec(line)?.[0] ?? []);
   };
   const resources = [{ resourceType: 8, resourceName: '1', configs: [{ name: 'root', value: 'DEBUG' }] }];
-  await answer(address, [44, 1, { resources, validateOnly: true }]);
+  await sendRawRequest(address, [44, 1, { resources, validateOnly: true }]);
   expect(await linesAfter('a', '--add-config', 'state.change.logger=INFO')).toEqual(['topic a is created']);
   expect(await linesAfter('b', '--add-config', 'kafka=DEBUG')).toEqual(['topic b is created', 'client']);
   expect(await linesAfter('c', '--delete-config', 'kafka,state.change.logger')).toEqual([]);
@@ -94,7 +94,7 @@ test('a quota needs an address or a name that has one', async () => {
     entity: [{ entityType: 'ip', entityName }],
     ops: [{ key: 'connection_creation_rate', value: 5 }],
   }));
-  expect(await answer(address, [49, 1, { entries }])).toMatchObject({
+  expect(await sendRawRequest(address, [49, 1, { entries }])).toMatchObject({
     entries: [0, 0, 42, 42].map((errorCode) => ({ errorCode })),
   });
 });
@@ -104,7 +104,11 @@ test('DescribeConfigs has documentation when it is requested, and says when a co
   const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: ['num.io.threads'] }];
   const text = 'The number of threads that handle requests. It has no effect in ottla: one thread does all the work.';
   for (const documentation of [text, null]) {
-    const response = await answer(address, [32, 4, { resources, includeDocumentation: documentation !== null }]);
+    const response = await sendRawRequest(address, [
+      32,
+      4,
+      { resources, includeDocumentation: documentation !== null },
+    ]);
     expect(response).toMatchObject({ results: [{ configs: [{ documentation }] }] });
   }
 });
@@ -133,16 +137,16 @@ test('offsets.topic.compression.codec compresses offsets, and they are there aft
   const { start, broker, address } = await lone({
     properties: { 'offsets.topic.compression.codec': '1', 'offsets.topic.num.partitions': '1' },
   });
-  await untilAnswered(address, [3, 12, { topics: [{ name: 't' }] }]);
-  await untilAnswered(address, [10, 3, { key: 'g' }]);
+  await sendUntilSuccess(address, [3, 12, { topics: [{ name: 't' }] }]);
+  await sendUntilSuccess(address, [10, 3, { key: 'g' }]);
   const topics = [{ name: 't', partitions: [{ committedOffset: 7 }] }];
-  await untilAnswered(address, [8, 8, { groupId: 'g', topics }]);
+  await sendUntilSuccess(address, [8, 8, { groupId: 'g', topics }]);
   const chunks = broker.internals.logManager.get('__consumer_offsets', 0)?.readAcrossDamage(0, 1000).chunks ?? [];
   expect(attributes(Buffer.concat(chunks), 0) & CODEC_MASK).toBe(1);
   await broker.close();
   const { bootstrapServers } = await start(1);
-  await untilAnswered(bootstrapServers, [9, 7, { groupId: 'g', topics: null }]);
-  expect(await answer(bootstrapServers, [9, 7, { groupId: 'g', topics: null }])).toMatchObject({ topics });
+  await sendUntilSuccess(bootstrapServers, [9, 7, { groupId: 'g', topics: null }]);
+  expect(await sendRawRequest(bootstrapServers, [9, 7, { groupId: 'g', topics: null }])).toMatchObject({ topics });
 });
 
 test('a node without a quorum gives up after server.max.startup.time.ms', async () => {

@@ -13,7 +13,7 @@ import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/me
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
 import { batchOf } from '../support/batches.ts';
 import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import { clusters, settle, type TestNode, THREE_COMBINED } from './cluster-harness.ts';
@@ -21,7 +21,7 @@ import { clusters, settle, type TestNode, THREE_COMBINED } from './cluster-harne
 const { plan, connect } = clusters();
 const folders: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 const STORAGE_ERROR = 'produce failed with 56';
@@ -29,7 +29,7 @@ const HEARTBEATS = { 'broker.heartbeat.interval.ms': '100' };
 
 /** A node with two data dirs, of which the second one can fail. */
 function withTwoDirs(node: TestNode): { node: TestNode; first: string; second: string; disk: FailingDisk } {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   const [first, second] = [join(folder, 'first'), join(folder, 'second')];
   const disk = failingDisk(second);
@@ -125,7 +125,7 @@ describe('a broker with two data dirs', () => {
   });
 
   test('stops when the one with the metadata log fails, and says why', async () => {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     folders.push(folder);
     const first = join(folder, 'first');
     const disk = failingDisk(first);
@@ -182,7 +182,7 @@ test('other brokers lead the partitions of a failed data dir, and producers with
 });
 
 test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   const disk = failingDisk(join(folder, 'data-loss-checkpoint.tmp'));
   const errors: unknown[] = [];

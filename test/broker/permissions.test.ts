@@ -18,7 +18,7 @@ import { KnownValues, TOPICS } from '../fuzz/known-values.ts';
 import { Requester } from '../fuzz/requester.ts';
 import { connectTo, produceBatch } from '../support/raw-client.ts';
 import { seedOf } from '../support/seeds.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 import { clusters } from './cluster-harness.ts';
 
@@ -40,7 +40,9 @@ test('only the APIs that Kafka serves to everybody declare no permission', () =>
 });
 
 test('a handler cannot check a permission that it has not declared', () => {
-  expect(() => new Access(ALL_PERMISSIONS, {}).may('READ', 'TOPIC', 'orders')).toThrow('does not list READ on TOPIC');
+  expect(() => new Access(ALL_PERMISSIONS, {}).authorize('READ', 'TOPIC', 'orders')).toThrow(
+    'does not list READ on TOPIC',
+  );
 });
 
 test('a kind of group that is turned off is refused as such, also for a user without permissions', async () => {
@@ -48,7 +50,7 @@ test('a kind of group that is turned off is refused as such, also for a user wit
   const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties: config }]);
   const { bootstrapServers } = await start(1);
   for (const key of [68, 88]) {
-    const response = await answer(bootstrapServers, [key, 0, { groupId: 'g', memberId: 'm' }]);
+    const response = await sendRawRequest(bootstrapServers, [key, 0, { groupId: 'g', memberId: 'm' }]);
     expect(response).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
   }
 });
@@ -60,17 +62,17 @@ async function lockedBroker() {
   const broker = await start(1);
   const address = broker.bootstrapServers;
   const topics = [SECRET, ...TOPICS].map((name) => ({ name, numPartitions: 2, replicationFactor: 1 }));
-  await answer(address, [19, 7, { topics, timeoutMs: 30_000 }]);
-  await untilAnswered(address, [
+  await sendRawRequest(address, [19, 7, { topics, timeoutMs: 30_000 }]);
+  await sendUntilSuccess(address, [
     2,
     7,
     { replicaId: -1, topics: [{ name: 'orders', partitions: [{ timestamp: -1 }] }] },
   ]);
   await produceBatch(await harness.connect(broker), 'orders', 0, [SECRET]);
-  for (const keyType of [0, 1]) await untilAnswered(address, [10, 4, { keyType, coordinatorKeys: [SECRET] }]);
+  for (const keyType of [0, 1]) await sendUntilSuccess(address, [10, 4, { keyType, coordinatorKeys: [SECRET] }]);
   const offsets = [{ name: SECRET, partitions: [{ committedOffset: 1 }] }];
-  await untilAnswered(address, [8, 8, { groupId: SECRET, generationIdOrMemberEpoch: -1, topics: offsets }]);
-  await untilAnswered(address, [22, 4, { transactionalId: SECRET, transactionTimeoutMs: 60_000 }]);
+  await sendUntilSuccess(address, [8, 8, { groupId: SECRET, generationIdOrMemberEpoch: -1, topics: offsets }]);
+  await sendUntilSuccess(address, [22, 4, { transactionalId: SECRET, transactionTimeoutMs: 60_000 }]);
   const creations = (['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID'] as const).map((type) => ({
     resourceType: AclResource[type],
     resourceName: type === 'CLUSTER' ? CLUSTER_NAME : '*',
@@ -80,7 +82,7 @@ async function lockedBroker() {
     operation: AclOperation.ALL,
     permissionType: AclPermission.DENY,
   }));
-  await answer(address, [30, 3, { creations }]);
+  await sendRawRequest(address, [30, 3, { creations }]);
   await until('the ACLs are in use', () => broker.internals.loader.image.security.acls.size === creations.length);
   return broker;
 }
@@ -130,7 +132,7 @@ test('a fetch session that has read everything is refused when its permission go
   const properties = { 'authorizer.class.name': AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' };
   const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties }]);
   const { bootstrapServers, internals } = await start(1);
-  await answer(bootstrapServers, [
+  await sendRawRequest(bootstrapServers, [
     19,
     5,
     { topics: [{ name: 't', numPartitions: 1, replicationFactor: 1 }], timeoutMs: 60_000 },
@@ -148,10 +150,10 @@ test('a fetch session that has read everything is refused when its permission go
     return responses.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
   };
   expect(await errorCodes()).toEqual([]);
-  expect(internals.replicaManager.get('t', 0)?.restingConsumers.all).toHaveLength(1);
+  expect(internals.replicaManager.get('t', 0)?.idleConsumerFetches.all).toHaveLength(1);
   const resource = { resourceType: AclResource.TOPIC, resourceName: 't', resourcePatternType: AclPattern.LITERAL };
   const denial = { principal: 'User:*', host: '*', operation: AclOperation.READ, permissionType: AclPermission.DENY };
-  await answer(bootstrapServers, [30, 2, { creations: [{ ...resource, ...denial }] }]);
+  await sendRawRequest(bootstrapServers, [30, 2, { creations: [{ ...resource, ...denial }] }]);
   await until('the session hears of it', async () => (await errorCodes()).length > 0);
   expect(await errorCodes()).toEqual([ErrorCode.TOPIC_AUTHORIZATION_FAILED]);
   connection.close();

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -36,7 +36,7 @@ test.each([
   ['dataDir', (dataDir: string) => ({ dataDir })],
   ['log.dirs', (folder: string) => ({ config: { 'log.dirs': `${folder}/a,${folder}/b` } })],
 ])('a broker that keeps data in %s syncs', async (_, optionsFor) => {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   expect(await syncsOf(optionsFor(folder))).toBeGreaterThan(0);
 });

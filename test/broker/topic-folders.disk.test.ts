@@ -10,7 +10,7 @@ import { metadataRequest, metadataResponse } from '../../src/protocol/messages/0
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
 import { createPartitionsRequest, createPartitionsResponse } from '../../src/protocol/messages/37-create-partitions.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
@@ -19,8 +19,8 @@ import { brokers } from './harness.ts';
 
 const { start, connect, withTopic } = brokers();
 const cluster = clusters();
-const root = temporaryFolder();
-afterAll(() => removeFolder(root));
+const root = createTempDir();
+afterAll(() => removeTempDir(root));
 
 function canWrite(path: string): boolean {
   try {

@@ -38,7 +38,7 @@ afterEach(async () => {
 async function clusterOf(brokers: number, more: Record<string, string> = {}) {
   const cluster = await FakeCluster.start(brokers);
   opened.push(cluster);
-  const client = await KafkaClient.create('admin', quickSettings(cluster.bootstrap, more), { hasKafkaTexts: true });
+  const client = await KafkaClient.create('admin', quickSettings(cluster.bootstrap, more), { usesKafkaMessages: true });
   opened.push(client);
   return { cluster, client };
 }

@@ -9,7 +9,7 @@ import type { RequestHeader } from '../../src/protocol/header.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
 import { ManualClock } from '../support/clock.ts';
-import { PATIENT, untilTrue } from '../support/wait.ts';
+import { LONG_TIMEOUT, untilTrue } from '../support/wait.ts';
 import { FakeBroker } from './fake-broker.ts';
 import { FakeCluster, LogLines, quickSettings } from './fake-cluster.ts';
 
@@ -25,14 +25,14 @@ afterEach(async () => {
 });
 
 async function clientOf(bootstrap: string, more: Record<string, string> = {}, logger = new LogLines()) {
-  return keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, hasKafkaTexts: true }));
+  return keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, usesKafkaMessages: true }));
 }
 
 /** A client whose time limits do not depend on the speed of the machine. */
 async function clientWithClock(bootstrap: string, more: Record<string, string> = {}) {
   const [clock, logger] = [new ManualClock(), new LogLines()];
   const client = keep(
-    await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, clock, hasKafkaTexts: true }),
+    await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, clock, usesKafkaMessages: true }),
   );
   return { client, clock, logger };
 }
@@ -365,7 +365,7 @@ describe('connections', () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
     await client.refreshNodes();
-    await client.assign(1, Date.now() + PATIENT.timeoutMs, 'test');
+    await client.assign(1, Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     expect(cluster.broker(1).connections).toBe(1);
   });
 
@@ -376,10 +376,10 @@ describe('connections', () => {
       topics: (body.topics ?? []).map((topic) => ({ name: topic.name ?? '' })),
     }));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
+    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     const names = Array.from({ length: 200 }, (_, i) => `topic-${i}`);
     const answers = await Promise.all(
-      names.map((name) => connection.send(metadataRequest, metadataResponse, { topics: [{ name }] }, PATIENT)),
+      names.map((name) => connection.send(metadataRequest, metadataResponse, { topics: [{ name }] }, LONG_TIMEOUT)),
     );
     expect(answers.map((answer) => answer.topics[0]?.name)).toEqual(names);
     expect(connection.inFlightCount).toBe(0);
@@ -388,11 +388,11 @@ describe('connections', () => {
   test('a request that is not answered in time closes the connection and fails all other requests on it', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
+    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => 'silence');
     const send = (timeoutMs: number): Promise<unknown> =>
       connection.send(metadataRequest, metadataResponse, { topics: [] }, { timeoutMs });
-    const results = await Promise.allSettled([send(50), send(PATIENT.timeoutMs)]);
+    const results = await Promise.allSettled([send(50), send(LONG_TIMEOUT.timeoutMs)]);
     expect(results.map((result) => result.status)).toEqual(['rejected', 'rejected']);
     expect(connection.isOpen).toBe(false);
     await expect(send(50)).rejects.toMatchObject({ errorName: 'NETWORK_EXCEPTION' });
@@ -401,13 +401,13 @@ describe('connections', () => {
   test('a response with a wrong correlation id closes the connection', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
+    const connection = await client.assign('any', Date.now() + LONG_TIMEOUT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => {
       const wrong = Buffer.from('0000000a00007fff000000000000', 'hex');
       for (const socket of cluster.broker(1).sockets) socket.write(wrong);
       return 'silence';
     });
-    const answer = connection.send(metadataRequest, metadataResponse, { topics: [] }, PATIENT);
+    const answer = connection.send(metadataRequest, metadataResponse, { topics: [] }, LONG_TIMEOUT);
     await expect(answer).rejects.toThrow(/Correlation id for response \(32767\) does not match request/);
   });
 });

@@ -59,7 +59,7 @@ test.each<[string, number, Mishandling]>([
   const { client, versions } = await behindProxy(newest, mishandle);
   expect(await listTopics(client)).toMatchObject([{ name: 't' }]);
   expect(versions.splice(0).at(0)).toBeGreaterThan(newest);
-  await listTopics(client.apart);
+  await listTopics(client.auxiliary);
   expect(versions.length).toBe(1);
   expect(versions[0]).toBeLessThanOrEqual(newest);
 });

@@ -15,7 +15,7 @@ import { hasReason, isRetriable } from '../../src/network/errors.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
 import { fetchRequest, metadataRequest } from '../../src/protocol/messages/index.ts';
 import type { MessageSchema } from '../../src/protocol/schema.ts';
-import { isReadingApi } from '../support/reading-apis.ts';
+import { isReadOnlyApi } from '../support/reading-apis.ts';
 
 /** True when a request reaches the wire. Both ways of sending must agree. */
 function isSent(request: MessageSchema, version: number, body: object): boolean {
@@ -41,7 +41,7 @@ function isSent(request: MessageSchema, version: number, body: object): boolean 
 
 test.each([...apis.values()].map(({ request }) => [request.name, request] as const))('%s', (name, request) => {
   for (let version = request.versions.min; version <= request.versions.max; version++)
-    expect(isSent(request, version, isReadingApi(name) ? {} : { validateOnly: true })).toBe(isReadingApi(name));
+    expect(isSent(request, version, isReadOnlyApi(name) ? {} : { validateOnly: true })).toBe(isReadOnlyApi(name));
 });
 
 test('an API that is not known is refused', () => {

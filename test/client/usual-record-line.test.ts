@@ -2,9 +2,9 @@
 import { isUtf8 } from 'node:buffer';
 import { expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../src/base/random.ts';
-import { Input } from '../../src/base/text/lines/input.ts';
+import { RecordInput } from '../../src/base/text/lines/input.ts';
 import { recordFromJson } from '../../src/client/record-json.ts';
-import { UsualRecordLine } from '../../src/client/usual-record-line.ts';
+import { FastRecordParser } from '../../src/client/usual-record-line.ts';
 import { seedsOf } from '../support/seeds.ts';
 
 const TEXTS = [
@@ -67,8 +67,10 @@ function lineOf(random: Random): Buffer {
 function generalRecords(line: Buffer): unknown[] {
   const records: unknown[] = [];
   const settings = { encoding: 'binary', entries: 'records', maxBytes: 1e6, onNotUtf8: undefined } as const;
-  const input = new Input(settings, (entry) => {
-    const { keyNotes, valueNotes, ...record } = recordFromJson(entry.toString(), (name) => records.push(name));
+  const input = new RecordInput(settings, (entry) => {
+    const { keyEncodingInfo, valueEncodingInfo, ...record } = recordFromJson(entry.toString(), (name) =>
+      records.push(name),
+    );
     records.push(isUtf8(entry) ? record : 'not UTF-8');
   });
   input.push(Buffer.from(line));
@@ -78,7 +80,7 @@ function generalRecords(line: Buffer): unknown[] {
 
 test.each(seedsOf(1, 3))('generated lines, seed %i', (seed) => {
   const random = seededRandom(seed);
-  const usual = new UsualRecordLine();
+  const usual = new FastRecordParser();
   const part = (start: number, length: number) => (length < 0 ? null : usual.bytes.subarray(start, start + length));
   const count = 3000;
   let matched = 0;

@@ -28,7 +28,7 @@ function twoNodes(clusterId: string): Cluster {
     }),
   );
   return Cluster.fromSpec(
-    bench.folder,
+    bench.directory,
     { version: 1, clusterId, nodes, replicationFactor: 1, overrides: {} },
     { fileSystem: unsyncedFileSystem, clock: systemClock, random: seededRandom(1), command: { program: '', args: [] } },
   );

@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { Cluster } from '../../src/cluster/cluster.ts';
 import { type ClusterStatus, withProcesses } from '../../src/cluster/status.ts';
 import { statusTable } from '../../src/tools/ottla/cluster/print.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { TestIo } from '../support/tool-io.ts';
 
 const STATUS: ClusterStatus = {
@@ -55,7 +55,7 @@ test('the live status leaves out a node that was removed from the cluster', () =
   const [first, second] = STATUS.nodes.map(({ node }) => node);
   if (first === undefined || second === undefined) throw new Error('no nodes');
   const spec = { version: 1, clusterId: 'c', nodes: [first, second], replicationFactor: 1, overrides: {} } as const;
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const cluster = Cluster.fromSpec(folder, spec, {
     fileSystem: nodeFileSystem,
     clock: systemClock,
@@ -63,7 +63,7 @@ test('the live status leaves out a node that was removed from the cluster', () =
     command: { program: '', args: [] },
   });
   expect(withProcesses(STATUS, cluster).nodes.map(({ node }) => node.id)).toEqual([1, 2]);
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { topicIdsOf } from '../../src/control/changes.ts';
-import { removeOwnRecords } from '../../src/control/records/removal.ts';
+import { removeOwnedRecords } from '../../src/control/records/removal.ts';
 import { Session } from '../../src/control/session.ts';
-import { realKafkaTarget, settingsOf } from '../../src/control/use/real-kafka.ts';
+import { externalClusterSettings, externalTestCluster } from '../../src/control/use/real-kafka.ts';
 import type { Broker } from '../../src/index.ts';
 import { createTopicAndGroup, RawProducer } from '../support/raw-transactions.ts';
 import { call } from './harness.ts';
@@ -41,8 +41,12 @@ test('two processes of a run with OTTLA_USE leave the policy, too', async () => 
   const env = { OTTLA_USE: broker.bootstrapServers };
   vi.stubEnv('OTTLA_USE', env.OTTLA_USE);
   const guest = await brokerWith({ topics: [COMPACTED] }).finally(() => vi.unstubAllEnvs());
-  const target = realKafkaTarget(settingsOf(env, '.'), { mark: '', folder: guest.dataDir, warn: expect.fail });
-  await expectPolicyKept(broker, () => removeOwnRecords(new Session(target)));
+  const target = externalTestCluster(externalClusterSettings(env, '.'), {
+    mark: '',
+    directory: guest.dataDir,
+    warn: expect.fail,
+  });
+  await expectPolicyKept(broker, () => removeOwnedRecords(new Session(target)));
 });
 
 test('a producer with the ids of its topics does not write to a topic that has taken the name', async () => {

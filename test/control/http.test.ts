@@ -5,7 +5,7 @@ import type { Call } from '../../src/control/call.ts';
 import { CALLS } from '../../src/control/calls.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { loadTool } from '../support/commands.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { open } from '../support/secured-http.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { call } from './harness.ts';
@@ -172,13 +172,13 @@ test('the library names a count that is none, and a BigInt in JSON', async () =>
 });
 
 const DISTURBING = Object.values<Call>(CALLS)
-  .filter(({ disturbs }) => disturbs)
+  .filter(({ isDisruptive }) => isDisruptive)
   .map(({ method, path }) => `${method} ${path.replaceAll(/:\w+/g, '1')}`);
 
 describe('guards', () => {
   test('a broker that keeps its data refuses every call that destroys or disturbs, also from the command line', async () => {
-    const dataDir = temporaryFolder();
-    onTestFinished(() => removeFolder(dataDir));
+    const dataDir = createTempDir();
+    onTestFinished(() => removeTempDir(dataDir));
     const kept = await ownBroker({ dataDir, topics: [{ name: 'orders', records: ['a'] }] });
     expect(DISTURBING).toEqual(
       expect.arrayContaining(['POST /clear', 'POST /faults', 'POST /topics/1/compact', 'POST /nodes/1/kill']),

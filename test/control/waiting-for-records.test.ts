@@ -6,11 +6,11 @@ import { RecordCounter } from '../../src/control/records/counter.ts';
 import { TopicReader } from '../../src/control/records/topic-reader.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../src/index.ts';
 import { command as waitTool } from '../../src/tools/ottla/wait/command.ts';
-import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
-import { type Case, untilAnswered } from '../support/side-by-side.ts';
+import { type RawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { runCaptured } from '../support/tool-io.ts';
-import { PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT } from '../support/wait.ts';
 
 let broker: Broker;
 beforeAll(async () => {
@@ -20,7 +20,7 @@ afterAll(() => broker.close());
 afterEach(() => void vi.restoreAllMocks());
 
 const valuesOf = (records: readonly StoredRecord[]): string => records.map(({ value }) => value).join(' ');
-const send = (request: Case) => untilAnswered(broker.bootstrapServers, request);
+const send = (request: RawRequest) => sendUntilSuccess(broker.bootstrapServers, request);
 
 /** Makes a change when the next wait has read the topic and found too little. The wait stands still meanwhile. */
 function afterFirstLook(change: () => Promise<unknown>): void {
@@ -73,7 +73,7 @@ function createWithTwoRecords(name: string): Promise<unknown> {
 test.each(Object.entries(CHANGES))('a topic that is %s during the wait', async (name, [expected, change]) => {
   await createWithTwoRecords(name);
   afterFirstLook(() => change(name));
-  expect(valuesOf(await broker.waitForRecords(name, 3, PATIENT))).toBe(expected);
+  expect(valuesOf(await broker.waitForRecords(name, 3, LONG_TIMEOUT))).toBe(expected);
   expect(valuesOf(await broker.records(name))).toBe(expected);
 });
 
@@ -86,7 +86,7 @@ test('records that compaction has removed do not count', async () => {
       await broker.produce('compacted-few', [{ key: 'x', value: 'x' }]);
       changed();
     });
-    waiting = broker.waitForRecords('compacted-few', 3, PATIENT).then(valuesOf);
+    waiting = broker.waitForRecords('compacted-few', 3, LONG_TIMEOUT).then(valuesOf);
   });
   await broker.produce('compacted-few', [{ key: 'y', value: 'y' }]);
   expect(await waiting).toBe('b x y');
@@ -95,7 +95,7 @@ test('records that compaction has removed do not count', async () => {
 test('a wait does not create a deleted topic again', async () => {
   await createWithTwoRecords('deleted');
   const looks = vi.spyOn(RecordCounter.prototype, 'waitForMore');
-  const waiting = broker.waitForRecords('deleted', 3, PATIENT);
+  const waiting = broker.waitForRecords('deleted', 3, LONG_TIMEOUT);
   await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(0);
   await broker.deleteTopic('deleted');
   looks.mockClear();
@@ -116,9 +116,9 @@ test('a read ends when its topic is deleted or replaced under it', async () => {
 });
 
 test('`ottla wait` reads a log again that has lost its end and has grown past the old one', async () => {
-  const [folder, port] = [temporaryFolder(), await freePort()];
+  const [folder, port] = [createTempDir(), await freePort()];
   let own = await startBroker({ port, dataDir: join(folder, 'first'), topics: ['t'] });
-  onTestFinished(() => own.close().finally(() => removeFolder(folder)));
+  onTestFinished(() => own.close().finally(() => removeTempDir(folder)));
   await own.produce('t', ['kept']);
   const dataDir = join(folder, 'earlier');
   cpSync(own.dataDir, dataDir, { recursive: true, filter: (path) => !path.endsWith('.lock') });

@@ -28,9 +28,9 @@ class Counters implements CoordinatorState {
   }
 
   endTransaction(): void {}
-  loaded(): void {}
+  onLoaded(): void {}
 
-  unloaded(): void {
+  onUnloaded(): void {
     this.isUnloaded = true;
   }
 }
@@ -66,13 +66,13 @@ function record(name: string, value: string): CoordinatorRecord {
 /** Adds one to a counter. The answers arrive in the returned list. */
 function increment(name: string): unknown[] {
   const answers: unknown[] = [];
-  runtime.onKey<unknown>(
+  runtime.runForKey<unknown>(
     name,
     (answer) => answers.push(answer),
     (errorCode) => errorNameOf(errorCode),
     ({ counts, shard }, answer) => {
       const count = (counts.get(name) ?? 0) + 1;
-      shard.perform({ records: [record(name, String(count))] }, (error) => answer(error?.errorName ?? count));
+      shard.write({ records: [record(name, String(count))] }, (error) => answer(error?.errorName ?? count));
     },
   );
   return answers;
@@ -125,7 +125,7 @@ test('an answer from uncommitted state waits until that state is committed, but 
   increment('a');
   const { shard, counts } = runtime.stateFor('a');
   const answers: unknown[] = [];
-  const read = () => shard.perform(null, (error) => answers.push(error?.errorName ?? counts.get('a')));
+  const read = () => shard.write(null, (error) => answers.push(error?.errorName ?? counts.get('a')));
   read();
   expect(answers).toEqual([]);
   confirm[0]?.();
@@ -145,7 +145,7 @@ test('records that need not stay together go in batches that the log accepts', (
   runtime.onElection(0).finish();
   const results: unknown[] = [];
   const records = ['a', 'b', 'c', 'd', 'e'].map((name) => record(name, '1'));
-  runtime.stateFor('a').shard.performInParts(records, (error) => results.push(error));
+  runtime.stateFor('a').shard.writeNonAtomic(records, (error) => results.push(error));
   expect(appended.map((batch) => batch.length)).toEqual([4, 1]);
   confirm[0]?.();
   expect(results).toEqual([]);

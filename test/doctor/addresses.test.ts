@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import type { BrokerView, ConnectionView } from '../../src/broker/broker-view.ts';
-import { noteAddress } from '../../src/broker/handlers/metadata-problems.ts';
+import { checkAdvertisedAddress } from '../../src/broker/handlers/metadata-problems.ts';
 import { ClientProblems } from '../../src/broker/listeners/client-problems.ts';
 import type { RequestContext } from '../../src/broker/requests/request-context.ts';
 import type { BrokerServices } from '../../src/broker/requests/services.ts';
@@ -124,7 +124,9 @@ test.each([
   const connection = { ...place, clientSoftwareName: 'unknown', connectedMs: 0 } as ConnectionView;
   const context = { connection, clientId: 'billing' } as RequestContext;
   for (let i = 0; i < 9; i++)
-    noteAddress({ listeners: { problems } } as BrokerServices, context, { host, port: 9092 }, mustConnect);
+    checkAdvertisedAddress({ listeners: { problems } } as BrokerServices, context, { host, port: 9092 }, mustConnect);
   const check = new AddressCheck({} as BrokerView, systemClock);
-  expect(problems.all().some((problem) => check.isLost(problem, end === 'stays' ? [connection] : []))).toBe(isLost);
+  expect(
+    problems.all().some((problem) => check.isStuckAfterBootstrap(problem, end === 'stays' ? [connection] : [])),
+  ).toBe(isLost);
 });

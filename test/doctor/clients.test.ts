@@ -10,7 +10,7 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { Fetcher } from '../../src/client/consumer/fetcher.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
-import { HttpEntry } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/entry.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { createKafka } from '../support/kafkajs.ts';
-import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import { barrier, findingOf, practice } from './harness.ts';
@@ -285,7 +285,7 @@ test('a member that is lost again and again', async () => {
 });
 
 test('a member that is alive and does not fetch', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const properties = new Map([
     ['listeners', 'PLAINTEXT://localhost:0'],
     ['log.dirs', folder],
@@ -295,8 +295,8 @@ test('a member that is alive and does not fetch', async () => {
   // The page lives half a minute later than the broker.
   const clock = { ...systemClock, nowMs: () => systemClock.nowMs() + 30_000 };
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
-  const options = { clock, random: systemRandom, logger, allowedHosts: [], isForEverybody: true };
-  const entry = new HttpEntry(server, { ...options, command: () => 'ottla' });
+  const options = { clock, random: systemRandom, logger, allowedHosts: [], allowsRemote: true };
+  const entry = new HttpAcceptor(server, { ...options, command: () => 'ottla' });
   entry.open();
   const { eachMessage, reached, open } = barrier(1);
   let consumer: Consumer | undefined;
@@ -316,7 +316,7 @@ test('a member that is alive and does not fetch', async () => {
     await consumer?.disconnect();
     entry.close();
     await server.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 });
 

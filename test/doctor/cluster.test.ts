@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { countReplicas } from '../../src/cluster/status.ts';
-import { forDisplay } from '../../src/doctor/display.ts';
-import type { ExaminedGroup, Facts } from '../../src/doctor/facts.ts';
+import { findingsForDisplay } from '../../src/doctor/display.ts';
+import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/facts.ts';
 import { GROUP_STATUS_RULES } from '../../src/doctor/rules/group-status.ts';
 import { runRules } from '../../src/doctor/rules/index.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
@@ -57,7 +57,7 @@ test('a broker that stopped: replicas, producers with acks=all, partitions and t
   expect(quorum.sentence).toBe(
     'Controller 3 is offline or lagging: 2 of 3 voters are in sync. If another one fails, the quorum is lost.',
   );
-  expect(forDisplay([...findings, quorum]).filter(({ severity }) => severity !== 'note')).toMatchObject([
+  expect(findingsForDisplay([...findings, quorum]).filter(({ severity }) => severity !== 'note')).toMatchObject([
     {
       rule: 'broker-missing',
       severity: 'problem',
@@ -69,7 +69,7 @@ test('a broker that stopped: replicas, producers with acks=all, partitions and t
 test("the user's partitions are listed before internal ones", () => {
   const partitions = [{ leader: -1, replicas: [], isr: [] }];
   const topics = new Map(['__consumer_offsets', 'orders'].map((name) => [name, { name, id: name, partitions }]));
-  const facts = { cluster: { topics }, prefix: { command: 'ottla', bootstrapServers: '' } } as unknown as Facts;
+  const facts = { cluster: { topics }, prefix: { command: 'ottla', bootstrapServers: '' } } as unknown as RuleContext;
   expect(foundBy('partition-without-leader', facts)).toMatchObject([
     { sentence: expect.stringContaining('orders-0 and __consumer_offsets-0') },
   ]);
@@ -90,7 +90,7 @@ test.each(['partition-without-leader', 'too-few-in-sync'])('%s suggests starting
     cluster: clusterWith({ leader: -1, replicas: [2], isr: [] }, { leader: 1, replicas: [1, 2], isr: [1] }),
     prefix: { command: 'ottla', bootstrapServers: '' },
     inside: { processes: () => ({ recoveryCommand: (ids: number[]) => `start ${ids}` }) },
-  } as unknown as Facts;
+  } as unknown as RuleContext;
   expect(foundBy(rule, facts)).toMatchObject([{ about: { topic: 'orders' }, command: 'start 2' }]);
 });
 
@@ -106,7 +106,7 @@ test.each([
     cluster: clusterWith({ leader: 1, replicas, isr: [1] }),
     statuses: new Map([['g', status]]),
     evidence: [{ groupId: 'g', account: {}, partitions }],
-  } as unknown as Facts;
-  const findings = runRules(facts, { groupId: 'g' } as ExaminedGroup, GROUP_STATUS_RULES);
+  } as unknown as RuleContext;
+  const findings = runRules(facts, { groupId: 'g' } as DoctorGroupInfo, GROUP_STATUS_RULES);
   expect(findings.map(({ about }) => about.node)).toEqual([node]);
 });

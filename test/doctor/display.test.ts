@@ -1,6 +1,6 @@
 /** Goal: a person reads one finding for each cause, and no finding disappears into a cause that is not its own. */
 import { expect, test } from 'vitest';
-import { forDisplay } from '../../src/doctor/display.ts';
+import { findingsForDisplay } from '../../src/doctor/display.ts';
 import { findingOf } from '../../src/doctor/rule.ts';
 import { BEYOND_LOG_END } from '../../src/doctor/rules/records.ts';
 import type { Finding } from '../../src/doctor/types.ts';
@@ -8,7 +8,7 @@ import type { Finding } from '../../src/doctor/types.ts';
 const found = (rule: string, severity: Finding['severity'], about: Finding['about'] = {}): Finding =>
   findingOf(rule, { severity, about, sentence: `${rule}.` });
 const shown = (findings: Finding[], isGroupNamed = false): string[] =>
-  forDisplay(findings, isGroupNamed).map(({ severity, sentence }) => `${severity}: ${sentence}`);
+  findingsForDisplay(findings, isGroupNamed).map(({ severity, sentence }) => `${severity}: ${sentence}`);
 
 test('a chain of effects ends in its root cause, which gets their severity', () => {
   const findings = [
@@ -30,7 +30,7 @@ test('findings about another node, topic or group stay', () => {
     found('different-subscriptions', 'warning', { group: 'billing' }),
     found('group-stands-still', 'warning', { group: 'audit' }),
   ];
-  expect(forDisplay(findings)).toEqual(findings);
+  expect(findingsForDisplay(findings)).toEqual(findings);
 });
 
 test('the state of a group is shown only on request, and skipped records always', () => {

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { AcknowledgeType } from '../../src/share/partition/acknowledgement.ts';
 import { brokerWith } from '../control/states/harness.ts';
 import { ShareQueue } from '../support/share-queue.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const { accept, release, reject } = AcknowledgeType;
@@ -17,9 +17,13 @@ async function lastDelivery(configs: Record<string, string> = {}) {
     ...configs,
   });
   onTestFinished(() => queue.close());
-  await untilAnswered(bootstrapServers, [10, 3, { key: 'jobs' }]);
+  await sendUntilSuccess(bootstrapServers, [10, 3, { key: 'jobs' }]);
   const heartbeat = (memberEpoch: number) =>
-    answer(bootstrapServers, [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] }]);
+    sendRawRequest(bootstrapServers, [
+      76,
+      1,
+      { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] },
+    ]);
   await until('the member has the topic', async () => JSON.stringify(await heartbeat(0)).includes(queue.topicId));
   const state = await broker.remember();
   const member = await queue.member('a');

@@ -11,7 +11,7 @@ import {
 import { overviewTable } from '../../src/tools/ottla/topics/table.ts';
 import { brokers } from '../broker/harness.ts';
 import { ScriptedMember } from '../control/states/scripted-member.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 import { barrier, findingOf, practice } from './harness.ts';
 
@@ -145,8 +145,8 @@ test('a group that stands still', async () => {
 });
 
 test('a rebalance that waits for a member which ended while the broker was down', async () => {
-  const dataDir = temporaryFolder();
-  onTestFinished(() => removeFolder(dataDir));
+  const dataDir = createTempDir();
+  onTestFinished(() => removeTempDir(dataDir));
   const join = async ({ bootstrapServers }: { bootstrapServers: string }) => {
     const member = await ScriptedMember.connect(bootstrapServers, 'classic', 'invoices', 'orders');
     member.start();

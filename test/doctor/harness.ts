@@ -2,9 +2,9 @@ import type { Consumer, EachMessageHandler } from 'kafkajs';
 import { afterEach } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { accountsOf, BROKER_HANDLE } from '../../src/control/remote.ts';
+import { BROKER_HANDLE, diagnosticsSourceOf } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
-import type { Facts } from '../../src/doctor/facts.ts';
+import type { RuleContext } from '../../src/doctor/facts.ts';
 import { RULES, runRules } from '../../src/doctor/rules/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
@@ -51,7 +51,7 @@ export function practice(baseClock: Clock = systemClock) {
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]), { clock });
     clients.push(client);
     const prefix = { command: 'ottla', bootstrapServers };
-    const source = accountsOf(typeof target === 'string' ? [] : [Reflect.get(target, BROKER_HANDLE)]);
+    const source = diagnosticsSourceOf(typeof target === 'string' ? [] : [Reflect.get(target, BROKER_HANDLE)]);
     const doctor = new Doctor(client, { prefix, observer: new GroupObserver(source, prefix) });
     const skip = (ms: number): void => {
       skippedMs += ms;
@@ -85,7 +85,7 @@ export function findingOf(rule: string, examine: () => Promise<readonly Finding[
 }
 
 /** The findings of one rule about the whole cluster. */
-export function foundBy(name: string, facts: Facts): Finding[] {
+export function foundBy(name: string, facts: RuleContext): Finding[] {
   const rules = RULES.filter(({ names }) => names.includes(name));
   return runRules(facts, undefined, rules);
 }

@@ -3,20 +3,20 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaLoss } from '../../src/broker/broker-view.ts';
-import type { Facts } from '../../src/doctor/facts.ts';
+import type { RuleContext } from '../../src/doctor/facts.ts';
 import { startBroker } from '../../src/index.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 import { foundBy } from './harness.ts';
 
 test('a single broker whose folder was removed, until the topic is deleted', async () => {
-  const dataDir = temporaryFolder();
+  const dataDir = createTempDir();
   const first = await startBroker({ dataDir, topics: ['orders', 'kept'] });
   for (const topic of ['orders', 'kept']) await first.produce(topic, [{ value: 'a' }, { value: 'b' }]);
   await first.close();
   rmSync(join(dataDir, 'orders-0'), { recursive: true });
   const broker = await startBroker({ dataDir });
-  onTestFinished(() => broker.close().then(() => removeFolder(dataDir)));
+  onTestFinished(() => broker.close().then(() => removeTempDir(dataDir)));
   // On a busy machine, a doctor that takes too long counts as one without findings.
   await until('the doctor has a finding', async () => (await broker.doctor()).length > 0);
   expect(await broker.doctor()).toEqual([
@@ -45,7 +45,7 @@ test.each<[ReplicaLoss['state'], number[], string, string]>([
   const facts = {
     prefix: { command: 'ottla', bootstrapServers: 'localhost:9092' },
     inside: { nodeId: 2, lostReplicas: () => losses },
-  } as unknown as Facts;
+  } as unknown as RuleContext;
   const [finding, ...others] = foundBy('records-lost', facts);
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });

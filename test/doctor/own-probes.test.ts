@@ -6,20 +6,20 @@ import { systemClock } from '../../src/base/clock.ts';
 import { classifyClient, PROBE_ID } from '../../src/base/own-clients.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerView } from '../../src/broker/broker-view.ts';
-import { startsProbe } from '../../src/broker/listeners/own-probes.ts';
-import { tlsMismatch } from '../../src/client/refusals/listener-probe.ts';
+import { isProbeStart } from '../../src/broker/listeners/own-probes.ts';
+import { detectTlsMismatch } from '../../src/client/refusals/listener-probe.ts';
 import { AddressCheck } from '../../src/doctor/addresses.ts';
 import { getJson } from '../../src/http/client.ts';
-import { makeAuthority } from '../../src/security/certificates/certificates.ts';
+import { createCa } from '../../src/security/certificates/certificates.ts';
 import type { SettingsLayer } from '../../src/security/client-settings/layers.ts';
-import { protocolAt } from '../../src/tools/connection/port-protocol.ts';
+import { detectPortProtocol } from '../../src/tools/connection/port-protocol.ts';
 import { exportedLayerFor } from '../../src/tools/targeting/exported-file.ts';
 import { brokers } from '../broker/harness.ts';
 import { ottla } from '../support/ottla.ts';
 import { freePort } from '../support/processes.ts';
-import { certificateOf, clientOf, keyStore, loginOf, plainUsers, TRUST } from '../support/secured-http.ts';
+import { certificateOf, clientOf, keyStore, plainUsers, saslSettingsOf, TRUST } from '../support/secured-http.ts';
 import { TestIo } from '../support/tool-io.ts';
-import { PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT } from '../support/wait.ts';
 
 const { start } = brokers();
 const host = '127.0.0.1';
@@ -60,11 +60,11 @@ async function startListener(kind: ListenerKind) {
 }
 
 const PROBES: Readonly<Record<string, (port: number) => Promise<unknown>>> = {
-  'TLS and HTTP at a slow port': (port) => protocolAt(host, port, new TestIo()),
+  'TLS and HTTP at a slow port': (port) => detectPortProtocol(host, port, new TestIo()),
   'plaintext after a lost TLS handshake': async (port) => {
     const client = await clientOf(`${host}:${port}`, { 'security.protocol': 'SSL' });
     onTestFinished(() => client.close());
-    await tlsMismatch(
+    await detectTlsMismatch(
       { id: -1, host, port, rack: null },
       client.config,
       client.environment,
@@ -90,7 +90,7 @@ const PROBES: Readonly<Record<string, (port: number) => Promise<unknown>>> = {
     return new AddressCheck(view, systemClock).finding();
   },
   "the broker's own findings over HTTP": (port) =>
-    getJson({ address: { host, port }, route: {}, clock: systemClock }, '/_/doctor?own', PATIENT.timeoutMs),
+    getJson({ address: { host, port }, route: {}, clock: systemClock }, '/_/doctor?own', LONG_TIMEOUT.timeoutMs),
 };
 
 test.each(Object.keys(LISTENERS) as ListenerKind[])('a listener with %s reports no probe', async (kind) => {
@@ -125,13 +125,17 @@ test('the SASL probe after a dropped connection is not reported', async () => {
 describe('a misconfigured command is reported once', () => {
   test.each<[ListenerKind, string, Record<string, string>]>([
     ['plaintext', 'tls-client', { 'security.protocol': 'SSL' }],
-    ['plaintext', 'needless-login', loginOf('admin', 'SASL_PLAINTEXT')],
+    ['plaintext', 'needless-login', saslSettingsOf('admin', 'SASL_PLAINTEXT')],
     ['TLS', 'tls-client', {}],
     ['mTLS', 'tls-client', { 'security.protocol': 'SSL', ...TRUST }],
     ['SASL/SCRAM', 'missing-login', {}],
-    ['SASL/SCRAM', 'wrong-mechanism', loginOf('admin', 'SASL_PLAINTEXT')],
+    ['SASL/SCRAM', 'wrong-mechanism', saslSettingsOf('admin', 'SASL_PLAINTEXT')],
     // The name of a probe must not hide somebody who guesses passwords.
-    ['SASL/PLAIN', 'wrong-password', { ...loginOf('admin', 'SASL_PLAINTEXT', 'wrong'), 'client.id': 'ottla-probe' }],
+    [
+      'SASL/PLAIN',
+      'wrong-password',
+      { ...saslSettingsOf('admin', 'SASL_PLAINTEXT', 'wrong'), 'client.id': 'ottla-probe' },
+    ],
   ])('%s: %s', async (kind, rule, settings) => {
     const { port, reported } = await startListener(kind);
     const args = Object.entries(settings).flatMap(([name, value]) => ['-X', `${name}=${value}`]);
@@ -142,7 +146,7 @@ describe('a misconfigured command is reported once', () => {
 
 test("a rejected certificate is reported, even with a probe's mark", async () => {
   const { port, reported } = await startListener('mTLS');
-  const { key, certificate: cert } = makeAuthority({ subject: 'CN=stranger', nowMs: Date.now(), random: systemRandom });
+  const { key, certificate: cert } = createCa({ subject: 'CN=stranger', nowMs: Date.now(), random: systemRandom });
   const socket = connectTls({ host, port, key, cert, ALPNProtocols: [PROBE_ID], rejectUnauthorized: false });
   socket.on('error', () => {}).resume();
   await new Promise((resolve) => socket.once('close', resolve));
@@ -152,7 +156,7 @@ test("a rejected certificate is reported, even with a probe's mark", async () =>
 test.each(['GET / HTTP/1.1\r\nUser-Agent: ottla-shop\r\n\r\n', '\x00\x0cottla-prober'])(
   '%j only resembles a probe',
   (text) => {
-    expect(startsProbe(Buffer.from(text))).toBe(false);
+    expect(isProbeStart(Buffer.from(text))).toBe(false);
   },
 );
 

@@ -4,12 +4,12 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { listConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import type { Diagnosis, Hello, LiveStatus, TopicDetail } from '../../src/page/api.ts';
+import type { Diagnosis, LiveStatus, ServerInfo, TopicDetail } from '../../src/page/api.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { pageServers } from '../page/page-server.ts';
 import { ottla } from '../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
-import { allow, clientOf, http, loginOf, SECURED, settingsFile } from '../support/secured-http.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
+import { allow, clientOf, http, SECURED, saslSettingsOf, settingsFile } from '../support/secured-http.ts';
 
 const servePage = pageServers();
 let folder: string;
@@ -18,11 +18,11 @@ let admin: KafkaClient;
 let warnings: string[];
 
 beforeEach(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   warnings = [];
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) };
   broker = await startBroker({ page: true, keepAlive: true, config: SECURED, topics: ['orders'], logger });
-  admin = await clientOf(broker.bootstrapServers, loginOf('admin'));
+  admin = await clientOf(broker.bootstrapServers, saslSettingsOf('admin'));
   await allow(admin, 'bob', 'WRITE', 'TOPIC', 'orders');
   // Only the warnings after the start count.
   warnings = [];
@@ -30,7 +30,7 @@ beforeEach(async () => {
 afterEach(async () => {
   admin.close();
   await broker.close();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const ask = (path: string, options = {}) => http(`https://${broker.bootstrapServers}${path}`, options);
@@ -67,23 +67,23 @@ test('refusals by HTTP are problems, but the first request of a browser is not',
 });
 
 test('tools that succeed leave no refusal and give no advice', async () => {
-  expect((await run('produce orders', loginOf('bob'), false)).code).toBe(0);
-  expect(await run('topics', loginOf('bob'))).toMatchObject({ code: 0, stderr: '' });
-  expect((await run('doctor', loginOf('bob'))).code).toBe(0);
+  expect((await run('produce orders', saslSettingsOf('bob'), false)).code).toBe(0);
+  expect(await run('topics', saslSettingsOf('bob'))).toMatchObject({ code: 0, stderr: '' });
+  expect((await run('doctor', saslSettingsOf('bob'))).code).toBe(0);
   expect([await findings(), warnings]).toEqual([[], []]);
 
-  expect((await run('kafka-topics --describe --topic orders', loginOf('bob'))).code).toBe(1);
+  expect((await run('kafka-topics --describe --topic orders', saslSettingsOf('bob'))).code).toBe(1);
   expect(await findings()).toMatchObject([{ command: expect.stringMatching(/DescribeConfigs --topic orders$/) }]);
 });
 
 test('ottla ui says what its user may not read, and leaves no refusal', async () => {
-  await run('produce orders', loginOf('bob'), false);
-  const url = await servePage(broker.bootstrapServers, loginOf('bob'));
+  await run('produce orders', saslSettingsOf('bob'), false);
+  const url = await servePage(broker.bootstrapServers, saslSettingsOf('bob'));
   const first = async <T>(path: string, event: string): Promise<T> => {
     const stream = await EventReader.open(`${url}/_/${path}/live`);
     return stream.next<T>(event).finally(() => stream.close());
   };
-  const hello: Hello = JSON.parse((await http(`${url}/_/hello`)).text);
+  const hello: ServerInfo = JSON.parse((await http(`${url}/_/hello`)).text);
   expect(hello.isLimited).toBe(true);
   expect(await first<LiveStatus>('records', 'status')).toMatchObject({ recordCount: 0, unreadableTopics: ['orders'] });
   expect(await first<TopicDetail>('topics/orders', 'topic')).toMatchObject({ recordCount: 1, configs: [] });
@@ -93,7 +93,7 @@ test('ottla ui says what its user may not read, and leaves no refusal', async ()
 });
 
 test.each([
-  [loginOf('bob', 'SASL_SSL', 'swordfish'), 'Invalid username or password'],
+  [saslSettingsOf('bob', 'SASL_SSL', 'swordfish'), 'Invalid username or password'],
   [{}, 'speaks TLS'],
 ])('ottla ui does not start with settings that the broker refuses (%#)', async (settings, reason) => {
   const { code, stdout, stderr } = await run('ui --port 0', settings, false);
@@ -103,7 +103,7 @@ test.each([
 test.each(['producer', 'consumer', 'admin'])(
   'the advice for client %s follows its requests, not its id',
   async (id) => {
-    const client = await clientOf(broker.bootstrapServers, { ...loginOf('eve'), 'client.id': id });
+    const client = await clientOf(broker.bootstrapServers, { ...saslSettingsOf('eve'), 'client.id': id });
     onTestFinished(() => client.close());
     await client.fetchMetadata(['orders'], Date.now() + 60_000);
     const grants = async () => (await findings()).map(({ command }) => command?.split('--operation ')[1]);

@@ -3,6 +3,6 @@ import { expect, test } from 'vitest';
 import { RULES } from '../../src/doctor/rules/index.ts';
 
 test('no two rules confirm the same state', () => {
-  const states = RULES.flatMap(({ healthy }) => healthy ?? []);
+  const states = RULES.flatMap(({ checkName }) => checkName ?? []);
   expect(states).toEqual([...new Set(states)]);
 });

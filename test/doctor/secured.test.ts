@@ -9,19 +9,19 @@ import { registerNode } from '../../src/instances/running-nodes.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { DAY_MS } from '../../src/security/certificates/certificates.ts';
 import { ottla } from '../support/ottla.ts';
-import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import {
   allow,
   certificateOf,
   clientOf,
   keyStore,
-  loginOf,
   plainUsers,
   SECURED,
+  saslSettingsOf,
   settingsFile,
   TRUST,
 } from '../support/secured-http.ts';
-import { withOwnInstances } from '../support/system.ts';
+import { isolatedInstancesEnv } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -32,7 +32,7 @@ const prefixed = (name: string, settings: Record<string, string>) =>
   Object.fromEntries(Object.entries(settings).map(([key, value]) => [`listener.name.${name}.${key}`, value]));
 
 beforeAll(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   const names = Object.keys(ports) as (keyof typeof ports)[];
   for (const name of names) ports[name] = await freePort();
   const config = {
@@ -48,43 +48,49 @@ beforeAll(async () => {
     'listener.name.mutual.ssl.client.auth': 'required',
   };
   broker = await startBroker({ page: true, keepAlive: true, config });
-  admin = await clientOf(broker.bootstrapServers, loginOf('admin'));
+  admin = await clientOf(broker.bootstrapServers, saslSettingsOf('admin'));
   await createTopics(
     admin,
     ['orders', 'salaries'].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })),
   );
   await alterConsumerGroupOffsets(admin, 'payroll', [{ topic: 'salaries', partition: 0, offset: 0 }]);
   const { nodeId, clusterId, bootstrapServers } = broker;
-  registerNode(withOwnInstances(folder), { nodeId, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0 });
+  registerNode(isolatedInstancesEnv(folder), {
+    nodeId,
+    clusterId,
+    bootstrapServers,
+    roles: ['broker'],
+    startedAtMs: 0,
+  });
   // The first request loads the page, which takes seconds while tests compile it.
   await fetch(`http://localhost:${ports.open}/healthz`);
 });
 afterAll(async () => {
   admin.close();
   await broker.close();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function run(settings: Record<string, string>, argv: readonly string[] = [], port = broker.port) {
   const connection = ['--bootstrap-server', `localhost:${port}`, '--command-config', settingsFile(folder, settings)];
-  return ottla(['doctor', ...connection, ...argv], { env: withOwnInstances(folder) });
+  return ottla(['doctor', ...connection, ...argv], { env: isolatedInstancesEnv(folder) });
 }
 
 async function diagnose(user: string, ...argv: string[]): Promise<Diagnosis & { readonly rules: string[] }> {
-  const diagnosis: Diagnosis = JSON.parse((await run(loginOf(user), ['--output', 'json', ...argv])).stdout);
+  const diagnosis: Diagnosis = JSON.parse((await run(saslSettingsOf(user), ['--output', 'json', ...argv])).stdout);
   return { ...diagnosis, rules: diagnosis.findings.map(({ rule }) => rule) };
 }
 
 describe('a doctor that is let in', () => {
   test('a super user gets the findings of the broker itself, over https with the same login', async () => {
-    const { code, stdout } = await run(loginOf('admin'));
+    const { code, stdout } = await run(saslSettingsOf('admin'));
     expect(code).toBe(0);
     expect(stdout).toMatch(/All is well\./);
     expect((await diagnose('admin')).checked).toContain('no client lacks a permission');
   });
 
   test('a user without permissions is told what was not seen', async () => {
-    expect((await run(loginOf('eve'))).stdout).not.toContain('All is well');
+    expect((await run(saslSettingsOf('eve'))).stdout).not.toContain('All is well');
     const { rules, checked } = await diagnose('eve');
     expect({ rules, checked }).toEqual({
       rules: ['not-examined', 'clients-not-examined'],
@@ -93,7 +99,7 @@ describe('a doctor that is let in', () => {
   });
 
   test('its own denied requests are no problem of the application whose client.id it has', async () => {
-    await run({ ...loginOf('eve'), 'client.id': 'shop-app' }, ['--topic', 'salaries']);
+    await run({ ...saslSettingsOf('eve'), 'client.id': 'shop-app' }, ['--topic', 'salaries']);
     expect(JSON.stringify((await diagnose('admin')).findings)).not.toContain('shop-app');
   });
 
@@ -121,7 +127,7 @@ describe('a doctor that is let in', () => {
   });
 
   test('a refused client is named with the command that grants its permission', async () => {
-    const client = await clientOf(broker.bootstrapServers, { ...loginOf('eve'), 'client.id': 'billing' });
+    const client = await clientOf(broker.bootstrapServers, { ...saslSettingsOf('eve'), 'client.id': 'billing' });
     const create = async () =>
       (await createTopics(client, [{ name: 'bills', numPartitions: 1, replicationFactor: 1 }])).get('bills');
     expect(await create()).toMatchObject({ errorName: 'TOPIC_AUTHORIZATION_FAILED' });
@@ -145,10 +151,13 @@ describe('a doctor that is let in', () => {
     ],
   ])('a rejected %s works after the suggested commands, and is then no longer listed', async (client, line, grants) => {
     const connection = ['--bootstrap-server', broker.bootstrapServers, '--command-config'];
-    const argv = [...connection, settingsFile(folder, loginOf('eve')), ...line.split(' ')];
-    await ottla(['console-producer', ...connection, settingsFile(folder, loginOf('admin')), '--topic', 'orders'], {
-      stdin: 'one\n',
-    });
+    const argv = [...connection, settingsFile(folder, saslSettingsOf('eve')), ...line.split(' ')];
+    await ottla(
+      ['console-producer', ...connection, settingsFile(folder, saslSettingsOf('admin')), '--topic', 'orders'],
+      {
+        stdin: 'one\n',
+      },
+    );
     const offered: string[] = [];
     for (let round = 0; round <= grants.length; round++) {
       const { stderr } = await ottla([`console-${client}`, ...argv], { stdin: 'two\n' });
@@ -169,7 +178,7 @@ describe('a doctor that is let in', () => {
       '--bootstrap-server',
       broker.bootstrapServers,
       '--command-config',
-      settingsFile(folder, loginOf('admin')),
+      settingsFile(folder, saslSettingsOf('admin')),
     ];
     expect(
       (await ottla(['acls', 'create', ...connection, ...words.slice(words.indexOf('--allow-principal'))])).code,
@@ -183,9 +192,9 @@ describe('a doctor that is not let in', () => {
     ['tls-port', 'clients', {}],
     ['missing-login', 'clients', SSL],
     ['missing-login', 'login', {}],
-    ['wrong-password', 'clients', loginOf('bob', 'SASL_SSL', 'swordfish')],
-    ['wrong-mechanism', 'clients', { ...loginOf('bob'), 'sasl.mechanism': 'SCRAM-SHA-512' }],
-    ['needless-login', 'open', loginOf('bob', 'SASL_PLAINTEXT')],
+    ['wrong-password', 'clients', saslSettingsOf('bob', 'SASL_SSL', 'swordfish')],
+    ['wrong-mechanism', 'clients', { ...saslSettingsOf('bob'), 'sasl.mechanism': 'SCRAM-SHA-512' }],
+    ['needless-login', 'open', saslSettingsOf('bob', 'SASL_PLAINTEXT')],
     ['needless-tls', 'open', SSL],
     ['certificate-untrusted', 'clients', { 'security.protocol': 'SSL' }],
     ['certificate-expired', 'expired', SSL],
@@ -211,7 +220,7 @@ test('ottla ui does not lend a login to other machines', async () => {
     '--bootstrap-server',
     broker.bootstrapServers,
     '--command-config',
-    settingsFile(folder, loginOf('admin')),
+    settingsFile(folder, saslSettingsOf('admin')),
   ];
   const { code, stderr } = await ottla(['ui', ...connection, '--host', '0.0.0.0', '--port', '0']);
   expect(code).not.toBe(0);

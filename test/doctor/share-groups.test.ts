@@ -6,7 +6,7 @@ import { brokers } from '../broker/harness.ts';
 import { ottla } from '../support/ottla.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
 import { ShareQueue } from '../support/share-queue.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 import { findingOf, practice } from './harness.ts';
 
@@ -22,9 +22,13 @@ async function scene(groupConfigs: Record<string, string> = {}) {
   const { bootstrapServers, url } = await start({ page: true });
   const queue = await new ShareQueue(bootstrapServers, 'jobs').create(groupConfigs);
   queues.push(queue);
-  await untilAnswered(bootstrapServers, [10, 3, { key: 'jobs' }]);
+  await sendUntilSuccess(bootstrapServers, [10, 3, { key: 'jobs' }]);
   const heartbeat = (memberEpoch: number) =>
-    answer(bootstrapServers, [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] }]);
+    sendRawRequest(bootstrapServers, [
+      76,
+      1,
+      { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] },
+    ]);
   await until('the member has the topic', async () => JSON.stringify(await heartbeat(0)).includes(queue.topicId));
   const problems = async () => {
     const { findings } = (await (await fetch(`${url}/_/doctor?now`)).json()) as Diagnosis;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { ConfigResourceType } from '../../src/client/admin/configs.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
-import { concluded, withBrokers } from '../../src/doctor/diagnosis.ts';
+import { finalizeDiagnosis, mergeBrokerDiagnoses } from '../../src/doctor/diagnosis.ts';
 import type { Diagnosis } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
@@ -83,8 +83,8 @@ describe('a broker of the library', () => {
 
 test('a broker that does not tell its clients takes "All is well" away', async () => {
   const own: Diagnosis = JSON.parse((await run(await start({}), '--output', 'json')).stdout);
-  expect(concluded(withBrokers(own, [own, own])).headline).toBe('All is well');
-  const { headline, findings } = concluded(withBrokers(own, [own, undefined]));
+  expect(finalizeDiagnosis(mergeBrokerDiagnoses(own, [own, own])).headline).toBe('All is well');
+  const { headline, findings } = finalizeDiagnosis(mergeBrokerDiagnoses(own, [own, undefined]));
   expect(headline).toBe('Nothing is known to be wrong');
   expect(findings).toMatchObject([{ rule: 'clients-not-examined', sentence: expect.stringContaining('1 broker') }]);
 });

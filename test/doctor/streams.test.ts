@@ -5,7 +5,7 @@ import type { TopicDefinition } from '../../src/index.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { stableOffset } from '../support/raw-transactions.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { type Heartbeat, StreamThread, taskNames, wordCount } from '../support/streams.ts';
 import { until } from '../support/wait.ts';
 import { practice } from './harness.ts';
@@ -19,7 +19,9 @@ async function scene(...topics: TopicDefinition[]) {
   await stableOffset(bootstrapServers, 'wc', 'lines');
   const thread = new StreamThread('wc', 'thread', wordCount('wc', 'lines'));
   const heartbeat = async (fields: Heartbeat = {}) =>
-    thread.accept((await answer(bootstrapServers, [88, 0, thread.request(fields)])) as StreamsGroupHeartbeatResponse);
+    thread.accept(
+      (await sendRawRequest(bootstrapServers, [88, 0, thread.request(fields)])) as StreamsGroupHeartbeatResponse,
+    );
   const run = () =>
     until('the thread has its tasks', async () => {
       await heartbeat();
@@ -82,7 +84,7 @@ test('a stopped application with waiting records', async () => {
 test('nobody is told to create the internal topic that a consumer subscribes to', async () => {
   const { bootstrapServers, problems } = await scene(LINES);
   const member = { groupId: 'wc', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 5000, topicPartitions: [] };
-  await untilAnswered(bootstrapServers, [68, 1, { ...member, subscribedTopicNames: ['wc-counts-repartition'] }]);
+  await sendUntilSuccess(bootstrapServers, [68, 1, { ...member, subscribedTopicNames: ['wc-counts-repartition'] }]);
   const findings = await problems();
   expect(findings).toMatchObject([{ rule: 'topic-missing', command: null }]);
   expect(findings[0]?.sentence).toContain('do not create it by hand');

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import type { BrokerView, ClientProblem, ConnectionView } from '../../src/broker/broker-view.ts';
 import type { RejectionSummary } from '../../src/broker/operations.ts';
 import { AddressCheck } from '../../src/doctor/addresses.ts';
-import type { ExaminedGroup, Facts } from '../../src/doctor/facts.ts';
+import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/facts.ts';
 import { RULES, runRules } from '../../src/doctor/rules/index.ts';
 import { unexpectedRejections } from '../../src/inspect/rejections/unexpected.ts';
-import type { GroupEvidence, PartitionEvidence, Status } from '../../src/inspect/status/types.ts';
+import type { GroupEvidence, GroupStatus, PartitionEvidence } from '../../src/inspect/status/types.ts';
 import { statusAt } from '../scenes/oracle.ts';
 import { type Moment, readRecording } from '../scenes/recording.ts';
 import { sceneNamed } from '../scenes/table.ts';
@@ -34,7 +34,7 @@ describe('the status of a group', () => {
     static: ({ members }) => ({ members: members.map((member) => ({ ...member, isStatic: true })) }),
   } satisfies Record<string, Edit>;
 
-  test.each<[string, keyof typeof VARIANTS, Status['kind' | 'severity'], number]>([
+  test.each<[string, keyof typeof VARIANTS, GroupStatus['kind' | 'severity'], number]>([
     ['hangs-kafkajs', 'as recorded', 'standing', 10_000],
     ['hangs-kafkajs', 'as recorded', 'problem', 300_001],
     ['hangs-kafkajs', 'in Kafka Streams', 'standing', 40_000],
@@ -48,7 +48,7 @@ describe('the status of a group', () => {
   ])('%s, %s: %s after %i ms', (name, variant, expected, thresholdMs) => {
     const [moment] = readRecording(sceneNamed(name)).slice(-1) as [Moment];
     const evidence = { ...moment.evidence, ...VARIANTS[variant](moment.evidence) };
-    const at = (nowMs: number): Status => statusAt({ ...moment, evidence: { ...evidence, nowMs } });
+    const at = (nowMs: number): GroupStatus => statusAt({ ...moment, evidence: { ...evidence, nowMs } });
     const { sinceMs } = at(evidence.nowMs + thresholdMs);
     expectFrom(thresholdMs, (ms) => {
       const { kind, severity } = at((sinceMs ?? 0) + ms);
@@ -98,13 +98,15 @@ test('the problem of a client is reported for five minutes', () => {
     prefix,
     cluster: { nodes: new Map() },
     inside: { clientProblems: () => [problem] },
-  } as unknown as Facts;
+  } as unknown as RuleContext;
   expectFrom(300_001, (nowMs) => foundBy('tls-client', { ...facts, nowMs }).length === 0);
 });
 
 test('a client that only fetches metadata counts as unable to connect after 10 s', () => {
   const [problem, connection] = [{ count: 1, subject: {} } as ClientProblem, { connectedMs: 0 } as ConnectionView];
-  expectFrom(10_000, (ms) => new AddressCheck({} as BrokerView, new ManualClock(ms)).isLost(problem, [connection]));
+  expectFrom(10_000, (ms) =>
+    new AddressCheck({} as BrokerView, new ManualClock(ms)).isStuckAfterBootstrap(problem, [connection]),
+  );
 });
 
 test('dropped records become a note after 15 minutes', () => {
@@ -113,7 +115,7 @@ test('dropped records become a note after 15 minutes', () => {
     groupId: 'jobs',
     groupType: 'share',
     partitions: [{ topic: 'orders', partition: 0, account }],
-  } as unknown as ExaminedGroup;
+  } as unknown as DoctorGroupInfo;
   const rules = RULES.filter(({ names }) => names.includes('records-dropped'));
-  expectFrom(900_000, (nowMs) => runRules({ prefix, nowMs } as Facts, group, rules)[0]?.severity === 'note');
+  expectFrom(900_000, (nowMs) => runRules({ prefix, nowMs } as RuleContext, group, rules)[0]?.severity === 'note');
 });

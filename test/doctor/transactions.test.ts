@@ -4,7 +4,7 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { fenceProducers } from '../../src/client/admin/transactions.ts';
 import { brokers } from '../broker/harness.ts';
 import { RawProducer, stableOffset } from '../support/raw-transactions.ts';
-import { answer } from '../support/side-by-side.ts';
+import { sendRawRequest } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 import { practice } from './harness.ts';
 
@@ -23,7 +23,7 @@ async function scene(values: string[] = []) {
   const join = (groupId = 'invoices') =>
     until('the member has the partition', async () => {
       const body = { groupId, memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 5000, topicPartitions: [] };
-      const response = await answer(bootstrapServers, [68, 1, { ...body, subscribedTopicNames: ['orders'] }]);
+      const response = await sendRawRequest(bootstrapServers, [68, 1, { ...body, subscribedTopicNames: ['orders'] }]);
       return JSON.stringify(response).includes('"partitions":[0]');
     });
   const lookTwice = async (groupId = 'invoices') => {

@@ -25,7 +25,7 @@ function encoded(schema: MessageSchema, version: number, body: object): Buffer {
   const writer = new Writer();
   writer.int16(version);
   schema.encode(writer, version, body);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 export function batch(options: BatchOptions, count = 3): Buffer {

@@ -12,7 +12,7 @@ function assignment(topic: string, partitions: readonly number[]): Buffer {
   const writer = new Writer();
   writer.int16(0);
   consumerProtocolAssignment.encode(writer, 0, { assignedPartitions: [{ topic, partitions }] });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** The events of a group without the random part of member ids. */

@@ -70,7 +70,7 @@ test('every version of the values can be read', () => {
     const writer = new Writer();
     writer.int16(version);
     offsetCommitValue.encode(writer, version, { offset: 5, metadata: 'm', commitTimestamp: 6 });
-    expect(decodeRecord(key, writer.finishWhole())).toMatchObject({ value: { offset: 5, commitTimestampMs: 6 } });
+    expect(decodeRecord(key, writer.toBuffer())).toMatchObject({ value: { offset: 5, commitTimestampMs: 6 } });
   }
   const groupKey = newGroupMetadataTombstone('g').key;
   for (let version = 0; version <= 4; version++) {
@@ -78,7 +78,7 @@ test('every version of the values can be read', () => {
     writer.int16(version);
     const members = [{ memberId: 'm', sessionTimeout: 1, subscription: Buffer.from('s') }];
     groupMetadataValue.encode(writer, version, { protocolType: 'consumer', protocol: 'range', leader: 'm', members });
-    expect(decodeRecord(groupKey, writer.finishWhole())).toMatchObject({ value: { members: [{ memberId: 'm' }] } });
+    expect(decodeRecord(groupKey, writer.toBuffer())).toMatchObject({ value: { members: [{ memberId: 'm' }] } });
   }
 });
 
@@ -93,7 +93,7 @@ test('the oldest offset commits, with record type 0, can be read', () => {
   value.int64(11);
   value.string('m');
   value.int64(22);
-  expect(decodeRecord(writer.finishWhole(), value.finishWhole())).toMatchObject({
+  expect(decodeRecord(writer.toBuffer(), value.toBuffer())).toMatchObject({
     kind: 'offsetCommit',
     groupId: 'g',
     partition: 2,
@@ -102,10 +102,10 @@ test('the oldest offset commits, with record type 0, can be read', () => {
 });
 
 test('records of newer types and versions are told apart from broken ones', () => {
-  expect(decodeRecord(Buffer.from([0, 99]), Buffer.from([0, 0]))).toEqual({ kind: 'unknown', what: 'type 99' });
+  expect(decodeRecord(Buffer.from([0, 99]), Buffer.from([0, 0]))).toEqual({ kind: 'unknown', description: 'type 99' });
   const { key } = newOffsetCommitTombstone('g', 't', 0);
   const newer = Buffer.from([0, 5, 1, 2, 3]);
-  expect(decodeRecord(key, newer)).toEqual({ kind: 'unknown', what: 'type 1 in version 5' });
+  expect(decodeRecord(key, newer)).toEqual({ kind: 'unknown', description: 'type 1 in version 5' });
   expect(() => decodeRecord(key, Buffer.from([0, 4]))).toThrow('ends early');
   expect(() => decodeRecord(Buffer.from([0]), null)).toThrow('ends early');
 });

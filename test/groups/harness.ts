@@ -122,7 +122,7 @@ export const defaultGroupCoordinatorConfig = groupCoordinatorConfig(
 export const { consumer: defaultMembershipConfig, streamsTasks: defaultStreamsTaskConfig } =
   defaultGroupCoordinatorConfig;
 
-export const FULL_ACCESS = { may: () => true, has: () => true };
+export const FULL_ACCESS = { authorize: () => true, has: () => true };
 
 /** A group coordinator with a manual clock and a log in memory. Requests can have any version. */
 export class GroupHarness {
@@ -295,5 +295,5 @@ export class GroupHarness {
 function throughBytes<F extends Fields>(schema: MessageSchema<F>, version: number, value: InputFields<F>) {
   const writer = new Writer();
   schema.encode(writer, version, value);
-  return schema.decode(new Reader(writer.finishWhole()), version);
+  return schema.decode(new Reader(writer.toBuffer()), version);
 }

@@ -10,7 +10,7 @@ export function subscription(
   const writer = new Writer();
   writer.int16(1);
   consumerProtocolSubscription.encode(writer, 1, { topics, ownedPartitions });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 export interface MemberOptions {

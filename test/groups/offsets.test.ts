@@ -325,7 +325,7 @@ test('the highest offset of a rewound group is known after a load', () => {
   const before = new GroupHarness().load();
   for (const offset of [9, 3]) commit(before, offset);
   const after = new GroupHarness().load(before.log);
-  const committed = vi.spyOn(after.coordinator.events.accounts, 'committed');
+  const committed = vi.spyOn(after.coordinator.events.histories, 'recordCommit');
   commit(after, 4);
   expect(committed.mock.calls.map(([, , , slot]) => slot?.peakOffset)).toEqual([9]);
 });

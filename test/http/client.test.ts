@@ -18,7 +18,7 @@ test('an answer without a length ends with its connection', async () => {
     status: 403,
     body: 'grüß\r\n\r\n',
     contentType: 'text/plain',
-    refusal: 'restricted',
+    rejection: 'restricted',
   });
 });
 

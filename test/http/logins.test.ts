@@ -1,11 +1,17 @@
 /** Goal: HTTP logins cost the broker little, however many requests or guesses arrive, and guessing is slow. */
 import { expect, test } from 'vitest';
 import { systemRandom } from '../../src/base/random.ts';
-import { credentialsOf, FAILURE_DELAY_MS, type LoginPeer, Logins, RECHECK_MS } from '../../src/http/logins.ts';
+import {
+  type AuthPeer,
+  credentialsOf,
+  FAILURE_DELAY_MS,
+  HttpAuthenticator,
+  RECHECK_MS,
+} from '../../src/http/logins.ts';
 import { ManualClock } from '../support/clock.ts';
 
 const ALICE = { type: 'User', name: 'alice' };
-const from = (remoteAddress: string, name = 'CLIENTS'): LoginPeer => ({ listener: { name }, remoteAddress });
+const from = (remoteAddress: string, name = 'CLIENTS'): AuthPeer => ({ listener: { name }, remoteAddress });
 const guess = (password: string) => ({ user: 'alice', password });
 /** Lets all promises continue that can. */
 const settle = () => new Promise(setImmediate);
@@ -13,7 +19,7 @@ const settle = () => new Promise(setImmediate);
 function setUp() {
   const clock = new ManualClock();
   const state = { password: 'secret', checks: 0 };
-  const logins = new Logins({
+  const logins = new HttpAuthenticator({
     clock,
     random: systemRandom,
     check: async ({ listener }, credentials) => {

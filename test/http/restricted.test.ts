@@ -8,21 +8,21 @@ import { NO_SECURITY } from '../../src/security/setup/choice.ts';
 test('this machine gets the registry and the doctor, but not the page', async () => {
   const node = await startNode({
     properties: new Map([['listeners', 'PLAINTEXT://0.0.0.0:0']]),
-    folder: { isEphemeral: true },
+    dataDirectory: { isEphemeral: true },
     security: {
       choice: NO_SECURITY,
-      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: true, wording: 'command' },
+      downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: true, optionStyle: 'command' },
     },
-    http: { isForEverybody: false, allowedHosts: [], command: () => 'ottla' },
+    http: { allowsRemote: false, allowedHosts: [], command: () => 'ottla' },
   });
   try {
     const target = { address: { host: '127.0.0.1', port: node.broker.port() }, route: {}, clock: systemClock };
     const get = (path: string) => getJson(target, path, 60_000);
     expect(node.http?.url).toBeUndefined();
     const error = expect.stringContaining('Start the broker with --page');
-    expect(await get('/_/hello')).toEqual({ status: 403, refusal: 'restricted', error });
-    expect(await get('/topics')).toMatchObject({ status: 403, refusal: 'restricted' });
-    expect(await get('/no-such-path')).toMatchObject({ status: 403, refusal: 'restricted' });
+    expect(await get('/_/hello')).toEqual({ status: 403, rejection: 'restricted', error });
+    expect(await get('/topics')).toMatchObject({ status: 403, rejection: 'restricted' });
+    expect(await get('/no-such-path')).toMatchObject({ status: 403, rejection: 'restricted' });
     expect(await get('/subjects')).toEqual({ status: 200, json: [] });
     expect(await get('/_/doctor/groups/none')).toMatchObject({ status: 200 });
   } finally {

@@ -6,7 +6,7 @@ import { alterUserScramCredentials } from '../../src/client/admin/security/scram
 import type { KafkaClient } from '../../src/client/index.ts';
 import { RECHECK_MS } from '../../src/http/logins.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import type { ClientsEvent, Hello } from '../../src/page/api.ts';
+import type { ClientsEvent, ServerInfo } from '../../src/page/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { freePort } from '../support/processes.ts';
@@ -18,10 +18,10 @@ import {
   type HttpOptions,
   http,
   keyStore,
-  loginOf,
   open,
   plainUsers,
   SECURED,
+  saslSettingsOf,
   TRUST,
 } from '../support/secured-http.ts';
 import { until } from '../support/wait.ts';
@@ -36,7 +36,7 @@ describe('a listener with TLS, logins and ACLs', () => {
   const statusOf = async (path: string, options?: HttpOptions) => (await ask(path, options)).status;
   beforeAll(async () => {
     broker = await startBroker({ page: true, keepAlive: true, config: SECURED });
-    admin = await clientOf(broker.bootstrapServers, { ...loginOf('admin'), 'client.id': 'of-admin' });
+    admin = await clientOf(broker.bootstrapServers, { ...saslSettingsOf('admin'), 'client.id': 'of-admin' });
     // The first request loads the page, which takes seconds while tests compile it.
     await ask('/healthz');
   });
@@ -73,7 +73,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     expect(await post('/_/records', record)).toMatchObject({ status: 200 });
     const detail = await ask('/_/records/orders/0/0', { user: 'admin' });
     expect(JSON.parse(detail.text).command).toMatch(/one \| .* --command-config \S*client\.properties --topic orders/);
-    const hello: Hello = JSON.parse((await ask('/_/hello', { user: 'admin' })).text);
+    const hello: ServerInfo = JSON.parse((await ask('/_/hello', { user: 'admin' })).text);
     for (const command of hello.firstCommands) expect(command).toContain(' --command-config ');
   });
 

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackgroundProcess, type Finished, type RunOptions, run } from '../support/processes.ts';
+import { BackgroundProcess, type ProcessResult, type RunOptions, run } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 import { type Image, outputOf } from './build.ts';
 
@@ -83,7 +83,7 @@ export class Engine {
   }
 
   /** Runs a program of this machine on the engine's host, where the mapped ports are. */
-  run(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
+  run(command: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
     return run('nsenter', this.#onHost(command), { ...options, env: { no_proxy: '*' } });
   }
 
@@ -177,7 +177,7 @@ export class Container {
   }
 
   /** Like `docker exec`. */
-  exec(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
+  exec(command: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
     const enter = ['--target', String(this.pid), '--net', '--mount', '--uts', '--pid', '--'];
     return run('nsenter', [...enter, ...this.#inRoot(command)], options);
   }

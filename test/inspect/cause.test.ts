@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { Wait, type WaitSubject } from '../../src/client/waits.ts';
 import { reasonFor } from '../../src/inspect/problems/reasons.ts';
-import type { Survey } from '../../src/inspect/problems/survey.ts';
-import { silentPeer } from '../../src/network/connection.ts';
+import type { ClusterProbe } from '../../src/inspect/problems/survey.ts';
+import { unresponsivePeerError } from '../../src/network/connection.ts';
 import { namedError } from '../../src/network/errors.ts';
 import type { ErrorName } from '../../src/protocol/error-codes.ts';
 
@@ -25,7 +25,7 @@ const IDS = [1, 2, 3];
 const nodeOf = (id: number) => ({ id, host: 'kafka', port: 9000 + id, rack: null });
 
 /** Three nodes with both roles, and one partition that needs two replicas in sync. */
-function surveyOf(scene: Scene): Survey {
+function surveyOf(scene: Scene): ClusterProbe {
   const { frozen = [], fenced = [], leader = 1, isr = IDS, topic = 'orders', roles = 'broker,controller' } = scene;
   const configs = new Map([
     ['process.roles', roles],
@@ -50,8 +50,8 @@ function surveyOf(scene: Scene): Survey {
     };
   };
   return {
-    silent: new Map(frozen.map((id) => [nodeOf(id), undefined])),
-    answering: new Map(answering.map((id) => [id, configs])),
+    unresponsive: new Map(frozen.map((id) => [nodeOf(id), undefined])),
+    responsive: new Map(answering.map((id) => [id, configs])),
     logDirs: answering.map(diskOf),
     fenced: new Map(scene.running?.map((id) => [id, [diskOf(id)]])),
     minInsyncReplicas: new Map([[topic, 2]]),
@@ -76,7 +76,7 @@ function surveyOf(scene: Scene): Survey {
 
 const READ = { topic: 'orders', partition: 0 };
 const WRITE = { ...READ, isWrite: true };
-const GROUP = { coordinated: { kind: 'group', id: 'g' } } as const;
+const GROUP = { coordinatorKey: { kind: 'group', id: 'g' } } as const;
 const ONE_OF_THREE = 'the cluster has no active controller: only 1 of 3 controllers answers, and 2 are needed';
 
 test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
@@ -139,17 +139,19 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
     'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
 ])('%j after %s in %j', (subject, refusal, scene, text) => {
-  const wait = new Wait(subject, 0).note(refusal && namedError(refusal));
+  const wait = new Wait(subject, 0).recordError(refusal && namedError(refusal));
   expect(reasonFor(wait, surveyOf(scene), undefined)?.text).toBe(text);
 });
 
 test('the silence of a last short attempt does not hide the answer before it', () => {
-  const wait = new Wait(READ, 0).note(namedError('OFFSET_NOT_AVAILABLE', 'Not yet.')).note(silentPeer(nodeOf(1)));
-  expect(wait.lastNews).toBe('the broker answers OFFSET_NOT_AVAILABLE for orders-0: Not yet');
+  const wait = new Wait(READ, 0)
+    .recordError(namedError('OFFSET_NOT_AVAILABLE', 'Not yet.'))
+    .recordError(unresponsivePeerError(nodeOf(1)));
+  expect(wait.statusText).toBe('the broker answers OFFSET_NOT_AVAILABLE for orders-0: Not yet');
 });
 
 test('a broker that keeps one request is not called silent', () => {
-  const wait = new Wait(WRITE, 0).note(silentPeer(nodeOf(1)));
+  const wait = new Wait(WRITE, 0).recordError(unresponsivePeerError(nodeOf(1)));
   expect(reasonFor(wait, surveyOf({}), undefined)?.text).toContain('broker 1 answers other requests, but not this one');
   expect(reasonFor(wait, surveyOf({}), undefined)?.text).not.toContain('ottla fault');
   expect(reasonFor(wait, { ...surveyOf({}), mayHaveFaults: true }, undefined)?.text).toContain('ottla fault list');

@@ -1,7 +1,7 @@
 /** Goal: a group's status follows from the order of the coordinator's events, however much or little time passes between them. */
 import { describe, expect, test } from 'vitest';
-import type { BrokerAccount } from '../../src/broker/operations.ts';
-import type { GroupFacts } from '../../src/inspect/groups.ts';
+import type { BrokerDiagnostics } from '../../src/broker/operations.ts';
+import type { GroupInfo } from '../../src/inspect/groups.ts';
 import { eventOrderOf } from '../../src/inspect/status/event-order.ts';
 import { evidenceOf } from '../../src/inspect/status/evidence.ts';
 import { GroupHarness } from '../groups/harness.ts';
@@ -15,11 +15,11 @@ const [RECORDED] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Mome
 /** A stable group with the member `steady`, whose coordinator is paused after each event. */
 function groupWithPauses(pauseMs: number) {
   const harness = new GroupHarness({ groupInitialRebalanceDelayMs: 0 }).load();
-  const { accounts } = harness.coordinator.events;
+  const { histories } = harness.coordinator.events;
   let { nowMs } = RECORDED.evidence;
   harness.clock.nowMs = () => nowMs;
-  const enter = accounts.enter.bind(accounts);
-  accounts.enter = (...event) => {
+  const enter = histories.recordEvent.bind(histories);
+  histories.recordEvent = (...event) => {
     enter(...event);
     nowMs += pauseMs;
   };
@@ -29,7 +29,7 @@ function groupWithPauses(pauseMs: number) {
   syncAll(harness, [first.now()], 'group', 3);
   const rejoin = () => join('steady', first.now().memberId).now();
   const statusAfter = (laterMs: number, state: string) => {
-    const account = { ...accounts.of('group'), reconnections: [] };
+    const account = { ...histories.historyOf('group'), reconnections: [] };
     const members = account.lives
       .filter(({ end }) => end === null)
       .map(({ memberId, clientId }) => ({ memberId, clientId, host: '', isStatic: false, topics: [] }))
@@ -73,9 +73,9 @@ describe.each([0, 1, 1200])('with %i ms between two events', (pauseMs) => {
 
 describe('within one millisecond', () => {
   function orderOf({ coordinator }: GroupHarness) {
-    const account = { ...coordinator.events.accounts.of('group'), commits: [] };
-    const seen = { groups: [account], readings: [], ends: [], shares: [] } as unknown as BrokerAccount;
-    const group = { groupId: 'group', members: [], partitions: [] } as unknown as GroupFacts;
+    const account = { ...coordinator.events.histories.historyOf('group'), commits: [] };
+    const seen = { groups: [account], readings: [], ends: [], shares: [] } as unknown as BrokerDiagnostics;
+    const group = { groupId: 'group', members: [], partitions: [] } as unknown as GroupInfo;
     return { lives: account.lives, ...eventOrderOf(evidenceOf([group], seen, 0)[0] ?? expect.unreachable()) };
   }
 

@@ -4,15 +4,15 @@ import { expect, onTestFinished, test } from 'vitest';
 import { KafkaClient } from '../../src/client/index.ts';
 import { TopicReader } from '../../src/control/records/topic-reader.ts';
 import type { Session } from '../../src/control/session.ts';
-import { forDisplay } from '../../src/doctor/display.ts';
+import { findingsForDisplay } from '../../src/doctor/display.ts';
 import { withCause } from '../../src/inspect/cause.ts';
 import { namedError } from '../../src/network/errors.ts';
-import { carryOut } from '../../src/operations/step.ts';
+import { executeStep } from '../../src/operations/step.ts';
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { practice } from '../doctor/harness.ts';
 import { failingDisk } from '../support/failing-disk.ts';
 import { ottla } from '../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { produceBatch } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 
@@ -26,8 +26,8 @@ function impatient(address = ''): Map<string, string> {
 }
 
 test('a broker that has fenced itself', async () => {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   const records = failingDisk(join(folder, 't-0'));
   const room = failingDisk(join(folder, '.room'), records.fileSystem);
   let space = { totalBytes: 1e12, usableBytes: 1e12 };
@@ -53,7 +53,7 @@ test('a broker that has fenced itself', async () => {
   const reader = await TopicReader.open(session, 'one');
   onTestFinished(() => reader.close());
   const [error, emptied, { findings }] = await Promise.all([
-    reader.look().catch(withCause),
+    reader.refreshOffsets().catch(withCause),
     stderrOf('topics empty one'),
     doctor.examine(),
   ]);
@@ -65,7 +65,7 @@ test('a broker that has fenced itself', async () => {
       'Broker 2 is running but fenced: 1 partition is under-replicated.',
     ]),
   );
-  expect(forDisplay(findings).map(({ rule }) => rule)).toEqual(['disk-full']);
+  expect(findingsForDisplay(findings).map(({ rule }) => rule)).toEqual(['disk-full']);
 });
 
 test('a change that a broker cannot take up', async () => {
@@ -73,20 +73,20 @@ test('a change that a broker cannot take up', async () => {
   const client = await KafkaClient.create('admin', impatient(nodes.get(1)?.bootstrapServers));
   onTestFinished(() => client.close());
   const news = new Set<string | undefined>();
-  const endings = await carryOut(
+  const endings = await executeStep(
     { client },
     {
       keys: ['z'],
       send: async () => new Map([['z', undefined]]),
-      findChanged: async (keys) => keys,
-      findDelay: async () => {
-        news.add(client.waits.longest?.lastNews);
+      findApplied: async (keys) => keys,
+      checkPropagation: async () => {
+        news.add(client.waits.longest?.statusText);
         return namedError('NOT_LEADER_OR_FOLLOWER');
       },
     },
   );
   expect(endings.get('z')).toMatchObject({
-    delay: { message: expect.stringContaining('yet: the disk of broker 1 is full') },
+    propagationError: { message: expect.stringContaining('yet: the disk of broker 1 is full') },
   });
   expect(news).toContain('broker 1 does not work with the change yet');
 });

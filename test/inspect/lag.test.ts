@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { allSucceeded } from '../../src/client/results.ts';
+import { unwrapResults } from '../../src/client/results.ts';
 import { readGroupStatus } from '../../src/control/groups/status.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
@@ -12,7 +12,7 @@ import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
-import { PATIENT, until } from '../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../support/wait.ts';
 
 let broker: Broker;
 let client: KafkaClient;
@@ -38,7 +38,7 @@ beforeAll(async () => {
     { topic: 'trimmed', partition: 0, beforeOffset: 5 },
     { topic: 'plain', partition: 0, beforeOffset: 4 },
   ];
-  allSucceeded(await deleteRecords(client, deletions));
+  unwrapResults(await deleteRecords(client, deletions));
 });
 afterAll(async () => {
   client.close();
@@ -69,7 +69,7 @@ test.each([
     const detail = await firstEvent<GroupDetail>(`/_/groups/${groupId}/live`, 'group');
     const { groups } = await firstEvent<GroupsEvent>('/_/groups/live', 'groups');
     return {
-      doctor: (await doctor.examine(groupId)).facts.statuses.get(groupId)?.lag,
+      doctor: (await doctor.examine(groupId)).context.statuses.get(groupId)?.lag,
       testCalls: (await readGroupStatus(client, groupId, { lag: 0 })).lag,
       topics: (await topicOverviews(client, [topic], false))[0]?.readBy.find(({ group }) => group === groupId)?.lag,
       list: groups.find((group) => group.groupId === groupId)?.lag,
@@ -78,7 +78,7 @@ test.each([
   };
   // The list is refreshed at intervals, and a view counts offsets when the broker is slow.
   await expect.poll(views).toEqual({ doctor: lag, testCalls: lag, topics: lag, list: lag, detail: [lag, lag] });
-  await broker.waitForGroup(groupId, { lag, ...PATIENT });
+  await broker.waitForGroup(groupId, { lag, ...LONG_TIMEOUT });
 });
 
 test('ottla topics counts the records of a topic without markers and aborted records', async () => {
@@ -93,7 +93,7 @@ test('ottla topics counts the records of a topic without markers and aborted rec
 test('past a limit, offsets count, and the result says so', async () => {
   const limited = async (limits: Partial<CountLimits>) => {
     const counter = new RecordCounter({ maxOffsets: 100, maxBytes: 1_000_000, ...limits });
-    await counter.follow(client, [{ ...WHOLE, topicId: '', startOffset: 0, sizeBytes: null }]);
+    await counter.refresh(client, [{ ...WHOLE, topicId: '', startOffset: 0, sizeBytes: null }]);
     return counter.count(WHOLE);
   };
   await expect.poll(() => limited({})).toEqual({ count: 3, isExact: true });

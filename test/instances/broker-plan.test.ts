@@ -1,12 +1,12 @@
 /** Goal: the start of a broker repeats its last options, or is rejected when they cannot be recovered. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { writeRecord } from '../../src/instances/instance-records.ts';
-import { planBroker, withOwnPort } from '../../src/instances/lifecycle/broker-plan.ts';
+import { writeInstanceRecord } from '../../src/instances/instance-records.ts';
+import { planBroker, withAssignedPort } from '../../src/instances/lifecycle/broker-plan.ts';
 import { DataHome, remove, write } from './data-home.ts';
 
 const SERVE = { name: 'shop' };
-const START = { ...SERVE, addsToLast: true };
+const START = { ...SERVE, extendsLastOptions: true };
 const options = { users: ['alice:secret'], config: { 'num.partitions': '3' } };
 const variables = { KAFKA_LOG_RETENTION_MS: '-1' };
 
@@ -16,7 +16,7 @@ test.for([SERVE, START])('%j repeats options, variables and port after the data 
   const plan = planBroker(line, home.context({ KAFKA_TOPIC: 'orders' }));
   expect(plan).toMatchObject({ options, context: { env: variables }, problem: undefined });
   expect(plan.options.topics).toBeUndefined();
-  expect(await withOwnPort(plan)).toMatchObject({ ownPort: 7001 });
+  expect(await withAssignedPort(plan)).toMatchObject({ assignedPort: 7001 });
 });
 
 test('the options and variables of ottla start add to the last ones, and win', () => {
@@ -74,7 +74,7 @@ test.for([
   const home = new DataHome();
   const { record } = home.addBroker('shop', { variables: last });
   const { environment: _, ...start } = record.start;
-  writeRecord({ ...record, start }, home.env);
+  writeInstanceRecord({ ...record, start }, home.env);
   expect(planBroker(START, home.context(shell)).problem !== undefined).toBe(isRejected);
 });
 

@@ -9,13 +9,13 @@ import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { ClusterLayout, type ClusterSpec } from '../../src/cluster/layout.ts';
 import type { LifecycleContext } from '../../src/instances/context.ts';
 import type { LocalInstance } from '../../src/instances/instance.ts';
-import { recordPath, writeRecord } from '../../src/instances/instance-records.ts';
+import { recordPath, writeInstanceRecord } from '../../src/instances/instance-records.ts';
 import type { ServeOptions } from '../../src/instances/options/broker-options.ts';
 import { lastStartOf } from '../../src/instances/options/last-start.ts';
 import { syncInstances } from '../../src/instances/registry.ts';
 import { entryOfThisProcess, type RunningNode, registerNode } from '../../src/instances/running-nodes.ts';
-import { instanceNamed } from '../../src/tools/instances/choose-instance.ts';
-import { withOwnInstances } from '../support/system.ts';
+import { getInstanceByName } from '../../src/tools/instances/choose-instance.ts';
+import { isolatedInstancesEnv } from '../support/system.ts';
 
 export const METADATA_SEGMENT = '__cluster_metadata-0/00000000000000000000.log';
 
@@ -50,7 +50,7 @@ interface BrokerSetup {
 
 export class DataHome {
   readonly #root = realpathSync.native(mkdtempSync(join(tmpdir(), 'instances-')));
-  readonly env = { ...withOwnInstances(this.#root), XDG_CONFIG_HOME: this.path('config') };
+  readonly env = { ...isolatedInstancesEnv(this.#root), XDG_CONFIG_HOME: this.path('config') };
 
   constructor() {
     onTestFinished(() => remove(this.#root));
@@ -80,7 +80,7 @@ export class DataHome {
   }
 
   instance(name: string): LocalInstance {
-    return instanceNamed(name, syncInstances(this.env));
+    return getInstanceByName(name, syncInstances(this.env));
   }
 
   /** A stopped broker in `disk/NAME`, with port 7001. */
@@ -93,7 +93,7 @@ export class DataHome {
       node,
       start: lastStartOf({ name, ...options }, undefined, this.context(variables)),
     };
-    writeRecord(record, this.env);
+    writeInstanceRecord(record, this.env);
     return { ...record, record, file: recordPath(directory, this.env) ?? '', run: () => registerNode(this.env, node) };
   }
 

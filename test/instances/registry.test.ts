@@ -6,12 +6,12 @@ import { userTemporaryDirectory } from '../../src/base/system/files/user-directo
 import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';
-import { damagedRecords, writeRecord } from '../../src/instances/instance-records.ts';
+import { damagedRecords, writeInstanceRecord } from '../../src/instances/instance-records.ts';
 import { restartInstance, startInstance } from '../../src/instances/lifecycle/start.ts';
 import { startCluster } from '../../src/instances/lifecycle/start-cluster.ts';
 import { logFilesOf, statusOf } from '../../src/instances/lifecycle/status.ts';
-import { checkNotReserved, heldPortError } from '../../src/instances/ports.ts';
-import { followMove, forgetMissing, logOf } from '../../src/instances/registry.ts';
+import { checkNotReserved, portInUseError } from '../../src/instances/ports.ts';
+import { brokerLogPath, relocateInstance, unregisterMissing } from '../../src/instances/registry.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { DataHome, format, METADATA_SEGMENT, remove, write } from './data-home.ts';
 
@@ -82,13 +82,13 @@ test('a deleted compose.json is restored, but not after a purge has removed the 
   const home = new DataHome();
   const { layout } = home.addCluster('lab');
   const notes = { keepsData: true, serviceNames: { 1: 'kafka-1', 2: 'kafka-2' } };
-  write(layout.composeNotesPath, JSON.stringify(notes));
+  write(layout.composeStatePath, JSON.stringify(notes));
   home.names();
-  remove(layout.composeNotesPath);
-  expect([home.instance('lab').kind, layout.readComposeNotes()]).toEqual(['compose', notes]);
-  for (const path of [layout.dataDir(1), layout.dataDir(2), layout.composeNotesPath]) remove(path);
+  remove(layout.composeStatePath);
+  expect([home.instance('lab').kind, layout.readComposeState()]).toEqual(['compose', notes]);
+  for (const path of [layout.dataDir(1), layout.dataDir(2), layout.composeStatePath]) remove(path);
   home.names();
-  expect(layout.hasComposeNotes()).toBe(false);
+  expect(layout.hasComposeState()).toBe(false);
 });
 
 test('a deleted cluster keeps its options, and a listing does not create its directory', () => {
@@ -117,7 +117,7 @@ test('a running broker does not get the options of an earlier process', () => {
   const { record, node, start, run } = home.addBroker('shop');
   run();
   expect(home.instance('shop').nodes[0]?.lastStart).toEqual(start);
-  writeRecord({ ...record, node: { ...node, pid: process.ppid } }, home.env);
+  writeInstanceRecord({ ...record, node: { ...node, pid: process.ppid } }, home.env);
   expect(home.instance('shop').nodes[0]?.lastStart).toBeUndefined();
 });
 
@@ -125,9 +125,9 @@ test('a name follows only its own data to a new directory', () => {
   const home = new DataHome();
   renameSync(home.addBroker('shop').directory, home.path('moved'));
   format(home.path('foreign'));
-  followMove('shop', home.path('foreign'), home.env);
+  relocateInstance('shop', home.path('foreign'), home.env);
   expect(home.instance('shop').directory).toBe(home.path('disk/shop'));
-  followMove('shop', home.path('moved'), home.env);
+  relocateInstance('shop', home.path('moved'), home.env);
   expect(home.instance('shop')).toMatchObject({ directory: home.path('moved'), isMissing: false });
   expect(home.names()).toEqual(['shop']);
 });
@@ -136,7 +136,7 @@ test('a reused name loses only the record without data, and keeps its log', () =
   const home = new DataHome();
   for (const name of ['shop', 'other']) remove(home.addBroker(name).directory);
   const { node } = home.addBroker('shop', { entry: { dataDir: home.path('new') } });
-  forgetMissing('shop', home.env);
+  unregisterMissing('shop', home.env);
   expect(home.names()).toEqual(['other', 'shop']);
   expect(existsSync(node.logPath)).toBe(true);
 });
@@ -173,8 +173,8 @@ test('the port of a stopped node is reserved while its cluster runs', () => {
   expect(take(7001)).toThrow(expect.objectContaining({ code: 'PORT_IN_USE', details }));
   expect(take(7003)).not.toThrow();
   expect(() => checkNotReserved([7001], { clusterId: undefined, directory }, home.env)).not.toThrow();
-  expect(heldPortError(7002, undefined, home.env)?.message).toContain('cluster "lab"');
-  expect(heldPortError(7001, undefined, home.env)).toBeUndefined();
+  expect(portInUseError(7002, undefined, home.env)?.message).toContain('cluster "lab"');
+  expect(portInUseError(7001, undefined, home.env)).toBeUndefined();
   remove(directory);
   expect(take(7001)).not.toThrow();
 });
@@ -233,11 +233,11 @@ test('a shared log is listed once, and the next start gets its own', () => {
   const home = new DataHome();
   const logPath = home.path('ottla/logs/server.log');
   home.addBroker('one', { entry: { logPath } });
-  expect(logOf('one', logPath, home.env)).toBe(logPath);
+  expect(brokerLogPath('one', logPath, home.env)).toBe(logPath);
   home.addBroker('two', { entry: { logPath } });
   const nodes = ['one', 'two'].flatMap((name) => home.instance(name).nodes);
   expect(logFilesOf({ ...home.instance('one'), nodes })).toMatchObject([{ path: logPath, label: 'one,two' }]);
-  expect(logOf('one', logPath, home.env)).toBe(home.path('ottla/logs/one.log'));
+  expect(brokerLogPath('one', logPath, home.env)).toBe(home.path('ottla/logs/one.log'));
 });
 
 test('a named cluster of 0.6.0 keeps its name when its record is lost later', () => {

@@ -56,7 +56,7 @@ test('a read across damage may begin in a gap that compaction left before it', (
 test('a new log start is reported although the disk refuses its epochs', () => {
   const { disk, log } = logWith([0, 1]);
   const moved = vi.fn();
-  log.onStartMoved = moved;
+  log.onLogStartAdvanced = moved;
   disk.isFull = true;
   expect(() => log.advanceLogStartOffset(1)).toThrowError('ENOSPC');
   expect(log.logStartOffset).toBe(1);

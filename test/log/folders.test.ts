@@ -90,7 +90,7 @@ test('a disk with short names gets only partitions whose folders can also be del
   expect(() => manager.getOrCreate(topic, 10, TOPIC_ID, '/b')).toThrowError(problem);
   const logs = [10, 11].map((partition) => manager.getOrCreate(topic, partition, TOPIC_ID));
   expect(logs.map(({ directory }) => directory.slice(0, 2))).toEqual(['/a', '/a']);
-  for (const log of logs) expect(() => manager.futures.start(log, '/b')).toThrowError('allows 143');
+  for (const log of logs) expect(() => manager.futureLogs.start(log, '/b')).toThrowError('allows 143');
 });
 
 test('the longest valid name leaves room for 100000 partitions', () => {
@@ -105,7 +105,7 @@ test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a 
   const log = logWithRecord(manager);
   log.flushInBackground();
   if (kind === 'delete') manager.delete('t', 0);
-  else manager.setAside(log);
+  else manager.markStray(log);
   expect([manager.get('t', 0), folders(), manager.disks.isBusy]).toEqual([undefined, ['t-0'], true]);
   expect(() => manager.getOrCreate('t', 0, OTHER_ID)).toThrowError('the former directory of t-0 is still in use');
   clock.advance(20);
@@ -116,7 +116,7 @@ test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a 
 test('a log that is deleted while its copy is synced keeps its folder until the copy has lost its own', () => {
   const { clock, start, folders } = machine();
   const manager = start();
-  const { copy } = manager.futures.start(logWithRecord(manager), '/b');
+  const { copy } = manager.futureLogs.start(logWithRecord(manager), '/b');
   copy.step(1000);
   copy.syncNext(() => {});
   manager.delete('t', 0);
@@ -130,11 +130,11 @@ test('a move ends only when no file is synced, and closes the files first', () =
   const { clock, start, folders } = machine();
   const manager = start();
   const log = logWithRecord(manager);
-  manager.futures.start(log, '/b').copy.step(1000);
+  manager.futureLogs.start(log, '/b').copy.step(1000);
   log.flushInBackground();
-  expect(manager.futures.complete(log)).toBe(false);
+  expect(manager.futureLogs.complete(log)).toBe(false);
   clock.advance(20);
-  expect(manager.futures.complete(log)).toBe(true);
+  expect(manager.futureLogs.complete(log)).toBe(true);
   expect([folders('/a'), folders('/b'), contentsOf(log)]).toEqual([['t-0-delete'], ['t-0'], ['0:a']]);
 });
 
@@ -189,8 +189,8 @@ describe('in a data dir with many logs', () => {
   test('an unused log has no folder, and answers like one that has', () => {
     const { manager, eager, log, folders } = crowded();
     const answers = (of: PartitionLog) => [
-      [of.topicId, of.sizeBytes, of.newestTimestamp, of.damage, of.activeProducers(), of.placeOf(0)],
-      [of.read(0, 100, 0, true), of.abortedTransactions(0, 0), of.endOffsetForEpoch(3), of.stableEndFrom(0)],
+      [of.topicId, of.sizeBytes, of.newestTimestamp, of.damage, of.activeProducers(), of.positionOf(0)],
+      [of.read(0, 100, 0, true), of.abortedTransactions(0, 0), of.endOffsetForEpoch(3), of.readCommittedEndOffset(0)],
       [-6, -5, -4, -3, -2, -1, 0, 1].map((timestamp) => of.offsetForTimestamp(timestamp)),
       [of.advanceLogStartOffset(0), of.applyRetention(), of.roll(), of.flush(), of.flushInBackground()],
     ];
@@ -203,7 +203,7 @@ describe('in a data dir with many logs', () => {
     ['an append', (log) => log.appendAsLeader(batchOf(['a']), 3)],
     ['a truncation', (log) => log.truncateTo(0)],
     ['a new start', (log) => log.truncateFullyAndStartAt(5)],
-    ['a sync of the epochs', (log) => log.keepEpochsOnDisk()],
+    ['a sync of the epochs', (log) => log.enableEpochFsync()],
     ['a copy', (log) => log.copyTo(`/b/copy${log.partition}`).step(1000)],
   ])('%s leaves the same files as in any other log', (_, write) => {
     const { manager, eager, log, disk } = crowded();

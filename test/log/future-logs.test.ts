@@ -40,8 +40,8 @@ function machine(seed = 1) {
   for (const value of values(12)) append(log, value);
   const finish = (): void => {
     clock.advance(1000);
-    manager.futures.get(log)?.copy.step(1_000_000);
-    expect(manager.futures.complete(log)).toBe(true);
+    manager.futureLogs.get(log)?.copy.step(1_000_000);
+    expect(manager.futureLogs.complete(log)).toBe(true);
   };
   const reopened = (): PartitionLog => open().getOrCreate('t', 0, TOPIC_ID);
   return { clock, random, disk, open, manager, log, finish, reopened };
@@ -55,7 +55,7 @@ function append(log: PartitionLog, value: string, epoch = 0): void {
 test('appends, truncations and retention during a move all reach the new directory', () => {
   for (const seed of seedsOf(1, 40)) {
     const { random, disk, manager, log, finish, reopened } = machine(seed);
-    const { copy } = manager.futures.start(log, '/b');
+    const { copy } = manager.futureLogs.start(log, '/b');
     const anyOffset = (): number => log.logStartOffset + random.int(log.logEndOffset - log.logStartOffset + 1);
     for (let i = 1; i < 60; i++) {
       const choice = random.int(30);
@@ -91,7 +91,7 @@ test('open and aborted transactions and the sequences of producers survive a mov
     log.updateHighWatermark(log.logEndOffset);
   };
   for (const producerId of [1, 2, 3]) write(producerId);
-  manager.futures.start(log, '/b').copy.step(10_000);
+  manager.futureLogs.start(log, '/b').copy.step(10_000);
   abort(1);
   finish();
   expect(log.lastStableOffset).toBe(13);
@@ -117,7 +117,7 @@ test.each(['crash', 'kill'] as const)('a %s at any write of a move leaves one lo
       hasDied = true;
     });
     try {
-      manager.futures.start(log, '/b');
+      manager.futureLogs.start(log, '/b');
       finish();
       isDone = true;
     } catch (error) {
@@ -133,16 +133,16 @@ test.each(['crash', 'kill'] as const)('a %s at any write of a move leaves one lo
 test('a move does not end while a file of the log is being synced', () => {
   const { clock, manager, log, finish } = machine();
   clock.advance(1000);
-  manager.futures.start(log, '/b').copy.step(10_000);
+  manager.futureLogs.start(log, '/b').copy.step(10_000);
   log.flushInBackground();
-  expect(manager.futures.complete(log)).toBe(false);
+  expect(manager.futureLogs.complete(log)).toBe(false);
   finish();
 });
 
 test('a move continues when a full disk has space again', () => {
   const { disk, manager, log, finish } = machine();
   const expected = contentsOf(log);
-  const { copy } = manager.futures.start(log, '/b');
+  const { copy } = manager.futureLogs.start(log, '/b');
   copy.step(100);
   disk.isFull = true;
   expect(() => copy.step(10_000)).toThrow('ENOSPC');
@@ -153,15 +153,15 @@ test('a move continues when a full disk has space again', () => {
 
 test('half a copy does not become the log while the directory with the log is offline', () => {
   const { manager, log, open } = machine();
-  manager.futures.start(log, '/b').copy.step(100);
+  manager.futureLogs.start(log, '/b').copy.step(100);
   manager.close(1);
   const next = open({ directories: ['/b', '/a'], offlineDirectories: ['/a'] });
-  expect([next.get('t', 0), next.futures.interruptedTarget('t-0')]).toEqual([undefined, '/b']);
+  expect([next.get('t', 0), next.futureLogs.interruptedTarget('t-0')]).toEqual([undefined, '/b']);
 });
 
 test('the copy of a deleted log is removed, too', () => {
   const { clock, disk, manager, log } = machine();
-  manager.futures.start(log, '/b').copy.step(100);
+  manager.futureLogs.start(log, '/b').copy.step(100);
   const folders = () => [...disk.list('/a'), ...disk.list('/b')].filter((name) => name.startsWith('t-0'));
   expect(folders()).toEqual(['t-0', expect.stringMatching(/^t-0\.[0-9a-f]{32}-future$/)]);
   manager.delete('t', 0);

@@ -11,14 +11,14 @@ import type { LogEnvironment, OpenLogOptions } from '../../src/log/partition-log
 import { FilePool } from '../../src/log/segments/file-pool.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { ManualClock } from '../support/clock.ts';
-import { removeFolder } from '../support/processes.ts';
+import { removeTempDir } from '../support/processes.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 /** Creates a folder that is removed after the test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-log-'));
-  onTestFinished(() => removeFolder(folder));
+  onTestFinished(() => removeTempDir(folder));
   return folder;
 }
 

@@ -35,7 +35,7 @@ test.each([
     for (const suffix of ['.log', '.index', '.timeindex', '.snapshot']) rmSync(second + suffix);
   else truncateSync(`${second}.log`, sizeBytes);
   const log = open({}, CLEAN);
-  log.findHoles();
+  log.detectMissingRanges();
   expect(log.damage).toMatchObject([{ firstOffset, nextOffset: 4 }]);
   expect(() => log.read(firstOffset, 1000, 8, true)).toThrow(/damaged/);
 });
@@ -47,7 +47,7 @@ test.each([6, 1, 0])('a formerly compacted log with the cleaner offset %i has no
   Array.from(compact(first.cleanable(), dirtyRange(first.cleanable(), undefined, T0), 1 << 20));
   first.close();
   const log = open({}, CLEAN);
-  log.findHoles(cleanedOffset);
+  log.detectMissingRanges(cleanedOffset);
   expect(log.damage).toEqual([]);
 });
 
@@ -60,7 +60,7 @@ test('a follower that was truncated within a gap of its leader has no hole', () 
   first.appendAsFollower(batchAt(7), 0);
   first.close();
   const log = open({}, CLEAN);
-  log.findHoles();
+  log.detectMissingRanges();
   expect(log.damage).toEqual([]);
 });
 
@@ -69,7 +69,7 @@ test('a hole in a compacted log outlives a compaction and a restart', () => {
   const options = { ...CLEAN, damageRegistry: new DamageRegistry(environment) };
   truncateSync(`${second}.log`, batchAt(0).length);
   const log = open(COMPACT, options);
-  log.findHoles();
+  log.detectMissingRanges();
   log.updateHighWatermark(8);
   Array.from(compact(log.cleanable(), dirtyRange(log.cleanable(), undefined, T0), 1 << 20));
   log.close();
@@ -89,7 +89,7 @@ test.each([
   const log = open(config, { ...CLEAN, recoveryPoint: 6 });
   log.updateHighWatermark(6);
   log.advanceLogStartOffset(logStartOffset);
-  log.findHoles();
+  log.detectMissingRanges();
   expect([log.segmentBaseOffsets, log.damage]).toEqual([[0, 5], []]);
 });
 

@@ -287,13 +287,13 @@ describe('creating and deleting', () => {
     rmSync(join(folder, 'removed-0'), { recursive: true });
     for (const start of [2, 3]) {
       const { manager } = open([folder]);
-      expect([manager.lost.names, manager.lost.endOffsetOf('removed-0')]).toEqual([['removed-0'], 2]);
+      expect([manager.lostLogs.names, manager.lostLogs.endOffsetOf('removed-0')]).toEqual([['removed-0'], 2]);
       manager.getOrCreate('removed', 0, TOPIC_ID);
-      if (start === 3) manager.forgetLoss('removed-0');
+      if (start === 3) manager.clearDataLoss('removed-0');
       manager.close(start);
     }
     const { manager } = open([folder]);
-    expect(manager.lost.names).toEqual([]);
+    expect(manager.lostLogs.names).toEqual([]);
     manager.close(4);
   });
 
@@ -342,7 +342,7 @@ describe('creating and deleting', () => {
     expect(manager.getOrCreate('t', 0, TOPIC_ID).topicId).toBe(TOPIC_ID);
     manager.close(1);
     const next = open([folder]).manager;
-    expect(next.get('t', 0)?.isOf(TOPIC_ID)).toBe(true);
+    expect(next.get('t', 0)?.belongsTo(TOPIC_ID)).toBe(true);
     next.close(2);
   });
 
@@ -350,7 +350,7 @@ describe('creating and deleting', () => {
     const folder = formatted();
     const { manager } = open([folder]);
     manager.getOrCreate('t', 0, TOPIC_ID);
-    manager.setAside(manager.getOrCreate('u', 0, TOPIC_ID));
+    manager.markStray(manager.getOrCreate('u', 0, TOPIC_ID));
     expect(readdirSync(folder).some((name) => /^u-0\.[0-9a-f]{32}-stray$/.test(name))).toBe(true);
     manager.close(1);
     const next = open([folder]).manager;
@@ -394,10 +394,10 @@ describe('the lock of a data dir', () => {
   test('works without the second lock when meta.properties is read-only', () => {
     const folder = formatted();
     const { environment } = setUp();
-    const lockAsItIs = () => {
+    const lockExisting = () => {
       throw Object.assign(new Error('EACCES: permission denied, open'), { code: 'EACCES' });
     };
-    const fileSystem = { ...nodeFileSystem, lockAsItIs };
+    const fileSystem = { ...nodeFileSystem, lockExisting };
     const { manager } = open([folder], { environment: { ...environment, fileSystem } });
     expect(manager.hasOfflineDirectories).toBe(false);
     manager.close(1);

@@ -191,21 +191,21 @@ describe('the place of an offset', () => {
       },
     };
     const log = setUp({ fileSystem }).open();
-    const ends = [log.placeOf(0)];
+    const ends = [log.positionOf(0)];
     for (let i = 0; i < 200; i++) {
       log.appendAsLeader(keyedBatchOf(values(3, 50)), 0);
-      ends.push(log.placeOf(log.logEndOffset));
+      ends.push(log.positionOf(log.logEndOffset));
     }
     expect(reads).toBe(0);
     for (const offset of [0, 1, 5, 300, 599]) {
       const place = ends[Math.floor(offset / 3)];
-      expect(log.placeOf(offset)).toEqual(place);
+      expect(log.positionOf(offset)).toEqual(place);
       const { sizeBytes } = log.read(offset, 1e9, log.logEndOffset, true);
       expect((ends[200]?.position ?? 0) - (place?.position ?? 0)).toBe(sizeBytes);
     }
-    log.placeOf(300);
+    log.positionOf(300);
     const before = reads;
-    for (let i = 0; i < 500; i++) log.placeOf(300);
+    for (let i = 0; i < 500; i++) log.positionOf(300);
     expect(reads).toBe(before);
   });
 });
@@ -356,7 +356,7 @@ describe('deletion', () => {
     const { open, clock, directory, environment } = setUp();
     const log = open();
     log.appendAsLeader(keyedBatchOf(['a']), 0);
-    log.retireDirectory('delete', new DirectoryRenames(environment));
+    log.closeAndRenameDirectory('delete', new DirectoryRenames(environment));
     expect(log.directory).toMatch(/topic-0\.[0-9a-f]{32}-delete$/);
     expect(readdirSync(join(directory, '..'))).toHaveLength(1);
     clock.advance(60_000);

@@ -43,7 +43,7 @@ describe('a power failure', () => {
     expect(fileSystem.syncCount).toBe(0);
     fileSystem.open(`${directory}/partition.metadata`, 'write').truncate(0);
     const log = open();
-    expect(log.isOf(OTHER_ID)).toBe(true);
+    expect(log.belongsTo(OTHER_ID)).toBe(true);
     log.assignTopicId(OTHER_ID);
     expect(open().topicId).toBe(OTHER_ID);
   });
@@ -64,7 +64,7 @@ describe('a log with records', () => {
     ['a missing end', WHOLE.slice(0, -10)],
   ])('keeps its topic when partition.metadata has %s', (_what, content) => {
     const open = damaged(content);
-    expect(open().isOf(TOPIC_ID)).toBe(true);
+    expect(open().belongsTo(TOPIC_ID)).toBe(true);
     expect(() => open().assignTopicId(OTHER_ID)).toThrowError();
     open().assignTopicId(TOPIC_ID);
     expect(open().topicId).toBe(TOPIC_ID);
@@ -77,7 +77,7 @@ describe('a log with records', () => {
     ['only the start of an id', WHOLE.slice(0, 25)],
   ])('belongs to no topic when partition.metadata has %s, and the error says what to do', (_what, content) => {
     const open = damaged(content);
-    expect(open().isOf(TOPIC_ID)).toBeUndefined();
+    expect(open().belongsTo(TOPIC_ID)).toBeUndefined();
     expect(() => open().assignTopicId(TOPIC_ID)).toThrowError(/topic-0 holds records, .* write the lines .* or|move/);
     expect(() => open({}, { topicId: TOPIC_ID })).toThrowError(
       expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' }),

@@ -75,7 +75,7 @@ function readCommitted(log: PartitionLog): { values: string[]; offset: number } 
   let offset = log.logStartOffset;
   try {
     for (;;) {
-      const { chunks, nextOffset, baseOffset } = log.read(offset, 1, log.stableEndFrom(offset), true);
+      const { chunks, nextOffset, baseOffset } = log.read(offset, 1, log.readCommittedEndOffset(offset), true);
       if (nextOffset === offset) break;
       values.push(...committedValues(Buffer.concat(chunks), log.abortedTransactions(baseOffset, nextOffset)));
       offset = nextOffset;

@@ -6,7 +6,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-conf
 import { LogManager } from '../../src/log/log-manager.ts';
 import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';
 import { PartitionLog } from '../../src/log/partition-log.ts';
-import { DueLogs } from '../../src/log/upkeep/due-logs.ts';
+import { DueLogQueue } from '../../src/log/upkeep/due-logs.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { seedOf } from '../support/seeds.ts';
@@ -98,7 +98,7 @@ test('the producer of an untouched log expires, also after producer.id.expiratio
 test('the list of due logs agrees with a model', () => {
   const random = seededRandom(seedOf(1));
   const below = (bound: number): number => Math.floor(random.float() * bound);
-  const due = new DueLogs<number>();
+  const due = new DueLogQueue<number>();
   const model = new Map<number, number>();
   for (let nowMs = 0; nowMs < 2000; nowMs++) {
     const [log, dueMs, removed] = [below(200), nowMs + below(300), below(200)];

@@ -133,7 +133,7 @@ test('the broker of a restarted controller can register before its old session e
   harness.startBrokers(100);
   harness.controller.deactivate();
   const ours = registration(100, { incarnation: 5 });
-  harness.controller.ownBrokerIncarnationId = ours.incarnationId;
+  harness.controller.localBrokerIncarnationId = ours.incarnationId;
   harness.controller.activate(2, harness.loader.image);
   const theirs = registration(100, { incarnation: 6 });
   expect(harness.error('registerBroker', theirs)[0]).toBe('DUPLICATE_BROKER_REGISTRATION');

@@ -78,7 +78,7 @@ export class ControllerHarness {
       quorumNodeIds: () => [100],
       kraftVersion: {
         level: () => this.kraftVersion,
-        raise: (_epoch, level, isValidationOnly) => this.#raiseKRaftVersion(level, isValidationOnly),
+        upgrade: (_epoch, level, isValidationOnly) => this.#raiseKRaftVersion(level, isValidationOnly),
       },
     });
   }

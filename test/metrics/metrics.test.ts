@@ -10,7 +10,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { Exposition } from '../../src/metrics/exposition.ts';
 import { RequestMetrics } from '../../src/metrics/requests.ts';
-import { HttpEntry } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/entry.ts';
 import { encodeRequest } from '../../src/protocol/header.ts';
 import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
@@ -21,7 +21,7 @@ import { clusters, THREE_COMBINED } from '../broker/cluster-harness.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';
 import { failingDisk } from '../support/failing-disk.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import {
@@ -36,17 +36,17 @@ const { withTopic } = brokers();
 const { startAll, connect } = clusters();
 type Observer = Parameters<ConstructorParameters<typeof RequestMetrics>[0]['observeRequests']>[0];
 
-const entries: HttpEntry[] = [];
+const entries: HttpAcceptor[] = [];
 const folders: string[] = [];
 afterEach(() => {
   for (const entry of entries.splice(0)) entry.close();
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 /** Serves the page of a node, and returns its address. */
 function openPage(server: BrokerServer): string {
   const shared = { clock: systemClock, random: systemRandom, logger: silentLogger, allowedHosts: [] };
-  const entry = new HttpEntry(server, { ...shared, isForEverybody: true, command: () => '' });
+  const entry = new HttpAcceptor(server, { ...shared, allowsRemote: true, command: () => '' });
   entry.open();
   entries.push(entry);
   return `http://localhost:${server.port()}`;
@@ -267,7 +267,7 @@ describe('a cluster', () => {
   });
 
   test('a failed data folder is named in the health check', async () => {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     folders.push(folder);
     const [first, second] = [join(folder, 'first'), join(folder, 'second')];
     const { fileSystem, fail } = failingDisk(second);

@@ -18,16 +18,16 @@ import { routeOf, sendRequest } from '../../src/http/client.ts';
 import { connectError } from '../../src/network/addresses.ts';
 import { Connection } from '../../src/network/connection.ts';
 import { tcpConnector } from '../../src/network/connector.ts';
-import { askProvider } from '../../src/network/login/identity-provider.ts';
+import { fetchFromProvider } from '../../src/network/login/identity-provider.ts';
 import { negotiateVersions } from '../../src/network/negotiation.ts';
 import { TlsConnector } from '../../src/network/tls/connector.ts';
 import { RegistryClient } from '../../src/registry/sources/http-client.ts';
-import { protocolAt } from '../../src/tools/connection/port-protocol.ts';
+import { detectPortProtocol } from '../../src/tools/connection/port-protocol.ts';
 import { isListening } from '../../src/tools/instances/local-broker.ts';
 import { testCertificate, testKey } from '../client/certificate.ts';
 import { FakeBroker } from '../client/fake-broker.ts';
 import { freePort } from '../support/processes.ts';
-import { PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT } from '../support/wait.ts';
 
 const host = 'localhost';
 /** The servers listen on the second address. The first refuses, or does not exist on a machine without IPv6. */
@@ -37,7 +37,7 @@ const ADDRESSES = [
 ];
 const KEY_PAIR = { key: testKey, cert: testCertificate };
 const TRUST = { ca: testCertificate };
-const { timeoutMs } = PATIENT;
+const { timeoutMs } = LONG_TIMEOUT;
 const triesAllByDefault = net.getDefaultAutoSelectFamily();
 
 beforeEach(() => {
@@ -108,7 +108,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
     syncBuiltinESMExports();
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) };
-    const attempt = { setupTimeoutMs: timeoutMs, signal: new AbortController().signal, onTaken: () => {} };
+    const attempt = { setupTimeoutMs: timeoutMs, signal: new AbortController().signal, onAccepted: () => {} };
     const open = (at: number) => openConnection(nodeAt(at), config, { clock, logger, random: systemRandom }, attempt);
     (await open(port)).close();
     expect(warnings).toEqual([]);
@@ -118,7 +118,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
 
   test('a connection between nodes', async () => {
     const reportTlsFailure = vi.fn();
-    const connector = isTls ? tlsConnector(reportTlsFailure).over(tcpConnector) : tcpConnector;
+    const connector = isTls ? tlsConnector(reportTlsFailure).wrap(tcpConnector) : tcpConnector;
     const failureAt = (port: number) => {
       const open = (receive: (chunk: Buffer) => void) => connector(host, port).on('data', receive);
       const connection = new Connection({
@@ -145,8 +145,16 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
 
   test('a schema registry', async () => {
     const get = (port: number) => {
-      const endpoint = { url: urlOf(port), login: undefined, loginAdvice: '', hasProof: false, tls: TRUST };
-      return new RegistryClient({ place: 'the registry', endpoints: async () => [endpoint] }, clock).get('/subjects');
+      const endpoint = {
+        url: urlOf(port),
+        credentials: undefined,
+        credentialsHint: '',
+        isAuthenticated: false,
+        tls: TRUST,
+      };
+      return new RegistryClient({ displayName: 'the registry', endpoints: async () => [endpoint] }, clock).get(
+        '/subjects',
+      );
     };
     expect(await get(await httpPort())).toMatchObject({ status: 200, body: '[7]' });
     await expect(get(await freePort())).rejects.toThrow('connection refused');
@@ -154,7 +162,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
 
   test('an OAuth provider', async () => {
     const request = { timeoutMs, backoffMs: 1, maxBackoffMs: 0, clock, signal: new AbortController().signal };
-    const ask = (port: number) => askProvider({ ...request, url: new URL(urlOf(port)) }).catch(String);
+    const ask = (port: number) => fetchFromProvider({ ...request, url: new URL(urlOf(port)) }).catch(String);
     // Only Node's own CAs are trusted here, so the server's certificate is the proof of a connection.
     expect(await ask(await httpPort())).toMatch(isTls ? /self.signed certificate/ : /^\[7]$/);
     expect(await ask(await freePort())).toContain('connect ECONNREFUSED 127.0.0.1');
@@ -163,7 +171,7 @@ describe.each(['PLAINTEXT', 'SSL'])('%s', (protocol) => {
   test('the probes of a port', async () => {
     const probe = async (port: number) => [
       await isListening(host, port),
-      await protocolAt(host, port, { clock, env: {} }),
+      await detectPortProtocol(host, port, { clock, env: {} }),
     ];
     expect(await probe(await httpPort())).toEqual([true, isTls ? 'TLS' : 'HTTP']);
     expect(await probe(await freePort())).toEqual([false, undefined]);
@@ -174,7 +182,7 @@ describe('TLS over a socket that is still connecting', () => {
   const echoPort = () => listen(createTlsServer({ ...KEY_PAIR, allowHalfOpen: true }, (secure) => secure.pipe(secure)));
 
   test('delivers early writes in order, and the whole response before its end', async () => {
-    const stream = tlsConnector().over(tcpConnector)(host, await echoPort());
+    const stream = tlsConnector().wrap(tcpConnector)(host, await echoPort());
     const chunks = Array.from({ length: 30 }, (_, i) => Buffer.alloc(100_000, i));
     for (const chunk of chunks) stream.write(chunk);
     expect((await buffer(stream.end())).equals(Buffer.concat(chunks))).toBe(true);
@@ -188,7 +196,7 @@ describe('TLS over a socket that is still connecting', () => {
   ] as const)('destroying the %s %s the handshake closes both', async (destroyed, when) => {
     const port = await echoPort();
     const socket = tcpConnector(host, port);
-    const stream = tlsConnector().over(() => socket)(host, port);
+    const stream = tlsConnector().wrap(() => socket)(host, port);
     stream.write('ping');
     if (when === 'after') await once(stream, 'data');
     ({ socket, stream })[destroyed].destroy();

@@ -79,7 +79,7 @@ const tlsConnector = (given: Settings) =>
   new TlsConnector(
     () => tlsOptions(given),
     () => {},
-  ).over(tcpConnector);
+  ).wrap(tcpConnector);
 const trusting = settings({ 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': testCertificate });
 
 test('requests go over TLS to a node whose certificate is trusted', async () => {
@@ -98,13 +98,13 @@ test('a request waits for the SASL login, and fails when the login is refused', 
     tokens.push(authBytes.toString());
     return tokens.length === 1 ? {} : { errorCode: 58, errorMessage: 'Authentication failed: no' };
   });
-  const login = settings({
+  const saslConfig = settings({
     'sasl.mechanism': 'PLAIN',
     'sasl.jaas.config': 'PlainLoginModule required username="node" password="pw";',
   });
-  expect(await heartbeat(fake.port, tcpConnector, { login })).toMatchObject({ response: { isCaughtUp: true } });
+  expect(await heartbeat(fake.port, tcpConnector, { saslConfig })).toMatchObject({ response: { isCaughtUp: true } });
   expect(tokens).toEqual(['\0node\0pw']);
-  const refused = await heartbeat(fake.port, tcpConnector, { login });
+  const refused = await heartbeat(fake.port, tcpConnector, { saslConfig });
   expect(refused.error).toMatchObject({
     errorName: 'BROKER_NOT_AVAILABLE',
     message: 'Authentication failed: no',

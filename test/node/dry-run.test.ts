@@ -4,17 +4,17 @@ import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { dryRunNode } from '../../src/node/dry-run.ts';
 import { type NodeOptions, startNode } from '../../src/node/start-node.ts';
-import { NO_SECURITY, type SecurityChoice } from '../../src/security/setup/choice.ts';
+import { NO_SECURITY, type SecurityFlags } from '../../src/security/setup/choice.ts';
 import { DataHome, remove } from '../instances/data-home.ts';
 
 const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };
 
-function optionsOf(directory: string, choice: SecurityChoice, properties: Record<string, string> = {}): NodeOptions {
+function optionsOf(directory: string, choice: SecurityFlags, properties: Record<string, string> = {}): NodeOptions {
   return {
     properties: new Map(Object.entries({ 'log.dirs': directory, listeners: 'PLAINTEXT://127.0.0.1:0', ...properties })),
     security: {
       choice,
-      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: false, wording: 'command' },
+      downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: false, optionStyle: 'command' },
     },
     http: undefined,
     environment: { logger: silentLogger },

@@ -5,16 +5,16 @@ import { onTestFinished } from 'vitest';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { allSucceeded } from '../../src/client/results.ts';
+import { unwrapResults } from '../../src/client/results.ts';
 import { type Connector, tcpConnector } from '../../src/network/connector.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
 import { clusters, settle, type TestNode } from '../broker/cluster-harness.ts';
 import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
 import { joinAlone } from '../support/joined-group.ts';
 import { createKafka } from '../support/kafkajs.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { PATIENT, until } from '../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../support/wait.ts';
 import {
   type Case,
   CONSUMED_TOPIC,
@@ -87,7 +87,7 @@ export class TestCluster {
     const producer = this.#kafka().producer({ allowAutoTopicCreation: false, idempotent: true });
     await admin.createTopics({
       waitForLeaders: false,
-      timeout: PATIENT.timeoutMs,
+      timeout: LONG_TIMEOUT.timeoutMs,
       topics: topics.map(({ name: topic, replicas: replicationFactor, cleanupPolicy }) => ({
         ...{ topic, numPartitions: PARTITIONS, replicationFactor },
         configEntries: [
@@ -112,7 +112,7 @@ export class TestCluster {
       const set = offsets.flatMap((offset, partition) =>
         offset === undefined ? [] : { topic: CONSUMED_TOPIC, partition, offset },
       );
-      allSucceeded(await alterConsumerGroupOffsets(client, name, set, PATIENT));
+      unwrapResults(await alterConsumerGroupOffsets(client, name, set, LONG_TIMEOUT));
       if (hasMember) await this.#join(name);
     };
     await Promise.all(existing(true).map(commit)).finally(() => client.close());
@@ -172,8 +172,8 @@ async function groupState(admin: Admin, groupId: string): Promise<State> {
 export function testClusters(): () => Promise<TestCluster> {
   const { plan } = clusters();
   return async () => {
-    const folder = temporaryFolder();
-    onTestFinished(() => removeFolder(folder));
+    const folder = createTempDir();
+    onTestFinished(() => removeTempDir(folder));
     const disk = failingDisk(join(folder, 'data'));
     const properties = {
       'controlled.shutdown.enable': 'false',

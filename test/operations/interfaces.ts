@@ -3,17 +3,17 @@ import { KafkaError } from '../../src/base/kafka-error.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { runCall } from '../../src/control/calls.ts';
 import { Session } from '../../src/control/session.ts';
-import { firstLook } from '../../src/inspect/silent-brokers.ts';
+import { readInitialMetadata } from '../../src/inspect/silent-brokers.ts';
 import { planAlteration } from '../../src/operations/alter-topics.ts';
-import { planCreation } from '../../src/operations/create-topics.ts';
+import { planTopicCreation } from '../../src/operations/create-topics.ts';
 import { planGroupDeletion } from '../../src/operations/delete-groups.ts';
 import { planTopicDeletion } from '../../src/operations/delete-topics.ts';
-import { planEmptying } from '../../src/operations/empty-topics.ts';
-import type { Report, Site } from '../../src/operations/outcome.ts';
+import { planTopicPurge } from '../../src/operations/empty-topics.ts';
+import type { AdminContext, ItemReport } from '../../src/operations/outcome.ts';
 import { applyReset } from '../../src/operations/reset-group.ts';
-import { planReset, type ResetPlace, readGroup } from '../../src/operations/reset-plan.ts';
+import { planReset, type ResetSpec, readGroup } from '../../src/operations/reset-plan.ts';
 import { ottla } from '../support/ottla.ts';
-import { ownTimeClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/own-time.ts';
 import { type Alter, type Change, isOfGroups, type Position, type Reset } from './cases.ts';
 import type { Move } from './model.ts';
 import type { Outcome, Result } from './oracle.ts';
@@ -182,9 +182,9 @@ const testCalls: Interface = {
   connect({ address, settings }) {
     const session = new SessionUnderTest({
       kind: 'cluster',
-      forClients: () => ({ bootstrapServers: address, access: { users: [], tls: false } }),
+      connectionInfo: () => ({ bootstrapServers: address, access: { users: [], tls: false } }),
       clientProperties: () => Object.entries({ ...settings, 'bootstrap.servers': address }),
-      clientEnvironment: { clock: ownTimeClock() },
+      clientEnvironment: { clock: loadTolerantClock() },
       brokers: () => [],
     });
     const call = (change: Change, name: string | undefined) => {
@@ -200,22 +200,26 @@ const testCalls: Interface = {
   },
 };
 
-function placeOf(position: Position): ResetPlace {
+function placeOf(position: Position): ResetSpec {
   if (position.kind === 'offset') return { kind: 'to-offset', offset: position.offset };
   if (position.kind === 'time') return { kind: 'to-time', timeMs: position.timestampMs };
   return position.kind === 'shift' ? { kind: 'shift-by', count: position.by } : { kind: `to-${position.kind}` };
 }
 
-async function planOf(site: Site, change: Change, names: readonly string[]): Promise<{ apply(): Promise<Report[]> }> {
-  if (change.operation === 'empty') return planEmptying(site, names);
+async function planOf(
+  site: AdminContext,
+  change: Change,
+  names: readonly string[],
+): Promise<{ apply(): Promise<ItemReport[]> }> {
+  if (change.operation === 'empty') return planTopicPurge(site, names);
   if (change.operation === 'reset') {
     const { position, topic, partition } = change;
     const plan = await planReset(site, await readGroup(site, names[0] ?? ''), {
-      place: placeOf(position),
+      spec: placeOf(position),
       topics: topic === undefined ? undefined : [{ name: topic }],
       partitions: partition === undefined ? undefined : [partition],
     });
-    if (plan.refusal !== undefined) throw plan.refusal;
+    if (plan.validationError !== undefined) throw plan.validationError;
     return { apply: async () => [await applyReset(site, plan)] };
   }
   if (change.operation !== 'create' && change.operation !== 'alter')
@@ -231,7 +235,7 @@ async function planOf(site: Site, change: Change, names: readonly string[]): Pro
     });
   }
   const topics = names.map((name) => ({ name, numPartitions: change.partitions, ...settings }));
-  return planCreation(site, topics, change);
+  return planTopicCreation(site, topics, change);
 }
 
 /** Only this interface shows the Kafka error of every operation. */
@@ -249,10 +253,12 @@ const operations: Interface = {
         errorKind: error?.errorName,
       });
       try {
-        const plan = await planOf({ client, look: await firstLook(client) }, change, names).catch((error: unknown) => {
-          if (error instanceof KafkaError) return error;
-          throw error;
-        });
+        const plan = await planOf({ client, initialMetadata: await readInitialMetadata(client) }, change, names).catch(
+          (error: unknown) => {
+            if (error instanceof KafkaError) return error;
+            throw error;
+          },
+        );
         if (plan instanceof KafkaError) return names.map(() => reported('refused', plan));
         return (await plan.apply()).map(({ outcome, failure }) => reported(outcome, failure));
       } finally {

@@ -7,10 +7,10 @@ import type { MetadataLoader } from '../../src/metadata/metadata-loader.ts';
 import { metadataRecord } from '../../src/metadata/metadata-record.ts';
 import { SecurityImage, type SecurityRecord } from '../../src/metadata/security-image.ts';
 import { ApiKey } from '../../src/protocol/api-keys.ts';
-import { recordedPrincipal } from '../../src/security/delegation-tokens.ts';
+import { parseTokenPrincipal } from '../../src/security/delegation-tokens.ts';
 import { DelayingProxy } from '../support/delaying-proxy.ts';
 import { IS_FULL_RUN } from '../support/full-run.ts';
-import { GuardedBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/guarded-broker.ts';
 import { ottla, ottlaWith } from '../support/ottla.ts';
 import { answerPrompts } from '../support/prompts.ts';
 
@@ -47,7 +47,7 @@ function readsToDelete(count: number, filtersPerRequest: number, openFields: obj
   const loader = { image, addPublisher() {} } as unknown as MetadataLoader;
   const authorizer = nodeAuthorizer({ superUsers: new Set(), allowsWithoutAcl: false }, loader, () => true);
   for (let i = 0; i < count; i += filtersPerRequest) {
-    const permissions = authorizer.permissionsOf(recordedPrincipal(`User:u${i}`), '127.0.0.1');
+    const permissions = authorizer.permissionsOf(parseTokenPrincipal(`User:u${i}`), '127.0.0.1');
     expect(permissions.allowsAny('READ', 'TOPIC')).toBe(true);
     const request = { filters: filters.slice(i, i + filtersPerRequest), unknownTaggedFields: undefined };
     for (const record of decideDeleteAcls({ image } as ControllerState, request).records)
@@ -72,7 +72,7 @@ test.each([
 });
 
 async function startBroker(): Promise<string> {
-  const broker = await GuardedBroker.start();
+  const broker = await SecuredBroker.start();
   onTestFinished(() => broker.close());
   return broker.address('PLAINTEXT');
 }

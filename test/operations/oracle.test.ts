@@ -8,7 +8,7 @@ import { type Random, seededRandom } from '../../src/base/random.ts';
 import type { FaultRule } from '../../src/broker/faults/types.ts';
 import { ConfigResourceType } from '../../src/client/admin/configs.ts';
 import { pageServers } from '../page/page-server.ts';
-import { ownTimeClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/own-time.ts';
 import { seedOf } from '../support/seeds.ts';
 import { until } from '../support/wait.ts';
 import { BROKERS, type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';
@@ -22,7 +22,7 @@ const SEED = seedOf(1, 'OTTLA_OPERATIONS_SEED');
 const SHORT_TIMEOUTS = { 'request.timeout.ms': '1000', 'default.api.timeout.ms': '2000' };
 
 const startCluster = testClusters();
-const servePage = pageServers(ownTimeClock());
+const servePage = pageServers(loadTolerantClock());
 
 interface Trial extends Case {
   readonly scenario: string;

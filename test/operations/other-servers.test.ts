@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { ApiKey } from '../../src/protocol/api-keys.ts';
 import { DelayingProxy } from '../support/delaying-proxy.ts';
-import { GuardedBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/guarded-broker.ts';
 import { ottlaWith } from '../support/ottla.ts';
 
 const env = { OTTLA_PASSWORD: 'secret' };
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 beforeAll(async () => {
-  broker = await GuardedBroker.start();
+  broker = await SecuredBroker.start();
 });
 afterAll(() => broker.close());
 const direct = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env }));

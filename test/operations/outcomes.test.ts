@@ -1,10 +1,10 @@
 /** Goal: a verb looks at the truth after a lost response, never applies a relative change twice, and checks all items before the first. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isSameTopicConfig } from '../../src/configs/topic-configs.ts';
-import { errorIn } from '../../src/control/remote.ts';
+import { parseErrorResponse } from '../../src/control/remote.ts';
 import { command as groups } from '../../src/tools/ottla/groups/command.ts';
 import { command as topics } from '../../src/tools/ottla/topics/command.ts';
-import { GuardedBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/guarded-broker.ts';
 import { ottla } from '../support/ottla.ts';
 import { ToolBench } from '../support/tool-bench.ts';
 import { TestIo } from '../support/tool-io.ts';
@@ -87,7 +87,7 @@ test('the error of a test call has its outcome, in the library and over HTTP', a
   await expect(bench.broker.createTopic({ name, partitions: 7 })).rejects.toMatchObject(refused);
   const body = JSON.stringify({ name, partitions: 7 });
   const answer = await (await fetch(`${bench.broker.url}/ottla/v1/topics`, { method: 'POST', body })).text();
-  expect([JSON.parse(answer), errorIn(answer)]).toMatchObject([refused, refused]);
+  expect([JSON.parse(answer), parseErrorResponse(answer)]).toMatchObject([refused, refused]);
 });
 
 test('a config value that cannot be parsed is refused like one that the broker rejects', async () => {
@@ -99,7 +99,7 @@ test('a config value that cannot be parsed is refused like one that the broker r
 });
 
 describe('a missing permission for the second item', () => {
-  let broker: GuardedBroker;
+  let broker: SecuredBroker;
   const everything = async () => {
     const shown = await Promise.all([
       broker.run(topics, 'admin', 'describe * --output json'),
@@ -110,7 +110,7 @@ describe('a missing permission for the second item', () => {
     );
   };
   beforeAll(async () => {
-    broker = await GuardedBroker.start();
+    broker = await SecuredBroker.start();
     await broker.run(topics, 'admin', 'create mine theirs');
     for (const name of ['mine', 'theirs']) {
       await ottla(['produce', name], { address: broker.address('PLAINTEXT'), stdin: 'a\nb\n' });

@@ -1,6 +1,6 @@
 /** Goal: a spike does not flatten a chart, and many marks become one band. */
 import { expect, test } from 'vitest';
-import { highestShown, minutesShown, runsOf } from '../../src/page/app/charts/chart-layout.ts';
+import { groupMarkers, timeAxisMinutes, yAxisMax } from '../../src/page/app/charts/chart-layout.ts';
 
 const steady = Array<number>(20).fill(20);
 
@@ -11,13 +11,13 @@ test.each([
   ['the only burst of a quiet topic stays', [[null, 0, 1, 500, 0, 0, 0, 0]], 500],
   ['a long high stays', [[...steady.map(() => 2791), ...steady]], 2791],
   ['nothing is known', [[null], []], 0],
-])('%s', (_, lines, highest) => expect(highestShown(lines)).toBe(highest));
+])('%s', (_, lines, highest) => expect(yAxisMax(lines)).toBe(highest));
 
 test('close marks are joined, but a failover does not vanish among rebalances', () => {
   const marks = [0, 5, 7, 10, 40].map((timeMs) => {
     return { timeMs, kind: timeMs === 7 ? ('failover' as const) : ('rebalance' as const), text: '' };
   });
-  expect(runsOf(marks, 5)).toEqual([
+  expect(groupMarkers(marks, 5)).toEqual([
     { kind: 'failover', fromMs: 7, toMs: 7, count: 1 },
     { kind: 'rebalance', fromMs: 0, toMs: 10, count: 3 },
     { kind: 'rebalance', fromMs: 40, toMs: 40, count: 1 },
@@ -25,5 +25,5 @@ test('close marks are joined, but a failover does not vanish among rebalances', 
 });
 
 test('the time axis has whole minutes, which cover the history', () => {
-  expect([0, 120_000, 125_000, 905_000].map(minutesShown)).toEqual([2, 2, 3, 15]);
+  expect([0, 120_000, 125_000, 905_000].map(timeAxisMinutes)).toEqual([2, 2, 3, 15]);
 });

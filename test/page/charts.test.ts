@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
 import type { ChartData } from '../../src/page/charts/api.ts';
-import { withEarlier } from '../../src/page/charts/with-earlier.ts';
+import { fillChartGaps } from '../../src/page/charts/with-earlier.ts';
 import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';
@@ -11,7 +11,7 @@ import { joinAlone } from '../support/joined-group.ts';
 import { createKafka } from '../support/kafkajs.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { skipTime } from '../support/skip-time.ts';
-import { PATIENT, untilTrue } from '../support/wait.ts';
+import { LONG_TIMEOUT, untilTrue } from '../support/wait.ts';
 import { pageServers } from './page-server.ts';
 
 const { start } = brokers();
@@ -62,7 +62,7 @@ test('the lag chart includes a partition without a commit, as the lag of the gro
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }]);
-  await broker.waitForGroup('billing', { members: 1, lag: 4, ...PATIENT });
+  await broker.waitForGroup('billing', { members: 1, lag: 4, ...LONG_TIMEOUT });
   const lastPoint = async (): Promise<unknown> =>
     ((await (await fetch(`${broker.url}/_/curves/groups/billing`)).json()) as ChartData).values.lag?.at(-1);
   await expect.poll(lastPoint).toBe(4);
@@ -113,6 +113,10 @@ test('an open screen keeps the values and marks of a broker that has died, until
   const marks = [1, 2].map((timeMs) => ({ timeMs, kind: 'rebalance' as const, text: 'joined' }));
   const earlier = { timesMs: [1, 2, 3], values: { bytesIn: [10, 20, 30] }, marks, notes: [] };
   const later = { timesMs: [2, 3, 4], values: { bytesIn: [null, 31, null] }, marks: [], notes: [] };
-  expect(withEarlier(later, earlier)).toEqual({ ...later, values: { bytesIn: [20, 31, null] }, marks: marks.slice(1) });
-  expect(withEarlier(earlier, earlier)).toEqual(earlier);
+  expect(fillChartGaps(later, earlier)).toEqual({
+    ...later,
+    values: { bytesIn: [20, 31, null] },
+    marks: marks.slice(1),
+  });
+  expect(fillChartGaps(earlier, earlier)).toEqual(earlier);
 });

@@ -6,7 +6,7 @@ import type { RequestObserver } from '../../src/broker/listeners/listeners.ts';
 import type { Broker } from '../../src/index.ts';
 import type { ClientEvent, ClientSummary, ClientsEvent, RequestsEvent, WireRequest } from '../../src/page/api.ts';
 import { Exchange } from '../../src/page/clients/exchange.ts';
-import { Wiretap } from '../../src/page/clients/wiretap.ts';
+import { RequestTap } from '../../src/page/clients/wiretap.ts';
 import { encodeRequest, encodeResponse } from '../../src/protocol/header.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
@@ -142,7 +142,7 @@ test('nothing observes the requests when nobody looks', () => {
     observerCount++;
     return () => void observerCount--;
   };
-  const tap = new Wiretap(systemClock, { observeRequests: observe }, noNames);
+  const tap = new RequestTap(systemClock, { observeRequests: observe }, noNames);
   const [stopFirst, stopSecond] = [tap.start(), tap.start()];
   expect(observerCount).toBe(1);
   stopFirst();
@@ -163,7 +163,7 @@ const connection: ConnectionInfo = {
   clientSoftwareVersion: '',
   clientId: '',
   requestCount: 0,
-  hasWorked: false,
+  isPastBootstrap: false,
   lastFetchMs: -1,
   fetched: [],
   connectedMs: 0,
@@ -180,7 +180,7 @@ test('when requests come too fast, a part of them is only counted, but not the f
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs++ };
   let observe: RequestObserver | undefined;
-  const tap = new Wiretap(
+  const tap = new RequestTap(
     clock,
     {
       observeRequests(observer) {
@@ -220,7 +220,7 @@ describe('an exchange', () => {
     ];
     const answer = encodeResponse(saslAuthenticateResponse, 2, 1, { errorMessage: null, authBytes: secret });
     for (const frame of frames) {
-      const { request, response } = new Exchange(frame, noNames).answered(answer, undefined);
+      const { request, response } = new Exchange(frame, noNames).complete(answer, undefined);
       const text = JSON.stringify([request, frame === frames[0] ? response : null]);
       expect(text).not.toContain('swordfish');
       expect(text).not.toContain('cannot be decoded');
@@ -245,7 +245,7 @@ describe('an exchange', () => {
     const body = { responses: [{ topicId, partitions: [...partitions, failed] }] };
     const response = encodeResponse(fetchResponse, 17, 1, body);
     const exchange = new Exchange(frameOf(fetchRequest, {}), () => 'orders');
-    const answer = exchange.answered(response, undefined);
+    const answer = exchange.complete(response, undefined);
     expect(answer.errors).toEqual(['NOT_LEADER_OR_FOLLOWER (orders-4)']);
     expect(answer.response).toMatchObject({
       responses: [
@@ -265,13 +265,13 @@ describe('an exchange', () => {
 
   test('stays short whatever a client sends', () => {
     const topics = Array.from({ length: 5000 }, (_, i) => ({ name: `${i}${'x'.repeat(2000)}` }));
-    const { request } = new Exchange(frameOf(metadataRequest, { topics: topics.slice(0, 100) }), noNames).answered(
+    const { request } = new Exchange(frameOf(metadataRequest, { topics: topics.slice(0, 100) }), noNames).complete(
       [],
       undefined,
     );
     expect(JSON.stringify(request).length).toBeLessThan(20_000);
     expect(JSON.stringify(request)).toContain('… 80 more');
-    const { request: large } = new Exchange(frameOf(metadataRequest, { topics }), noNames).answered([], undefined);
+    const { request: large } = new Exchange(frameOf(metadataRequest, { topics }), noNames).complete([], undefined);
     expect(large).toBe('too large to show');
   });
 });

@@ -78,6 +78,6 @@ test('a broker that joins, is fenced and comes back', () => {
 
 test("the user's topics come before internal ones", () => {
   const subjects = ['__consumer_offsets-0', '__transaction_state-0', 'orders-0'];
-  const changes = subjects.map((subject) => ({ kind: 'isr' as const, before: '', subject, after: '' }));
+  const changes = subjects.map((subject) => ({ kind: 'isr' as const, prefix: '', subject, suffix: '' }));
   expect(changeTexts(changes)[0]?.text).toBe('orders-0, __consumer_offsets-0, __transaction_state-0');
 });

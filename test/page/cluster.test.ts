@@ -8,7 +8,7 @@ import type { ClusterHistory, ClusterView } from '../../src/page/api.ts';
 import { MetadataHistory } from '../../src/page/cluster/history.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { brokers } from '../broker/harness.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { EventReader } from './event-reader.ts';
 
 const { start } = brokers();
@@ -97,7 +97,7 @@ function copyWithoutBeginning(dataDir: string, to: string): number {
 test('when the beginning of the log is deleted, the past begins with the oldest snapshot', async () => {
   const broker = await withSnapshots();
   const lastOffset = (await (await open(broker)).next<ClusterView>('cluster')).offset ?? 0;
-  const directory = temporaryFolder();
+  const directory = createTempDir();
   const logStartOffset = copyWithoutBeginning(broker.dataDir, directory);
   expect(logStartOffset).toBeGreaterThan(0);
   const quorum = { highWatermark: lastOffset + 1, logStartOffset, leader: { leaderId: 1, epoch: 1 } };
@@ -108,7 +108,7 @@ test('when the beginning of the log is deleted, the past begins with the oldest 
   expect(history.events.at(-1)?.text).toContain('topic-11');
   expect(await history.at(lastOffset)).toMatchObject({ topicCount: 12, activeController: 1 });
   await expect(history.at(logStartOffset - 2)).rejects.toThrow(`starts at offset ${logStartOffset}`);
-  removeFolder(directory);
+  removeTempDir(directory);
 });
 
 test('a page without ottla cluster says why it cannot control nodes', async () => {

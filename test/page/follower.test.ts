@@ -6,7 +6,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { HttpEntry } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/entry.ts';
 import type { GroupDetail } from '../../src/page/api.ts';
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { connectTo, produceBatch } from '../support/raw-client.ts';
@@ -16,8 +16,8 @@ import { EventReader } from './event-reader.ts';
 const { startAll } = clusters();
 
 function pageOf(broker: BrokerServer): string {
-  const http = { isForEverybody: false, allowedHosts: [], command: () => 'ottla' };
-  const entry = new HttpEntry(broker, { ...http, clock: systemClock, random: systemRandom, logger: silentLogger });
+  const http = { allowsRemote: false, allowedHosts: [], command: () => 'ottla' };
+  const entry = new HttpAcceptor(broker, { ...http, clock: systemClock, random: systemRandom, logger: silentLogger });
   onTestFinished(() => entry.close());
   entry.open();
   return String(entry.url);

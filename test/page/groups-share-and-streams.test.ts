@@ -2,16 +2,16 @@
 
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { askForDeliveries, explainDeliveries } from '../../src/doctor/share-deliveries.ts';
+import { explainDeliveries, fetchDeliveries } from '../../src/doctor/share-deliveries.ts';
 import type { Broker } from '../../src/index.ts';
 import type { GroupDetail, GroupsEvent, TopicDetail } from '../../src/page/api.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { coordinatorOf } from '../support/raw-transactions.ts';
 import { busyQueue } from '../support/share-queue.ts';
-import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { StreamThread, type TopologyInput, topologyOf } from '../support/streams.ts';
-import { PATIENT, until } from '../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../support/wait.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './page-server.ts';
 
@@ -41,7 +41,7 @@ describe('a streams group', () => {
     const address = await coordinatorOf(broker.bootstrapServers, 'count', 0);
     const thread = new StreamThread('count', 'a', topology);
     await until('the member has joined', async () => {
-      thread.accept((await answer(address, [88, 0, thread.request()])) as StreamsGroupHeartbeatResponse);
+      thread.accept((await sendRawRequest(address, [88, 0, thread.request()])) as StreamsGroupHeartbeatResponse);
       return isDone(thread);
     });
     return { broker, thread };
@@ -54,9 +54,9 @@ describe('a streams group', () => {
     const { broker, thread } = await running();
     const offsets = [{ name: 'lines', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
     const commit = { groupId: 'count', memberId: 'a', generationIdOrMemberEpoch: thread.memberEpoch, topics: offsets };
-    await untilAnswered(broker.bootstrapServers, [8, 9, commit]);
+    await sendUntilSuccess(broker.bootstrapServers, [8, 9, commit]);
 
-    await broker.waitForGroup('count', { members: 1, lag: 2, ...PATIENT });
+    await broker.waitForGroup('count', { members: 1, lag: 2, ...LONG_TIMEOUT });
     const summary = { type: 'Streams', state: 'Stable', memberCount: 1, lag: 2, topics: ['lines', 'names'] };
     expect(await firstEvent<GroupsEvent>(`${broker.url}/_/groups/live`, 'groups')).toMatchObject({ groups: [summary] });
     expect(await firstEvent<GroupDetail>(`${broker.url}/_/groups/count/live`, 'group')).toMatchObject({
@@ -95,7 +95,7 @@ describe('a streams group', () => {
     const topology = topologyOf({ sourceTopics: ['lines', 'names'], copartitionGroups: [{ sourceTopics: [0, 1] }] });
     const { broker, thread } = await withMember(topology, ({ memberEpoch }) => memberEpoch > 0);
     // A new group remembers the reason from its second heartbeat on.
-    await answer(broker.bootstrapServers, [88, 0, thread.request()]);
+    await sendRawRequest(broker.bootstrapServers, [88, 0, thread.request()]);
     const { notReadyReason } = await firstEvent<GroupDetail>(`${broker.url}/_/groups/count/live`, 'group');
     expect(notReadyReason).toContain('lines=1, names=2');
   });
@@ -114,7 +114,7 @@ describe('a share group', () => {
   });
 
   test('has locks that name a member as the table of members does', async () => {
-    const found = await askForDeliveries([{ address: await withQueue(), route: {}, clock: systemClock }], 'jobs');
+    const found = await fetchDeliveries([{ address: await withQueue(), route: {}, clock: systemClock }], 'jobs');
     const members = ['a', 'b'].map((memberId) => ({ memberId, clientId: 'worker' }));
     expect(explainDeliveries(found, members).rows.at(-1)?.state).toMatch(/^locked by worker a, /);
   });

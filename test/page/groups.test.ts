@@ -2,7 +2,7 @@
 
 import type { Consumer } from 'kafkajs';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { count } from '../../src/base/text/counts.ts';
+import { formatCount } from '../../src/base/text/counts.ts';
 import type { Broker } from '../../src/index.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
@@ -92,7 +92,7 @@ test('while records arrive, the summary, the bars, the chart and the findings of
   await eventWith<GroupDetail>(page, 'group', ({ lag, offsetLag, partitions, logs, findings }) => {
     expect([offsetLag, partitions[0]?.lag, logs[0]?.groups[0]?.positions[0]?.lag]).toEqual([lag, lag, lag]);
     // On a busy machine the doctor can be late.
-    return findings.some(({ sentence }) => sentence.includes(`Lag: ${count(lag ?? 0)}`));
+    return findings.some(({ sentence }) => sentence.includes(`Lag: ${formatCount(lag ?? 0)}`));
   });
 });
 

@@ -2,15 +2,15 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../src/index.ts';
-import type { Hello } from '../../src/page/api.ts';
+import type { ServerInfo } from '../../src/page/api.ts';
 import { brokers } from '../broker/harness.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 
 const { start } = brokers();
 
 test('the first answer names the broker and the commands that write the first records', async () => {
   const broker = await start({ page: true });
-  const hello = (await (await fetch(`${broker.url}/_/hello`)).json()) as Hello;
+  const hello = (await (await fetch(`${broker.url}/_/hello`)).json()) as ServerInfo;
   expect(hello).toMatchObject({ clusterId: broker.clusterId, nodeId: 1, isInside: true, hasSchemas: true });
   expect(hello.firstCommands[0]).toContain(`--bootstrap-server ${broker.bootstrapServers}`);
 });
@@ -18,8 +18,8 @@ test('the first answer names the broker and the commands that write the first re
 test.each([true, false])(
   'the page knows beforehand whether a broker that keeps its data allows control: %s',
   async (allowControl) => {
-    const dataDir = temporaryFolder();
-    onTestFinished(() => removeFolder(dataDir));
+    const dataDir = createTempDir();
+    onTestFinished(() => removeTempDir(dataDir));
     await using broker = await startBroker({ page: true, dataDir, allowControl });
     expect(await (await fetch(`${broker.url}/_/hello`)).json()).toMatchObject({ allowsControl: allowControl });
   },

@@ -4,14 +4,14 @@ import { STEP_MS } from '../../src/base/recent-values.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import { NO_ACCOUNTS } from '../../src/inspect/accounts.ts';
+import { NO_DIAGNOSTICS } from '../../src/inspect/accounts.ts';
 import { RecordCounter } from '../../src/inspect/record-counter.ts';
 import { GroupObserver } from '../../src/inspect/status/observer.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, LiveStatus, OffsetChange, TopicDetail, TopicsEvent } from '../../src/page/api.ts';
 import type { ChartData } from '../../src/page/charts/api.ts';
 import type { FlowEvent } from '../../src/page/flow/api.ts';
-import { Rates } from '../../src/page/rates.ts';
+import { RateTracker } from '../../src/page/rates.ts';
 import { command as topics } from '../../src/tools/ottla/topics/command.ts';
 import { connectTo, readAll } from '../support/raw-client.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
@@ -20,7 +20,7 @@ import { EventReader } from './event-reader.ts';
 import { pageServers } from './page-server.ts';
 
 const observerWith = (counter: RecordCounter) =>
-  new GroupObserver(NO_ACCOUNTS, { command: 'ottla', bootstrapServers: '' }, { counter });
+  new GroupObserver(NO_DIAGNOSTICS, { command: 'ottla', bootstrapServers: '' }, { counter });
 
 const servePage = pageServers();
 const PATIENCE = { interval: 100 };
@@ -90,9 +90,9 @@ test.each(['its own page', 'ottla ui'])('%s shows the same numbers on every scre
 test('a rate leaves out markers and aborted records', async () => {
   const counter = new RecordCounter();
   await topicOverviews(client, ['invoices'], false, observerWith(counter));
-  const rates = new Rates();
+  const rates = new RateTracker();
   const rateAt = (second: number, offset: number): number =>
-    rates.ofOffsets('invoices', [{ topic: 'invoices', partition: 0, offset }], counter, second * 1000);
+    rates.sampleOffsets('invoices', [{ topic: 'invoices', partition: 0, offset }], counter, second * 1000);
   expect([rateAt(0, 0), rateAt(1, 3), rateAt(2, 5), rateAt(3, 7), rateAt(4, 0)]).toEqual([0, 2, 0, 1, 0]);
 });
 
@@ -149,7 +149,7 @@ test('a compacted topic has the records that compaction has left', async () => {
 test('only the end of a huge log is read, and the count of the rest says that it is an estimate', async () => {
   const place = { topic: 'invoices', partition: 0, endOffset: 7 };
   const counter = new RecordCounter();
-  await counter.follow(client, [{ ...place, topicId: '', startOffset: 0, sizeBytes: 1e12 }]);
+  await counter.refresh(client, [{ ...place, topicId: '', startOffset: 0, sizeBytes: 1e12 }]);
   expect(counter.count({ ...place, offset: 0 })).toEqual({ count: 6, isExact: false });
   expect(counter.count({ ...place, offset: 6 })).toEqual({ count: 0, isExact: true });
 });

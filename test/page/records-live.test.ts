@@ -6,7 +6,7 @@ import { parseQuery } from '../../src/inspect/search/query.ts';
 import type { RecordsEvent } from '../../src/page/api.ts';
 import { LiveRecords } from '../../src/page/records/live.ts';
 import type { ReadableLog } from '../../src/page/records/logs.ts';
-import { Decoding } from '../../src/page/records/schema-decoding.ts';
+import { LazyDecoder } from '../../src/page/records/schema-decoding.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { ManualClock } from '../support/clock.ts';
 
@@ -86,9 +86,9 @@ async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[
     return [log, other, ...more];
   };
   const logs = { isRemote, refresh, unreadableTopics: [] };
-  const decoding = new Decoding(() => Promise.reject(new Error('no registry')));
+  const decoder = new LazyDecoder(() => Promise.reject(new Error('no registry')));
   const totals = async () => ({ recordCount: 0, recordsPerSecond: 0, topicCount: 0 });
-  const live = new LiveRecords({ clock, logs, decoding, totals, keep: () => null });
+  const live = new LiveRecords({ clock, logs, decoder, totals, saveScan: () => null });
   const query = await parseQuery('', 0);
   const open = async (): Promise<Tab> => {
     const tab = new Tab();

@@ -8,7 +8,7 @@ import type { Broker } from '../../src/index.ts';
 import type {
   RecordDetail,
   RecordGroup,
-  RecordPlace,
+  RecordLocation,
   RecordSummary,
   RecordsEvent,
   RecordsHistory,
@@ -41,10 +41,10 @@ async function send(broker: Broker, record: object): Promise<Response> {
   return fetch(urlOf(broker, ''), { method: 'POST', body: JSON.stringify(body) });
 }
 
-async function written(broker: Broker, record: object): Promise<RecordPlace> {
+async function written(broker: Broker, record: object): Promise<RecordLocation> {
   const response = await send(broker, record);
   expect(response.status).toBe(200);
-  return (await response.json()) as RecordPlace;
+  return (await response.json()) as RecordLocation;
 }
 
 async function commit(broker: Broker, groupId: string, topic: string, offset: number): Promise<void> {

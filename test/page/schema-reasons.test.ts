@@ -1,6 +1,6 @@
 /** Goal: a person who changes a schema reads sentences, not the texts that the registry makes for programs. */
 import { expect, test } from 'vitest';
-import { reasonsIn } from '../../src/page/app/screens/schemas/schema-text.ts';
+import { incompatibilityReasons } from '../../src/page/app/screens/schemas/schema-text.ts';
 import { brokers } from '../broker/harness.ts';
 import { ask, registryAt } from '../registry/harness.ts';
 
@@ -27,14 +27,14 @@ test.each([
   const registered = await ask(registry, 'POST /subjects/s/versions', { schemaType, schema: after });
   registry.close();
   const { messages } = checked.body as { messages: string[] };
-  const reasons = reasonsIn(messages.join(', '));
+  const reasons = incompatibilityReasons(messages.join(', '));
   expect(reasons).toEqual([expect.stringMatching(sentence)]);
-  expect(reasonsIn((registered.body as { message: string }).message)).toEqual(reasons);
+  expect(incompatibilityReasons((registered.body as { message: string }).message)).toEqual(reasons);
 });
 
 test('other texts stay as they are, without details for programs', () => {
-  expect(reasonsIn('Empty schema')).toEqual(['Empty schema']);
+  expect(incompatibilityReasons('Empty schema')).toEqual(['Empty schema']);
   const text =
     'Schema is incompatible, details: [Incompatible because of different schema type, {validateFields: false}]';
-  expect(reasonsIn(text)).toEqual(['Incompatible because of different schema type']);
+  expect(incompatibilityReasons(text)).toEqual(['Incompatible because of different schema type']);
 });

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { durationText } from '../../src/base/text/durations.ts';
 import { sizeText } from '../../src/base/text/sizes.ts';
-import { type CleanupFacts, cleanupSentences } from '../../src/page/topics/cleanup.ts';
+import { type CleanupInfo, cleanupMessages } from '../../src/page/topics/cleanup.ts';
 
 const DAY_MS = 86_400_000;
 
-function sentences(configs: Record<string, string>, facts: Partial<CleanupFacts> = {}): string {
+function sentences(configs: Record<string, string>, facts: Partial<CleanupInfo> = {}): string {
   const values: Record<string, string> = {
     'cleanup.policy': 'delete',
     'retention.ms': String(7 * DAY_MS),
@@ -16,7 +16,7 @@ function sentences(configs: Record<string, string>, facts: Partial<CleanupFacts>
     'min.cleanable.dirty.ratio': '0.5',
     ...configs,
   };
-  return cleanupSentences({
+  return cleanupMessages({
     config: (name) => values[name] ?? '',
     recordCount: 10,
     oldestMs: undefined,

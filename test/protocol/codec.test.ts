@@ -17,7 +17,7 @@ const sample = request('Sample', 99, '0-3', '2+', () => ({
 function encoded(version: number, value: Parameters<typeof sample.encode>[2]): Buffer {
   const writer = new Writer();
   sample.encode(writer, version, value);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 const unsupported = expect.objectContaining({ errorName: 'UNSUPPORTED_VERSION' });
@@ -96,5 +96,5 @@ test('a struct that is used in two places may contain nested arrays', () => {
   const value = { a: [{ values: [[1, 2], []] }, { values: [] }], b: { values: [[3]] } };
   const writer = new Writer();
   nested.encode(writer, 0, value);
-  expect(nested.decode(new Reader(writer.finishWhole()), 0)).toMatchObject(value);
+  expect(nested.decode(new Reader(writer.toBuffer()), 0)).toMatchObject(value);
 });

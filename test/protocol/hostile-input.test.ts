@@ -40,7 +40,7 @@ function decodeHostile(schema: MessageSchema, version: number, bytes: Buffer, wh
 function frameOf(schema: MessageSchema, version: number, random: Random): Buffer {
   const writer = new Writer();
   schema.encode(writer, version, generate(schema, version, 'small', random).input);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 const named = allSchemas.map((schema) => [kafkaName(schema), schema] as const);
@@ -103,7 +103,7 @@ describe('a request with more elements than any client needs is refused', () => 
   const decode = (body: InputFields<typeof deleteGroupsRequest.fields>) => {
     const writer = new Writer();
     deleteGroupsRequest.encode(writer, 2, body);
-    return deleteGroupsRequest.decode(new Reader(writer.finishWhole()), 2);
+    return deleteGroupsRequest.decode(new Reader(writer.toBuffer()), 2);
   };
 
   test('in arrays', () => {
@@ -120,7 +120,7 @@ describe('a request with more elements than any client needs is refused', () => 
     const writer = new Writer();
     writer.uvarint(100_001);
     writer.raw(Buffer.alloc(200_002));
-    expect(() => skipTags(new Reader(writer.finishWhole()))).toThrow(KafkaError);
+    expect(() => skipTags(new Reader(writer.toBuffer()))).toThrow(KafkaError);
   });
 });
 

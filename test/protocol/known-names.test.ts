@@ -2,13 +2,13 @@
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import { ErrorCode, errorInfo } from '../../src/protocol/error-codes.ts';
-import { checkApiName, presentErrorName } from '../../src/protocol/known-names.ts';
+import { canonicalErrorName, checkApiName } from '../../src/protocol/known-names.ts';
 
 test("every error is found by Kafka's name, its code and its Java class", () => {
   for (const [name, code] of Object.entries(ErrorCode)) {
     const { exception } = errorInfo(code);
     const forms = [name, code, String(code), exception ?? name, `org.apache.kafka.common.errors.${exception ?? name}`];
-    expect(forms.map(presentErrorName)).toEqual(forms.map(() => name));
+    expect(forms.map(canonicalErrorName)).toEqual(forms.map(() => name));
   }
 });
 
@@ -16,7 +16,7 @@ test('every name of kafkajs has its code', () => {
   const { errorCodes }: { errorCodes: { type: string; code: number }[] } = createRequire(import.meta.url)(
     'kafkajs/src/protocol/error.js',
   );
-  expect(errorCodes.map(({ type }) => ErrorCode[presentErrorName(type)])).toEqual(errorCodes.map(({ code }) => code));
+  expect(errorCodes.map(({ type }) => ErrorCode[canonicalErrorName(type)])).toEqual(errorCodes.map(({ code }) => code));
 });
 
 test.each([
@@ -31,7 +31,7 @@ test.each([
   ['UnknownError', -1],
   ['NetworkExceptionError', 13],
 ])('%s has the code %i', (name, code) => {
-  expect(ErrorCode[presentErrorName(name)]).toBe(code);
+  expect(ErrorCode[canonicalErrorName(name)]).toBe(code);
 });
 
 test.each([
@@ -47,7 +47,7 @@ test.each([
   ['RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC', /librdkafka makes such errors itself/],
   [-185, /librdkafka makes such errors itself/],
 ])('%j is refused', (name, message) => {
-  expect(() => presentErrorName(name)).toThrow(message);
+  expect(() => canonicalErrorName(name)).toThrow(message);
 });
 
 test('a wrong API gets a hint only for a misspelling', () => {

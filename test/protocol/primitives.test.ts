@@ -2,12 +2,12 @@ import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { Reader } from '../../src/protocol/reader.ts';
-import { ShorteningWriter, Writer } from '../../src/protocol/writer.ts';
+import { TruncatingWriter, Writer } from '../../src/protocol/writer.ts';
 
 function written(write: (writer: Writer) => void): string {
   const writer = new Writer(1);
   write(writer);
-  return writer.finishWhole().toString('hex');
+  return writer.toBuffer().toString('hex');
 }
 
 const readerOf = (hex: string): Reader => new Reader(Buffer.from(hex, 'hex'));
@@ -95,9 +95,9 @@ describe('primitive types', () => {
   });
 
   test('a response shortens an error message that is too long, and splits no character', () => {
-    const writer = new ShorteningWriter();
+    const writer = new TruncatingWriter();
     writer.string('日'.repeat(20_000));
-    expect(new Reader(writer.finishWhole()).string()).toBe('日'.repeat(10_922));
+    expect(new Reader(writer.toBuffer()).string()).toBe('日'.repeat(10_922));
   });
 
   test('a message that grows without end is refused', () => {

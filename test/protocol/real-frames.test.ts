@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
 import {
-  decodeWhole,
+  decodeFully,
   encodeRequest,
   encodeResponse,
   readRequestHeader,
@@ -23,12 +23,12 @@ function decodeFrame(apiKey: number, version: number, direction: Direction, fram
     const header = readRequestHeader(reader);
     expect(header).toMatchObject({ apiKey, apiVersion: version });
     if (api.request.isFlexible(version)) skipTags(reader);
-    const body = decodeWhole(api.request, version, reader);
+    const body = decodeFully(api.request, version, reader);
     const again = encodeRequest(api.request, version, header.correlationId, header.clientId, body);
     return { body, again: Buffer.concat(again).subarray(4) };
   }
   const correlationId = readResponseHeader(api.response, version, reader);
-  const body = decodeWhole(api.response, version, reader);
+  const body = decodeFully(api.response, version, reader);
   return { body, again: Buffer.concat(encodeResponse(api.response, version, correlationId, body)).subarray(4) };
 }
 

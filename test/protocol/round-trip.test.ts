@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { MAX_ANSWER_ELEMENTS, Reader } from '../../src/protocol/reader.ts';
+import { MAX_RESPONSE_ELEMENTS, Reader } from '../../src/protocol/reader.ts';
 import type { MessageSchema } from '../../src/protocol/schema.ts';
 import { Writer } from '../../src/protocol/writer.ts';
 import { seedOf } from '../support/seeds.ts';
@@ -13,7 +13,7 @@ const SEED = seedOf(20261124);
 function encode(schema: MessageSchema, version: number, value: object): Buffer {
   const writer = new Writer();
   schema.encode(writer, version, value);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 // Goal: in every version the decoder returns the value that was encoded, and reads all bytes.
@@ -33,7 +33,7 @@ describe('every version of every schema decodes what it encoded', () => {
           const { input, decoded } = generate(schema, version, size, random);
           const bytes = encode(schema, version, input);
           const reader = new Reader(bytes);
-          reader.elementsLeft = MAX_ANSWER_ELEMENTS;
+          reader.elementsLeft = MAX_RESPONSE_ELEMENTS;
           const again = schema.decode(reader, version);
           expect(reader.remaining, name).toBe(0);
           if (!isDeepStrictEqual(again, decoded)) expect(again, name).toEqual(decoded);

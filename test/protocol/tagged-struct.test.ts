@@ -23,7 +23,7 @@ const KAFKA_BYTES = Buffer.from(
 test('a null struct in a tagged field is written and read as in Kafka', () => {
   const writer = new Writer();
   consumerGroupMemberMetadataValue.encode(writer, 0, { ...MEMBER, classicMemberMetadata: null });
-  expect(writer.finishWhole().toString('hex')).toBe(KAFKA_BYTES.toString('hex'));
+  expect(writer.toBuffer().toString('hex')).toBe(KAFKA_BYTES.toString('hex'));
   expect(consumerGroupMemberMetadataValue.decode(new Reader(KAFKA_BYTES), 0)).toMatchObject({
     ...MEMBER,
     classicMemberMetadata: null,
@@ -37,6 +37,6 @@ test('a struct in a tagged field that is not null is read as it was written', ()
   };
   const writer = new Writer();
   consumerGroupMemberMetadataValue.encode(writer, 0, { ...MEMBER, classicMemberMetadata });
-  const decoded = consumerGroupMemberMetadataValue.decode(new Reader(writer.finishWhole()), 0);
+  const decoded = consumerGroupMemberMetadataValue.decode(new Reader(writer.toBuffer()), 0);
   expect(decoded).toMatchObject({ ...MEMBER, classicMemberMetadata });
 });

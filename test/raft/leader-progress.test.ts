@@ -93,9 +93,9 @@ describe('check quorum', () => {
   test('expires after one and a half fetch timeouts without fetches from a majority', () => {
     const progress = leaderFrom(0, votersOf(1, 2, 3));
     expect(progress.timeUntilCheckQuorumMs(0)).toBe(3000);
-    progress.noteFetch(key(2), at(1000));
+    progress.updateCheckQuorum(key(2), at(1000));
     expect(progress.timeUntilCheckQuorumMs(1000)).toBe(3000);
-    progress.noteFetch(key(4), at(2000));
+    progress.updateCheckQuorum(key(4), at(2000));
     expect(progress.timeUntilCheckQuorumMs(4000)).toBe(0);
   });
 
@@ -105,10 +105,10 @@ describe('check quorum', () => {
 
   test('reminds the voters that have not fetched for half a fetch timeout', () => {
     const progress = leaderFrom(0, votersOf(1, 2, 3));
-    expect(progress.votersToRemind(0).map((voter) => voter.id)).toEqual([2, 3]);
+    expect(progress.votersNeedingBeginQuorumEpoch(0).map((voter) => voter.id)).toEqual([2, 3]);
     progress.updateReplica(key(2), 0, 0, at(500));
-    expect(progress.votersToRemind(1000).map((voter) => voter.id)).toEqual([3]);
-    expect(progress.votersToRemind(1500).map((voter) => voter.id)).toEqual([2, 3]);
+    expect(progress.votersNeedingBeginQuorumEpoch(1000).map((voter) => voter.id)).toEqual([3]);
+    expect(progress.votersNeedingBeginQuorumEpoch(1500).map((voter) => voter.id)).toEqual([2, 3]);
   });
 });
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import type { FetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import type { RaftCore } from '../../src/raft/raft-core.ts';
-import { LogMatch } from '../../src/raft/replication/log-match.ts';
+import { LogMatchCheck } from '../../src/raft/replication/log-match.ts';
 import { VoterSet } from '../../src/raft/voters/voter-set.ts';
 import { Quorum, type SimulatedNode } from './harness.ts';
 
@@ -68,10 +68,10 @@ function respond(isReconfigurable: boolean, ports: number[], leaderEpoch: number
   const core = {
     log: { lastEpoch: 3 },
     state: { epoch: 5, leaderId: 3 },
-    control: { voters, isReconfigurable },
+    controlState: { voters, isReconfigurable },
     options: {},
   };
-  const match = new LogMatch(core as RaftCore);
+  const match = new LogMatchCheck(core as RaftCore);
   const partitions = [{ errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH, currentLeader: { leaderId, leaderEpoch } }];
   for (const port of ports)
     match.checkEpoch({ id: port, host, port }, { responses: [{ partitions }] } as unknown as FetchResponse);

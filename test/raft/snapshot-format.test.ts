@@ -129,9 +129,9 @@ describe('a snapshot file', () => {
     expect(snapshotFileName({ offset: 1840, epoch: 5 })).toBe('00000000000000001840-0000000005.checkpoint');
     expect(parseSnapshotFileName('00000000000000001840-0000000005.checkpoint')).toEqual({
       id: { offset: 1840, epoch: 5 },
-      isWhole: true,
+      isComplete: true,
     });
-    expect(parseSnapshotFileName('00000000000000001840-0000000005.checkpoint.part')?.isWhole).toBe(false);
+    expect(parseSnapshotFileName('00000000000000001840-0000000005.checkpoint.part')?.isComplete).toBe(false);
     expect(parseSnapshotFileName('00000000000000001840.snapshot')).toBeUndefined();
     expect(compareOffsetAndEpoch({ offset: 9, epoch: 1 }, { offset: 3, epoch: 2 })).toBeLessThan(0);
   });

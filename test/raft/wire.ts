@@ -33,7 +33,7 @@ export function throughWire<F extends Fields>(
 ): DecodedFields<F> {
   const writer = new Writer();
   schema.encode(writer, version, value);
-  return schema.decode(new Reader(writer.finishWhole()), version);
+  return schema.decode(new Reader(writer.toBuffer()), version);
 }
 
 /** The requests that a node handles, from other nodes and from tools. */

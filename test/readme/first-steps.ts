@@ -1,7 +1,7 @@
 /** Plays the first steps of the README, one line after the other, in a terminal. */
 import { delimiter, join } from 'node:path';
 import { codeBlocks } from '../support/pages.ts';
-import { ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, run } from '../support/processes.ts';
 
 export const COLUMNS = 124;
 const FIRST_PORT = 9092;
@@ -18,7 +18,7 @@ const LINES: readonly string[] = codeBlocks('../README.md', 'sh', '## First step
  * instead of theirs, and the usual data folder instead of the temporary one.
  */
 export async function playFirstSteps(): Promise<Map<string, string>> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const inherited = Object.keys(process.env).filter((name) =>
     /^(?:OTTLA_|KAFKA_|NO_COLOR$|FORCE_COLOR$|CI$)/.test(name),
   );
@@ -54,6 +54,6 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
     return outputs;
   } finally {
     for (const name of ['default', 'cluster']) await ottla('ottla', ['purge', name, '--yes'], options);
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }

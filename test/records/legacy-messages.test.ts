@@ -2,7 +2,7 @@
 import CRC32 from 'crc-32';
 import { expect, test } from 'vitest';
 import { codecId, compress } from '../../src/records/compression.ts';
-import { hasLegacyMessages, withoutLegacyMessages } from '../../src/records/legacy-messages.ts';
+import { hasLegacyMessages, upConvertLegacyMessages } from '../../src/records/legacy-messages.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { batchOf } from '../support/batches.ts';
 
@@ -27,7 +27,7 @@ function message(
 
 function read(...parts: Buffer[]): string[] {
   const records: string[] = [];
-  forEachRecord(withoutLegacyMessages('t-0', Buffer.concat(parts), true), (cursor) => {
+  forEachRecord(upConvertLegacyMessages('t-0', Buffer.concat(parts), true), (cursor) => {
     records.push(`${cursor.offset} ${cursor.timestamp} ${cursor.key()} ${cursor.value()}`);
   });
   return records;

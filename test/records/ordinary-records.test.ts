@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
-import { ordinary, scanOrdinaryRecords } from '../../src/records/ordinary-records.ts';
+import { fastScanRecords, fastScanResult } from '../../src/records/ordinary-records.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { RecordCursor } from '../../src/records/record-cursor.ts';
 import { seedOf } from '../support/seeds.ts';
@@ -27,7 +27,7 @@ function build(records: readonly RecordParts[]): Buffer {
 }
 
 const scan = (bytes: Buffer, needsKeys = false): boolean =>
-  scanOrdinaryRecords(bytes, AT, bytes.length, batch.recordCount(bytes, 0), needsKeys);
+  fastScanRecords(bytes, AT, bytes.length, batch.recordCount(bytes, 0), needsKeys);
 
 /** Reads the same records with the cursor; undefined when they are invalid, or their offset deltas are not 0 to n-1. */
 function walk(bytes: Buffer, needsKeys = false): { least: number; greatest: number } | undefined {
@@ -57,7 +57,9 @@ describe('the fast check of records', () => {
     }));
     const bytes = build(records);
     expect(scan(bytes)).toBe(true);
-    expect({ least: ordinary.minTimestampDelta, greatest: ordinary.maxTimestampDelta }).toEqual(walk(bytes));
+    expect({ least: fastScanResult.minTimestampDelta, greatest: fastScanResult.maxTimestampDelta }).toEqual(
+      walk(bytes),
+    );
   });
 
   test('finds the largest delta when all records are older than the base timestamp', () => {
@@ -66,7 +68,7 @@ describe('the fast check of records', () => {
     bytes[AT + 2] = 13;
     bytes[AT + 9] = 7;
     expect(scan(bytes)).toBe(true);
-    expect([ordinary.minTimestampDelta, ordinary.maxTimestampDelta]).toEqual([-7, -4]);
+    expect([fastScanResult.minTimestampDelta, fastScanResult.maxTimestampDelta]).toEqual([-7, -4]);
   });
 
   test.each<[string, Buffer]>([
@@ -97,7 +99,7 @@ describe('the fast check of records', () => {
       const needsKeys = pick(4) === 0;
       if (!scan(bytes, needsKeys)) continue;
       agreed++;
-      const found = { least: ordinary.minTimestampDelta, greatest: ordinary.maxTimestampDelta };
+      const found = { least: fastScanResult.minTimestampDelta, greatest: fastScanResult.maxTimestampDelta };
       expect(found, bytes.toString('hex')).toEqual(walk(bytes, needsKeys));
     }
     expect(agreed).toBeGreaterThan(5000);

@@ -1,6 +1,6 @@
 /** Goal: parsed schemas are kept as long as they are few or small, so that they never need much memory. */
 import { expect, test } from 'vitest';
-import { ParsedSchemas } from '../../src/registry/store/parsed-schemas.ts';
+import { ParsedSchemaCache } from '../../src/registry/store/parsed-schemas.ts';
 import { SchemaState, type StoredSchema } from '../../src/registry/store/state.ts';
 import { avroRecord } from './harness.ts';
 
@@ -21,14 +21,14 @@ function stored(id: number, length: number): StoredSchema {
 }
 
 test('a thousand small schemas are kept, and large ones replace those that were not used for the longest time', () => {
-  const schemas = new ParsedSchemas(() => new SchemaState());
+  const schemas = new ParsedSchemaCache(() => new SchemaState());
   const small = Array.from({ length: 1000 }, (_, id) => stored(id, 10));
   const [first = stored(0, 0), second = stored(0, 0)] = small;
-  const parsed = small.map((schema) => schemas.of(schema));
+  const parsed = small.map((schema) => schemas.get(schema));
   const large = Array.from({ length: 5 }, (_, id) => stored(id, 900_000));
-  for (const schema of large) schemas.of(schema);
-  expect(schemas.of(first)).toBe(parsed[0]);
-  for (const id of [6, 7]) schemas.of(stored(id, 900_000));
-  expect(schemas.of(first)).toBe(parsed[0]);
-  expect(schemas.of(second)).not.toBe(parsed[1]);
+  for (const schema of large) schemas.get(schema);
+  expect(schemas.get(first)).toBe(parsed[0]);
+  for (const id of [6, 7]) schemas.get(stored(id, 900_000));
+  expect(schemas.get(first)).toBe(parsed[0]);
+  expect(schemas.get(second)).not.toBe(parsed[1]);
 });

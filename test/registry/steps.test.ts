@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { defaultEnvironment } from '../../src/client/environment.ts';
-import { Steps } from '../../src/registry/steps.ts';
+import { TimeSlicer } from '../../src/registry/steps.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { turn } from '../simulation/timeline.ts';
@@ -11,7 +11,7 @@ import { ask, avroRecord, registryAt } from './harness.ts';
 
 test('no two long steps share a turn, and requests take turns', async () => {
   const clock = new SimulatedClock();
-  const steps = new Steps(clock);
+  const steps = new TimeSlicer(clock);
   const events: string[] = [];
   function* work(name: string) {
     for (let i = 0; i < 2; i++) {

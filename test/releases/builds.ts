@@ -2,7 +2,13 @@
 import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../support/cached.ts';
-import { forRegistry, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import {
+  packageRegistryEnv as forRegistry,
+  removeTempDir as removeFolder,
+  repository,
+  run,
+  createTempDir as temporaryFolder,
+} from '../support/processes.ts';
 import { tableOf } from '../tidy/harness.ts';
 
 /** The commit of each release, from the table in the changelog. */

@@ -3,11 +3,11 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   BackgroundProcess,
-  type Finished,
-  removeFolder,
+  type ProcessResult as Finished,
+  removeTempDir as removeFolder,
   repository,
   run,
-  temporaryFolder,
+  createTempDir as temporaryFolder,
 } from '../support/processes.ts';
 import { type Build, releasesUpTo } from './builds.ts';
 import { fieldsOf, Surface } from './surface.ts';

@@ -2,14 +2,14 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { ManualClock } from '../support/clock.ts';
-import { ownTimeClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/own-time.ts';
 import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 test('a timer waits again for the time without a processor, and can be cancelled meanwhile', () => {
   const real = new ManualClock();
   let usedMs = 0;
-  const clock = ownTimeClock(real, () => usedMs);
+  const clock = loadTolerantClock(real, () => usedMs);
   const fired: string[] = [];
   clock.schedule(100, () => fired.push('kept'));
   const cancelled = clock.schedule(100, () => fired.push('cancelled'));
@@ -25,7 +25,7 @@ test('a timer waits again for the time without a processor, and can be cancelled
 
 test('the work of other threads does not let the time run faster', () => {
   const real = new ManualClock(0);
-  const clock = ownTimeClock(real, () => 3 * real.monotonicMs());
+  const clock = loadTolerantClock(real, () => 3 * real.monotonicMs());
   real.advance(100);
   expect(clock.monotonicMs()).toBe(100);
 });

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { delimiter, join } from 'node:path';
-import { withTemporaryFolder } from '../support/system.ts';
+import { tempDirEnv } from '../support/system.ts';
 import { ROOT } from './settings.ts';
 
 /** The variables that ottla, Kafka's scripts and the tests' clients read. Windows ignores the case of their names. */
@@ -37,7 +37,7 @@ export default function setUp(): void {
   const temporary = mkdtempSync(join(os.tmpdir(), 'tests-'));
   // Some tests run programs as another user.
   chmodSync(temporary, 0o1777);
-  Object.assign(process.env, withTemporaryFolder(temporary));
+  Object.assign(process.env, tempDirEnv(temporary));
   process.once('exit', (code) => {
     try {
       // A failed test may refer to its files.

@@ -7,14 +7,14 @@ import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach, expect } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { ownTimeClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/own-time.ts';
 import { recordTestFile } from './crashes.ts';
 import { useHome } from './sandbox.ts';
 
 // All timers of the product come from this clock. It outlasts a test file, and is changed only once. Its times stay the machine's,
 // because a broker converts between the monotonic time and the time of day when it compares events.
 if (!('hasOwnTimers' in systemClock))
-  Object.assign(systemClock, { schedule: ownTimeClock({ ...systemClock }).schedule, hasOwnTimers: true });
+  Object.assign(systemClock, { schedule: loadTolerantClock({ ...systemClock }).schedule, hasOwnTimers: true });
 
 // When its event loop stalls for 250 ms, Node gives up an address of localhost even though it has accepted the connection.
 setDefaultAutoSelectFamilyAttemptTimeout(60_000);
@@ -23,7 +23,7 @@ setDefaultAutoSelectFamilyAttemptTimeout(60_000);
 Error.stackTraceLimit = 20;
 
 // With NODE_EXTRA_CA_CERTS, each start of Node reads all root certificates, which takes longer than most tools do. Only the
-// programs that fetch packages get it back (`forRegistry`).
+// programs that fetch packages get it back (`packageRegistryEnv`).
 if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
   process.env['REGISTRY_CA_CERTS'] = process.env['NODE_EXTRA_CA_CERTS'];
   delete process.env['NODE_EXTRA_CA_CERTS'];

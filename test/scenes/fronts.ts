@@ -1,6 +1,6 @@
 /** Plays a scene, and asks every front of ottla about its groups. */
 import type { Diagnosis, Finding } from '../../src/doctor/types.ts';
-import type { Status } from '../../src/inspect/status/types.ts';
+import type { GroupStatus } from '../../src/inspect/status/types.ts';
 import type { TopicOverview } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
 import type { FlowEdge, FlowEvent } from '../../src/page/flow/api.ts';
@@ -17,7 +17,7 @@ const BETWEEN_LOOKS_MS = 5000;
 
 /** The answers of all fronts about one group, by the name of the front. */
 interface Look {
-  readonly verdicts: Record<string, Status | null | undefined>;
+  readonly verdicts: Record<string, GroupStatus | null | undefined>;
   /** The problems and warnings, but those about other groups. */
   readonly alarms: Record<string, readonly Finding[]>;
   readonly waitMessage: string;

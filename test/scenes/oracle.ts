@@ -1,28 +1,28 @@
 /** Holds statuses against the truth of a scene. Each function returns its complaints in words. */
 
 import { statusOf } from '../../src/inspect/status/group-status.ts';
-import type { Status } from '../../src/inspect/status/types.ts';
+import type { GroupStatus } from '../../src/inspect/status/types.ts';
 import type { Moment } from './recording.ts';
 import { GROUP, type Scene, TOPIC, type Trouble } from './scene.ts';
 
 /** These kinds accuse an application, also in a note. */
-const ACCUSING_KINDS: readonly Status['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];
+const ACCUSING_KINDS: readonly GroupStatus['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];
 /** A status must be right for this many moments at the end, so that it is not right by chance. */
 const LAST_MOMENTS = 5;
 
 const TERMINAL = { command: 'ottla', bootstrapServers: 'localhost:9092' };
 
-export const statusAt = ({ evidence }: Moment): Status => statusOf(evidence, TERMINAL);
+export const statusAt = ({ evidence }: Moment): GroupStatus => statusOf(evidence, TERMINAL);
 
-const isQuiet = ({ severity, kind }: Status): boolean => severity === 'note' && !ACCUSING_KINDS.includes(kind);
+const isQuiet = ({ severity, kind }: GroupStatus): boolean => severity === 'note' && !ACCUSING_KINDS.includes(kind);
 
-function isRightPlace({ place }: Status, trouble: Trouble): boolean {
+function isRightPlace({ place }: GroupStatus, trouble: Trouble): boolean {
   const { partition, offset } = trouble.place ?? {};
   return place?.topic === TOPIC && place.partition === partition && place.offset === offset;
 }
 
 /** Returns what a status says that is not true. `trouble` is undefined while all is well. */
-export function falsehoodsOf(status: Status, trouble: Trouble | undefined): string[] {
+export function falsehoodsOf(status: GroupStatus, trouble: Trouble | undefined): string[] {
   if (isQuiet(status)) return [];
   if (trouble === undefined) return ['a false alarm'];
   if (!trouble.kinds.includes(status.kind)) return trouble.passing?.includes(status.kind) ? [] : ['a wrong cause'];
@@ -32,7 +32,7 @@ export function falsehoodsOf(status: Status, trouble: Trouble | undefined): stri
 }
 
 /** Returns what a status still lacks to name the trouble. */
-export function gapsOf(status: Status, trouble: Trouble): string[] {
+export function gapsOf(status: GroupStatus, trouble: Trouble): string[] {
   if (!trouble.kinds.includes(status.kind)) return [`not ${trouble.kinds.join(' or ')}`];
   const gaps: string[] = [];
   if (status.severity === 'note') gaps.push('only a note');
@@ -42,7 +42,7 @@ export function gapsOf(status: Status, trouble: Trouble): string[] {
   return gaps;
 }
 
-export const described = ({ kind, severity, client, place, sentence }: Status): string =>
+export const described = ({ kind, severity, client, place, sentence }: GroupStatus): string =>
   `${kind}, ${severity}, client ${client}, place ${place && `${place.topic}-${place.partition} at ${place.offset}`}: ${sentence}`;
 
 /** Complains of each untrue status. A complaint that lasts is made once, with its first and last second. */

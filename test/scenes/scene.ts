@@ -1,4 +1,4 @@
-import type { Status } from '../../src/inspect/status/types.ts';
+import type { GroupStatus } from '../../src/inspect/status/types.ts';
 import type { Library, Protocol } from './applications.ts';
 import type { Stage } from './stage.ts';
 
@@ -14,7 +14,7 @@ export interface Place {
   readonly offset: number;
 }
 
-type Kind = Status['kind'];
+type Kind = GroupStatus['kind'];
 
 /** The truth about a troubled scene. It follows from the scene's script, never from a status. */
 export interface Trouble {

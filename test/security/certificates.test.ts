@@ -9,8 +9,8 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../src/base/random.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { DAY_MS, makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
-import { keepAuthority, keepCertificates } from '../../src/security/certificates/kept-certificates.ts';
+import { createCa, DAY_MS, issueCertificate } from '../../src/security/certificates/certificates.ts';
+import { ensureCa, ensureCertificates } from '../../src/security/certificates/kept-certificates.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 
 const now = { nowMs: Date.now(), random: systemRandom };
@@ -20,7 +20,7 @@ function newFolder() {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const options = { ...now, fileSystem: nodeFileSystem, directory };
   const keep = (hosts: string[] = [], daysLater = 0) => {
-    const files = keepCertificates({ ...options, hosts, nowMs: now.nowMs + daysLater * DAY_MS });
+    const files = ensureCertificates({ ...options, hosts, nowMs: now.nowMs + daysLater * DAY_MS });
     return { ca: readFileSync(files.caFile, 'utf8'), server: readFileSync(files.keyStoreFile, 'utf8') };
   };
   return { directory, options, keep };
@@ -29,7 +29,7 @@ function newFolder() {
 test('a server and a client with certificates of one authority trust each other', async () => {
   const { keep, options } = newFolder();
   const { ca, server: pem } = keep();
-  const alice = makeCertificate(keepAuthority(options), { ...now, subject: 'CN=alice,O=Müller\\, Söhne,C=DE' });
+  const alice = issueCertificate(ensureCa(options), { ...now, subject: 'CN=alice,O=Müller\\, Söhne,C=DE' });
   const server = createServer({ key: pem, cert: pem, ca, requestCert: true }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
@@ -80,7 +80,7 @@ test('a damaged server certificate is replaced; a damaged authority is reported'
 });
 
 test('a date after 2049 keeps its century, and a wrong subject is refused', () => {
-  const { certificate } = makeAuthority({ ...now, subject: 'CN=a', nowMs: Date.UTC(2049, 11, 1), validDays: 62 });
+  const { certificate } = createCa({ ...now, subject: 'CN=a', nowMs: Date.UTC(2049, 11, 1), validDays: 62 });
   expect(Date.parse(new X509Certificate(certificate).validTo)).toBe(Date.UTC(2050, 1, 1));
-  expect(() => makeAuthority({ ...now, subject: 'alice' })).toThrow(/must look like CN=alice.*received "alice"/);
+  expect(() => createCa({ ...now, subject: 'alice' })).toThrow(/must look like CN=alice.*received "alice"/);
 });

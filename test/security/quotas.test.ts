@@ -59,14 +59,14 @@ describe('the quota of a client', () => {
   test('is the most specific one', () => {
     for (const [i, entity] of PRECEDENCE.entries()) {
       const table = tableOf({ user: 'bob' }, { clientId: 'other' }, ...PRECEDENCE.slice(i).reverse());
-      expect(table.allowanceOf('alice', 'app')?.quota.entity).toEqual(entity);
+      expect(table.sensorFor('alice', 'app')?.quota.entity).toEqual(entity);
     }
-    expect(tableOf({ user: 'bob' }, { clientId: 'other' }).allowanceOf('alice', 'app')).toBeUndefined();
+    expect(tableOf({ user: 'bob' }, { clientId: 'other' }).sensorFor('alice', 'app')).toBeUndefined();
   });
 
   test('is never that of a client id when the client has none', () => {
-    expect(tableOf(...PRECEDENCE).allowanceOf('alice', '')?.quota.entity).toEqual({ user: 'alice' });
-    expect(tableOf({ clientId: null }).allowanceOf('alice', '')).toBeUndefined();
+    expect(tableOf(...PRECEDENCE).sensorFor('alice', '')?.quota.entity).toEqual({ user: 'alice' });
+    expect(tableOf({ clientId: null }).sensorFor('alice', '')).toBeUndefined();
   });
 
   test.each([
@@ -78,7 +78,7 @@ describe('the quota of a client', () => {
     ],
   ])('of %j is shared like this: %j', (entity, shared) => {
     const table = tableOf(entity);
-    const usage = (user: string, clientId: string) => table.allowanceOf(user, clientId)?.usage;
+    const usage = (user: string, clientId: string) => table.sensorFor(user, clientId)?.usage;
     const own = usage('alice', 'app');
     expect(usage('alice', 'app')).toBe(own);
     expect({ sameUser: usage('alice', 'other') === own, sameId: usage('bob', 'app') === own }).toEqual(shared);
@@ -87,7 +87,7 @@ describe('the quota of a client', () => {
 
   test('is remembered for a busy client, and forgotten for a quiet one, while others invent ids', () => {
     const table = tableOf({ clientId: null });
-    const usage = (clientId: string) => table.allowanceOf('alice', clientId)?.usage;
+    const usage = (clientId: string) => table.sensorFor('alice', clientId)?.usage;
     const longId = 'x'.repeat(30_000);
     const [busy, quiet] = [usage(longId), usage('quiet')];
     for (let i = 0; i < 20_000; i++) usage(i % 1000 === 0 ? longId : `id-${i}`);
@@ -114,25 +114,25 @@ describe('a request', () => {
     clock.advance(60_000);
     waiting.resume();
     clock.advance(5);
-    expect(waiting.settle()?.timeMs).toBe(500);
+    expect(waiting.computeThrottle()?.timeMs).toBe(500);
     const slow = begin();
     clock.advance(900);
-    expect(slow.settle()?.timeMs).toBe(1000);
+    expect(slow.computeThrottle()?.timeMs).toBe(1000);
   });
 
   test('gets the longest pause of its quotas', () => {
     const { clock, begin } = setUp({ request_percentage: 1, producer_byte_rate: 100 });
     const meter = begin();
     clock.advance(500);
-    meter.produced(1300);
-    expect(meter.settle()).toMatchObject({ timeMs: 3000, quota: { key: 'producer_byte_rate' } });
+    meter.recordProduce(1300);
+    expect(meter.computeThrottle()).toMatchObject({ timeMs: 3000, quota: { key: 'producer_byte_rate' } });
   });
 
   test('does not pause for the time that its change took to be committed', () => {
     const { clock, begin } = setUp({ controller_mutation_rate: 1 });
     const meter = begin();
-    meter.mutate(15, false);
+    meter.recordMutation(15, false);
     clock.advance(1500);
-    expect(meter.settle()?.timeMs).toBe(2500);
+    expect(meter.computeThrottle()?.timeMs).toBe(2500);
   });
 });

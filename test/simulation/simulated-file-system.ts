@@ -283,10 +283,10 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   lock(path: string): FileLock {
-    const lock = this.lockAsItIs(path);
+    const lock = this.lockExisting(path);
     const life = this.#life;
     return {
-      weakness: undefined,
+      unenforcedReason: undefined,
       release: () => {
         lock.release();
         if (life === this.#life) this.remove(path);
@@ -294,13 +294,13 @@ export class SimulatedFileSystem implements FileSystem {
     };
   }
 
-  lockAsItIs(path: string): FileLock {
+  lockExisting(path: string): FileLock {
     const life = this.#life;
     if (this.#locks.get(nameOf(path)) === life) throw new FileInUseError(path, 'this process');
     this.open(path, 'write').close();
     this.#locks.set(nameOf(path), life);
     return {
-      weakness: undefined,
+      unenforcedReason: undefined,
       release: () => {
         if (life === this.#life) this.#locks.delete(nameOf(path));
       },

@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { chmodSync, closeSync, mkdtempSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeFolder, repository } from '../support/processes.ts';
+import { removeTempDir, repository } from '../support/processes.ts';
 import { REPEAT_PREFIX } from '../support/repeat.ts';
-import { IS_WINDOWS, withTemporaryFolder } from '../support/system.ts';
+import { IS_WINDOWS, tempDirEnv } from '../support/system.ts';
 
 export interface Job {
   readonly name: string;
@@ -61,7 +61,7 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
   const log = openSync(logPath, 'a');
   // Detached brokers leave the job's process group, but they inherit this id.
   const id = randomUUID();
-  const env = { ...process.env, ...job.env, ...withTemporaryFolder(directory), SOAK_JOB_ID: id, NO_COLOR: '1' };
+  const env = { ...process.env, ...job.env, ...tempDirEnv(directory), SOAK_JOB_ID: id, NO_COLOR: '1' };
   const options = { cwd: repository, env, detached: !IS_WINDOWS };
   const child = spawn(process.execPath, job.args, { ...options, stdio: ['ignore', log, log] });
   closeSync(log);
@@ -84,7 +84,7 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
     .split('\n')
     .filter((line) => line.startsWith('FAILED') || line.startsWith(REPEAT_PREFIX));
   if (report.length === 0 && (code === 0 || killedBy === 'stop')) {
-    removeFolder(directory);
+    removeTempDir(directory);
     return { status: code === 0 ? 'passed' : 'stopped', report };
   }
   if (killedBy === 'timeout') report.push(`FAILED: ${job.name} timed out`);

@@ -5,9 +5,9 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 
 /** The path of Chromium; undefined when it is not installed. */
 export function findChromium(): string | undefined {
-  const folders = (process.env['PATH'] ?? '').split(delimiter);
-  return folders
-    .flatMap((folder) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)))
+  const directories = (process.env['PATH'] ?? '').split(delimiter);
+  return directories
+    .flatMap((directory) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(directory, name)))
     .find((path) => {
       try {
         accessSync(path, constants.X_OK);
@@ -19,12 +19,17 @@ export function findChromium(): string | undefined {
 }
 
 /** Without these, Chromium looks for updates and other services on the internet. */
-const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
+const OFFLINE_FLAGS = [
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--no-first-run',
+];
 
 export function startBrowser(): Promise<Browser> {
   const executablePath = findChromium();
   if (executablePath === undefined) throw new Error('Chromium is not installed');
-  return chromium.launch({ executablePath, args: QUIET });
+  return chromium.launch({ executablePath, args: OFFLINE_FLAGS });
 }
 
 /** Opens a page and collects the errors of its scripts. */
@@ -58,7 +63,7 @@ const AXE_OPTIONS: axe.RunOptions = {
   rules: { 'label-content-name-mismatch': { enabled: true } },
   resultTypes: ['violations'],
 };
-const LOOKS = [
+const VIEWPORTS = [
   ['light', 1280],
   ['dark', 360],
 ] as const;
@@ -67,7 +72,7 @@ const LOOKS = [
 export async function accessibilityFindings(page: Page): Promise<string[]> {
   if (await page.evaluate("!('axe' in window)")) await page.evaluate(axe.source);
   const findings: string[] = [];
-  for (const [colorScheme, width] of LOOKS) {
+  for (const [colorScheme, width] of VIEWPORTS) {
     await Promise.all([
       page.emulateMedia({ colorScheme, reducedMotion: 'reduce' }),
       page.setViewportSize({ width, height: 800 }),

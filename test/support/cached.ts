@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { FileInUseError, type FileLock, lockFile } from '../../src/base/system/files/file-lock.ts';
-import { removeFolder, repository } from './processes.ts';
+import { removeTempDir, repository } from './processes.ts';
 import { NEVER_MS, until } from './wait.ts';
 
 const cache = join(repository, 'node_modules', '.cache');
@@ -23,22 +23,22 @@ function tryToLock(path: string): FileLock | undefined {
 export async function cached(
   name: string,
   paths: readonly string[],
-  fill: (folder: string) => Promise<void>,
+  fill: (directory: string) => Promise<void>,
 ): Promise<string> {
   const digest = createHash('sha256');
   for (const path of paths) digest.update(path).update(readFileSync(join(repository, path)));
-  const folder = join(cache, name, digest.digest('hex').slice(0, 16));
-  if (existsSync(folder)) return folder;
-  mkdirSync(dirname(folder), { recursive: true });
-  const lock = await until(`nobody else fills ${folder}`, () => tryToLock(`${folder}.lock`), NEVER_MS);
-  const unfinished = mkdtempSync(`${folder}-`);
+  const directory = join(cache, name, digest.digest('hex').slice(0, 16));
+  if (existsSync(directory)) return directory;
+  mkdirSync(dirname(directory), { recursive: true });
+  const lock = await until(`nobody else fills ${directory}`, () => tryToLock(`${directory}.lock`), NEVER_MS);
+  const stagingDir = mkdtempSync(`${directory}-`);
   try {
-    if (existsSync(folder)) return folder;
-    await fill(unfinished);
-    renameSync(unfinished, folder);
+    if (existsSync(directory)) return directory;
+    await fill(stagingDir);
+    renameSync(stagingDir, directory);
   } finally {
-    removeFolder(unfinished);
+    removeTempDir(stagingDir);
     lock.release();
   }
-  return folder;
+  return directory;
 }

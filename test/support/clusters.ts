@@ -1,4 +1,4 @@
-import { ottla, removeFolder, temporaryFolder } from './processes.ts';
+import { createTempDir, ottla, removeTempDir } from './processes.ts';
 
 /** The output of `ottla cluster start --output json`. */
 export interface StartedCluster {
@@ -29,21 +29,21 @@ export interface NodeReport {
 
 /** A cluster of node processes in a temporary directory. Tests control it with the commands of `ottla cluster`. */
 export class TestCluster {
-  readonly folder: string;
+  readonly directory: string;
   readonly started: StartedCluster;
 
-  private constructor(folder: string, started: StartedCluster) {
-    this.folder = folder;
+  private constructor(directory: string, started: StartedCluster) {
+    this.directory = directory;
     this.started = started;
   }
 
   static async start(args: readonly string[] = []): Promise<TestCluster> {
-    const folder = temporaryFolder();
+    const directory = createTempDir();
     const port = args.includes('--port') ? [] : ['--port', '0'];
-    const all = ['cluster', 'start', '--detach', '--output', 'json', '--data-dir', folder, ...port, ...args];
+    const all = ['cluster', 'start', '--detach', '--output', 'json', '--data-dir', directory, ...port, ...args];
     const { stdout, stderr, code } = await ottla('ottla', all, { timeoutMs: 90_000 });
     if (code !== 0) throw new Error(`ottla cluster start ended with ${code}: ${stderr}`);
-    return new TestCluster(folder, JSON.parse(stdout) as StartedCluster);
+    return new TestCluster(directory, JSON.parse(stdout) as StartedCluster);
   }
 
   get bootstrap(): string {
@@ -51,8 +51,8 @@ export class TestCluster {
   }
 
   /** Runs a command of `ottla cluster` and returns its output. Throws an Error when it fails. */
-  async verb(name: string, ...args: string[]): Promise<string> {
-    const all = ['cluster', name, ...args, '--data-dir', this.folder, '--output', 'json'];
+  async runSubcommand(name: string, ...args: string[]): Promise<string> {
+    const all = ['cluster', name, ...args, '--data-dir', this.directory, '--output', 'json'];
     const { stdout, stderr, code } = await ottla('ottla', all, { timeoutMs: 90_000 });
     if (code !== 0) throw new Error(`ottla cluster ${name} ${args.join(' ')} ended with ${code}: ${stderr}`);
     return stdout;
@@ -67,7 +67,7 @@ export class TestCluster {
     problem: string | null;
     unaware: number[];
   }> {
-    return JSON.parse(await this.verb('status'));
+    return JSON.parse(await this.runSubcommand('status'));
   }
 
   /** The leader of a partition, from Metadata by `kafka-topics --describe`. */
@@ -84,8 +84,8 @@ export class TestCluster {
   }
 
   async purge(): Promise<void> {
-    await this.verb('purge', '--yes').catch(() => {});
-    removeFolder(this.folder);
+    await this.runSubcommand('purge', '--yes').catch(() => {});
+    removeTempDir(this.directory);
   }
 }
 

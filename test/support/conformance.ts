@@ -27,7 +27,7 @@ export interface KitRun {
   /** The broker's data directory. Without it, cases that read the directory are skipped. */
   readonly dataDir?: string;
   /** `host:port,...` of the brokers whose metadata may lag. The kit waits for them after each change. */
-  readonly lateBrokers?: string;
+  readonly laggingBrokers?: string;
   /** The names of the cases to run. */
   readonly only: readonly string[];
   /** Case files to run instead of the kit's. */
@@ -42,7 +42,7 @@ const CASES = join(repository, 'test/conformance/cases');
 const KIT_TIMEOUT_MS = 3_000_000;
 
 /** Starts the server for the kit's `--settle` option. It closes each connection once the brokers have caught up. */
-async function startSettler(brokers: string): Promise<Server> {
+async function startSettleServer(brokers: string): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => {});
     untilSettled(brokers).then(
@@ -55,7 +55,7 @@ async function startSettler(brokers: string): Promise<Server> {
 }
 
 export async function runKit(kit: KitRun): Promise<KitResult> {
-  const { tools, bootstrap, dataDir, lateBrokers, only, cases, slow = 1 } = kit;
+  const { tools, bootstrap, dataDir, laggingBrokers, only, cases, slow = 1 } = kit;
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
   // Our tools mostly wait, for groups and for timeouts. Those of Apache Kafka need both cores.
   if (tools !== apacheKafka) args.push('--jobs', '3');
@@ -64,10 +64,10 @@ export async function runKit(kit: KitRun): Promise<KitResult> {
   args.push(...only.flatMap((name) => ['--only', name.replace('/', '[/]')]), cases ?? CASES);
   const needsGroups = only.some((name) => name.startsWith('streams/'));
   const stopGroups = needsGroups ? await startStreamsFixtures(bootstrap) : undefined;
-  const settler = lateBrokers === undefined ? undefined : await startSettler(lateBrokers);
-  if (settler !== undefined) args.push('--settle', String((settler.address() as AddressInfo).port));
+  const settleServer = laggingBrokers === undefined ? undefined : await startSettleServer(laggingBrokers);
+  if (settleServer !== undefined) args.push('--settle', String((settleServer.address() as AddressInfo).port));
   const { stdout } = await run(conformanceKit, args, { timeoutMs: KIT_TIMEOUT_MS })
-    .finally(() => settler?.close())
+    .finally(() => settleServer?.close())
     .finally(stopGroups);
   return {
     failed: [...stdout.matchAll(/^FAIL\s+(\S+)/gm)].flatMap((match) => match[1] ?? []),
@@ -89,7 +89,7 @@ export async function caseNames(): Promise<string[]> {
 }
 
 /** Patterns for output that depends on the number of brokers and on the placement of replicas, in the kit's own notation. */
-const PLACES: readonly (readonly [pattern: string, text: string])[] = [
+const PLACEMENT_PATTERNS: readonly (readonly [pattern: string, text: string])[] = [
   ['ReplicationFactor: \\d+', 'ReplicationFactor: <N>'],
   ['Leader: \\d+', 'Leader: <NODE>'],
   ['Replicas: [\\d,]+', 'Replicas: <NODES>'],
@@ -103,16 +103,21 @@ const PLACES: readonly (readonly [pattern: string, text: string])[] = [
 /**
  * Copies all cases to a directory, and changes their expected output so that it is correct for any number of brokers.
  */
-export function casesForSeveralBrokers(folder: string): string {
-  const target = join(folder, 'cases');
+export function casesForSeveralBrokers(directory: string): string {
+  const target = join(directory, 'cases');
   mkdirSync(target);
-  const subs = PLACES.map(([pattern, text]) => `@ sub #${pattern}#${text}#`);
+  const subs = PLACEMENT_PATTERNS.map(([pattern, text]) => `@ sub #${pattern}#${text}#`);
   for (const file of readdirSync(CASES)) {
     const lines = readFileSync(join(CASES, file), 'utf8').split('\n');
     const adapted = lines.flatMap((line) => {
       if (line.startsWith('$ ')) return [...subs, line];
       if (!/^[>!] /.test(line)) return [line];
-      return [PLACES.reduce((text, [pattern, put]) => text.replaceAll(new RegExp(pattern, 'g'), put), line)];
+      return [
+        PLACEMENT_PATTERNS.reduce(
+          (text, [pattern, replacement]) => text.replaceAll(new RegExp(pattern, 'g'), replacement),
+          line,
+        ),
+      ];
     });
     writeFileSync(join(target, file), adapted.join('\n'));
   }

@@ -6,12 +6,12 @@ import { ConfigResourceType, describeConfigs } from '../../src/client/admin/conf
 import { listConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../src/client/admin/groups/list-groups.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { allSucceeded } from '../../src/client/results.ts';
+import { unwrapResults } from '../../src/client/results.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { readAllTopics } from '../../src/inspect/topics.ts';
 import { tableOf } from '../tidy/harness.ts';
 import { ottla } from './ottla.ts';
-import { type Finished, removeFolder, temporaryFolder } from './processes.ts';
+import { createTempDir, type ProcessResult, removeTempDir } from './processes.ts';
 import { until } from './wait.ts';
 
 const COLUMNS = ['job', 'ottla', "Kafka's tools", 'rpk', 'kcat'] as const;
@@ -25,10 +25,9 @@ export function linesOf(tool: (typeof COLUMNS)[number]): [job: string, line: str
   });
 }
 
-export type Runner = (words: readonly string[], input: string, address: string, cwd: string) => Promise<Finished>;
+export type Runner = (args: readonly string[], input: string, address: string, cwd: string) => Promise<ProcessResult>;
 
-export const inThisProcess: Runner = (words, stdin, defaultAddress, cwd) =>
-  ottla(words, { stdin, defaultAddress, cwd });
+export const inThisProcess: Runner = (args, stdin, defaultAddress, cwd) => ottla(args, { stdin, defaultAddress, cwd });
 
 const OLD = Date.UTC(2024, 5, 1);
 const NEW = Date.UTC(2025, 5, 1);
@@ -44,7 +43,7 @@ const ENDS = { version: 1, partitions: [0, 1].map((partition) => ({ topic: 'orde
 const FILES = { 'lines.txt': 'tea\nmilk\n', 'pairs.txt': 'anna:tea\nbob:milk\n', 'ends.json': JSON.stringify(ENDS) };
 
 /** The state after a command has run. */
-class Scene {
+class JobResult {
   readonly broker: Broker;
   readonly admin: KafkaClient;
   readonly stdout: string;
@@ -69,51 +68,51 @@ class Scene {
   }
 
   async offsets(): Promise<(number | undefined)[]> {
-    const all = allSucceeded(await listConsumerGroupOffsets(this.admin, new Map([['billing', undefined]])));
+    const all = unwrapResults(await listConsumerGroupOffsets(this.admin, new Map([['billing', undefined]])));
     return ['orders-0', 'orders-1'].map((name) => all.get('billing')?.get(name)?.committed?.offset);
   }
 
-  async sent(): Promise<unknown[]> {
+  async producedRecords(): Promise<unknown[]> {
     const records = (await this.broker.records('orders')).filter(({ timestamp }) => timestamp > NEW);
     return records.map(({ key, value, headers }) => [key, value, headers]).sort();
   }
 }
 
-const PATIENTLY = { timeout: 60_000 };
+const POLL_OPTIONS = { timeout: 60_000 };
 const NEXT_RECORD = 'wait for the next record';
 
-const EFFECTS: Readonly<Record<string, (scene: Scene) => unknown>> = {
+const EFFECTS: Readonly<Record<string, (result: JobResult) => unknown>> = {
   'list topics': ({ stdout }) => expect(stdout).toMatch(/\baudit\b[\s\S]*\borders\b|\borders\b[\s\S]*\baudit\b/),
-  'create a topic': (it) => expect.poll(() => it.partitionCount('payments'), PATIENTLY).toBe(3),
+  'create a topic': (it) => expect.poll(() => it.partitionCount('payments'), POLL_OPTIONS).toBe(3),
   'create a compacted topic': (it) =>
-    expect.poll(() => it.config('prices', 'cleanup.policy'), PATIENTLY).toBe('compact'),
+    expect.poll(() => it.config('prices', 'cleanup.policy'), POLL_OPTIONS).toBe('compact'),
   'see partitions and leaders': ({ stdout }) => {
     for (const n of [0, 1])
       expect(stdout).toMatch(new RegExp(`(?:^ +|partition:? )${n},?\\s+(?:leader:? )?1\\b`, 'im'));
     expect(stdout).not.toContain('audit');
   },
   'see all configs': ({ stdout }) => expect(stdout).toMatch(/cleanup\.policy[= ]+delete[\s\S]*retention\.ms[= ]+-1/),
-  'change a config': (it) => expect.poll(() => it.config('orders', 'retention.ms'), PATIENTLY).toBe('86400000'),
-  'grow from two partitions to six': (it) => expect.poll(() => it.partitionCount('orders'), PATIENTLY).toBe(6),
+  'change a config': (it) => expect.poll(() => it.config('orders', 'retention.ms'), POLL_OPTIONS).toBe('86400000'),
+  'grow from two partitions to six': (it) => expect.poll(() => it.partitionCount('orders'), POLL_OPTIONS).toBe(6),
   'delete all records': async (it) => {
     expect([await it.broker.records('orders'), await it.partitionCount('orders')]).toEqual([[], 2]);
   },
   'delete a topic': async (it) => {
-    await expect.poll(() => it.partitionCount('orders'), PATIENTLY).toBeUndefined();
+    await expect.poll(() => it.partitionCount('orders'), POLL_OPTIONS).toBeUndefined();
     expect(await it.partitionCount('audit')).toBe(1);
   },
   'send lines': async (it) =>
-    expect(await it.sent()).toEqual([
+    expect(await it.producedRecords()).toEqual([
       [null, 'milk', {}],
       [null, 'tea', {}],
     ]),
   'send with a key and a header': async (it) =>
-    expect(await it.sent()).toEqual([
+    expect(await it.producedRecords()).toEqual([
       ['anna', 'milk', { via: 'web' }],
       ['anna', 'tea', { via: 'web' }],
     ]),
   'send lines of `key:value`': async (it) =>
-    expect(await it.sent()).toEqual([
+    expect(await it.producedRecords()).toEqual([
       ['anna', 'tea', {}],
       ['bob', 'milk', {}],
     ]),
@@ -147,8 +146,8 @@ export const JOBS = Object.keys(EFFECTS);
 
 /** Runs a line of the table against a new broker, and checks its effect. */
 export async function tryJob(job: string, line: string, runner: Runner): Promise<void> {
-  const folder = temporaryFolder();
-  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text);
+  const directory = createTempDir();
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
   const broker = await startBroker({
     config: { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 1 },
     seed: {
@@ -159,10 +158,10 @@ export async function tryJob(job: string, line: string, runner: Runner): Promise
   const admin = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
   try {
     const [command = '', file] = line.split(' < ');
-    const words = (command.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'(.*)'$/, '$1'));
-    const input = file === undefined ? '' : readFileSync(join(folder, file), 'utf8');
+    const args = (command.match(/'[^']*'|\S+/g) ?? []).map((arg) => arg.replace(/^'(.*)'$/, '$1'));
+    const input = file === undefined ? '' : readFileSync(join(directory, file), 'utf8');
     let hasEnded = false;
-    const running = runner(words, input, broker.bootstrapServers, folder).finally(() => {
+    const running = runner(args, input, broker.bootstrapServers, directory).finally(() => {
       hasEnded = true;
     });
     if (job === NEXT_RECORD)
@@ -170,10 +169,10 @@ export async function tryJob(job: string, line: string, runner: Runner): Promise
     const { code, stdout, stderr } = await running;
     expect(code, stderr).toBe(0);
     expect(JOBS).toContain(job);
-    await EFFECTS[job]?.(new Scene(broker, admin, stdout));
+    await EFFECTS[job]?.(new JobResult(broker, admin, stdout));
   } finally {
     admin.close();
     await broker.close();
-    removeFolder(folder);
+    removeTempDir(directory);
   }
 }

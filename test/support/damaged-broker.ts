@@ -7,7 +7,7 @@ import { type Broker, type StartBrokerOptions, startBroker } from '../../src/ind
 import { errorNameOf } from '../../src/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import * as batch from '../../src/records/record-batch.ts';
-import { removeFolder, temporaryFolder } from './processes.ts';
+import { createTempDir, removeTempDir } from './processes.ts';
 import { connectTo } from './raw-client.ts';
 import { committedValues, RawProducer } from './raw-transactions.ts';
 import { NEVER_MS } from './wait.ts';
@@ -21,7 +21,7 @@ const PROPERTIES = {
 
 export class DamagedBroker {
   /** The directory above `data`. */
-  folder = temporaryFolder();
+  directory = createTempDir();
   broker!: Broker;
   #properties = PROPERTIES;
 
@@ -29,7 +29,7 @@ export class DamagedBroker {
     const it = new DamagedBroker();
     it.#properties = { ...PROPERTIES, ...properties };
     await it.start({ topics });
-    onTestFinished(() => it.broker.close().then(() => removeFolder(it.folder)));
+    onTestFinished(() => it.broker.close().then(() => removeTempDir(it.directory)));
     return it;
   }
 
@@ -42,24 +42,24 @@ export class DamagedBroker {
   }
 
   /** A kill continues with a copy of the files as they are now. */
-  async stop(how: 'stop' | 'kill'): Promise<void> {
-    const former = this.folder;
-    if (how === 'kill') {
-      this.folder = temporaryFolder();
-      cpSync(former, this.folder, { recursive: true, filter: (path) => !/\.(lock|reserve)$/.test(path) });
+  async stop(mode: 'stop' | 'kill'): Promise<void> {
+    const previousDir = this.directory;
+    if (mode === 'kill') {
+      this.directory = createTempDir();
+      cpSync(previousDir, this.directory, { recursive: true, filter: (path) => !/\.(lock|reserve)$/.test(path) });
     }
     await this.broker.close();
-    if (how === 'kill') removeFolder(former);
+    if (mode === 'kill') removeTempDir(previousDir);
   }
 
-  async restart(how: 'stop' | 'kill' = 'stop', damage?: () => void): Promise<void> {
-    await this.stop(how);
+  async restart(mode: 'stop' | 'kill' = 'stop', damage?: () => void): Promise<void> {
+    await this.stop(mode);
     damage?.();
     await this.start();
   }
 
   path(...names: string[]): string {
-    return join(this.folder, 'data', ...names);
+    return join(this.directory, 'data', ...names);
   }
 
   files(directory: string, pattern = /\.log$/): string[] {
@@ -73,13 +73,13 @@ export class DamagedBroker {
    * Flips a bit in a batch of a partition's first segment, or truncates the file before it. A negative index counts
    * from the end.
    */
-  damage(how: 'flip' | 'cut', directory: string, index: number): void {
+  damage(mode: 'flip' | 'cut', directory: string, index: number): void {
     const [path = ''] = this.files(directory);
     const bytes = readFileSync(path);
     const start = batchPositions(bytes).at(index) ?? Number.NaN;
     const at = start + batch.BATCH_HEADER_SIZE;
     bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
-    writeFileSync(path, how === 'cut' ? bytes.subarray(0, start) : bytes);
+    writeFileSync(path, mode === 'cut' ? bytes.subarray(0, start) : bytes);
   }
 
   /** The doctor's findings about storage. */

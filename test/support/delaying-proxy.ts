@@ -5,7 +5,7 @@
  * Apache Kafka.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { HTTP_SIGN } from '../../src/base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../src/base/own-clients.ts';
 import { FrameSplitter } from '../../src/network/frame-splitter.ts';
 import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
@@ -103,7 +103,7 @@ export class DelayingProxy {
   readonly #replacements: [Buffer, Buffer][] = [];
   #events: { readonly name: ApiName | 'connect'; readonly depth: number; isProbe?: boolean }[] = [];
   /** The length of the longest chain whose last response has reached the client. */
-  #answeredDepth = 0;
+  #completedDepth = 0;
 
   private constructor(options: ProxyOptions) {
     this.#options = options;
@@ -117,10 +117,10 @@ export class DelayingProxy {
       const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
       const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => proxy.#serve(client, host, port));
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-      const ownPort = (server.address() as AddressInfo).port;
+      const proxyPort = (server.address() as AddressInfo).port;
       proxy.#servers.push(server);
-      proxy.#replacements.push([addressBytes(host, port), addressBytes(host, ownPort)]);
-      proxy.addresses.push(`${host}:${ownPort}`);
+      proxy.#replacements.push([addressBytes(host, port), addressBytes(host, proxyPort)]);
+      proxy.addresses.push(`${host}:${proxyPort}`);
     }
     return proxy;
   }
@@ -133,7 +133,7 @@ export class DelayingProxy {
   /** Returns the traffic since the last call. */
   takeTraffic(): Traffic {
     const events = this.#events;
-    [this.#events, this.#answeredDepth] = [[], 0];
+    [this.#events, this.#completedDepth] = [[], 0];
     const requests: Traffic['requests'] = {};
     const rounds: Map<string, number>[] = [];
     for (const { name, depth, isProbe } of events) {
@@ -158,8 +158,8 @@ export class DelayingProxy {
     const oneWayMs = (this.#options.roundTripMs ?? 0) / 2;
     const connectedMs = performance.now() + 2 * oneWayMs;
     const events = this.#events;
-    const opening = { name: 'connect' as const, depth: this.#answeredDepth + 1, isProbe: true };
-    events.push(opening);
+    const connectEvent = { name: 'connect' as const, depth: this.#completedDepth + 1, isProbe: true };
+    events.push(connectEvent);
     const broker = connect({ host, port, noDelay: true });
     const [toBroker, toClient] = [timedQueue(), timedQueue()];
     const upstream = (step: () => void): void => toBroker(Math.max(connectedMs, performance.now()) + oneWayMs, step);
@@ -167,8 +167,8 @@ export class DelayingProxy {
     const pending = new Map<number, { apiKey: number; version: number; depth: number; request: Buffer | undefined }>();
     const requests = new FrameSplitter(MAX_FRAME_BYTES, (frame) => {
       const [apiKey, version] = [frame.readInt16BE(0), frame.readInt16BE(2)];
-      const depth = Math.max(opening.depth, this.#answeredDepth) + 1;
-      opening.isProbe = false;
+      const depth = Math.max(connectEvent.depth, this.#completedDepth) + 1;
+      connectEvent.isProbe = false;
       this.clientIds.add(frame.toString('utf8', 10, 10 + frame.readInt16BE(8)));
       events.push({ name: apiNames.get(apiKey) as ApiName, depth });
       pending.set(frame.readInt32BE(4), {
@@ -182,7 +182,7 @@ export class DelayingProxy {
       const { apiKey = -1, version = 0, depth = 0, request } = pending.get(frame.readInt32BE(0)) ?? {};
       const bytes = this.#rewritten((request && this.#options.rewrite?.(frame, request)) ?? frame, apiKey, version);
       downstream(() => {
-        if (events === this.#events) this.#answeredDepth = Math.max(this.#answeredDepth, depth);
+        if (events === this.#events) this.#completedDepth = Math.max(this.#completedDepth, depth);
         client.write(bytes);
       });
     });
@@ -219,9 +219,10 @@ export class DelayingProxy {
     const apiName = apiNames.get(apiKey) as ApiName;
     const fields = apiKey === ApiKey.ApiVersions ? undefined : this.#options.override?.(apiName);
     const bytes = fields === undefined ? framed(frame) : withFields(frame, apiName, version, fields);
-    if (apiKey === ApiKey.DescribeConfigs && bytes.includes(HTTP_SIGN)) bytes.write('x', bytes.indexOf(HTTP_SIGN));
-    for (const [advertised, own] of WITH_ADDRESSES.has(apiKey) ? this.#replacements : [])
-      for (let at = bytes.indexOf(advertised); at >= 0; at = bytes.indexOf(advertised, at + 1)) own.copy(bytes, at);
+    if (apiKey === ApiKey.DescribeConfigs && bytes.includes(SERVES_HTTP_CONFIG))
+      bytes.write('x', bytes.indexOf(SERVES_HTTP_CONFIG));
+    for (const [advertised, proxied] of WITH_ADDRESSES.has(apiKey) ? this.#replacements : [])
+      for (let at = bytes.indexOf(advertised); at >= 0; at = bytes.indexOf(advertised, at + 1)) proxied.copy(bytes, at);
     return bytes;
   }
 }

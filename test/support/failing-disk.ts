@@ -2,7 +2,7 @@ import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base
 import { withSlashes } from './system.ts';
 
 type Operation = 'read' | 'write';
-type Answer = (error: Error | undefined) => void;
+type Callback = (error: Error | undefined) => void;
 
 /** A file system with one directory in which operations can be made to fail. */
 export interface FailingDisk {
@@ -16,7 +16,7 @@ export interface FailingDisk {
 }
 
 const READS: ReadonlySet<string> = new Set(['read', 'list', 'readFile', 'fileSizeBytes']);
-const HARMLESS: ReadonlySet<string> = new Set([
+const NEVER_FAILING: ReadonlySet<string> = new Set([
   'exists',
   'isDirectory',
   'isLink',
@@ -26,10 +26,14 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'path',
 ]);
 
-export function failingDisk(folder: string, disk: FileSystem = nodeFileSystem): FailingDisk {
+export function failingDisk(directory: string, disk: FileSystem = nodeFileSystem): FailingDisk {
   let failure: { readonly code: string; readonly operation: Operation | undefined } | undefined;
   const check = (call: string, path: string): void => {
-    if (failure === undefined || HARMLESS.has(call) || !withSlashes(`${path}/`).startsWith(withSlashes(`${folder}/`)))
+    if (
+      failure === undefined ||
+      NEVER_FAILING.has(call) ||
+      !withSlashes(`${path}/`).startsWith(withSlashes(`${directory}/`))
+    )
       return;
     const operation = READS.has(call) ? 'read' : 'write';
     if (failure.operation !== undefined && failure.operation !== operation) return;
@@ -37,15 +41,15 @@ export function failingDisk(folder: string, disk: FileSystem = nodeFileSystem): 
     throw Object.assign(new Error(`${code}: a fault of the test, ${call} '${path}'`), { code, path });
   };
   const withFault =
-    (call: string, path: string, answer: Answer): Answer =>
+    (call: string, path: string, callback: Callback): Callback =>
     (error) => {
-      let found = error;
+      let result = error;
       try {
         check(call, path);
       } catch (fault) {
-        found = fault as Error;
+        result = fault as Error;
       }
-      answer(found);
+      callback(result);
     };
   const guarded = <T extends object>(target: T, pathOf: (args: readonly unknown[]) => string): T =>
     new Proxy(target, {
@@ -54,8 +58,8 @@ export function failingDisk(folder: string, disk: FileSystem = nodeFileSystem): 
         if (typeof value !== 'function') return value;
         return (...args: unknown[]): unknown => {
           if (String(name).endsWith('InBackground')) {
-            const [answer, ...before] = [...args].reverse() as [Answer, ...unknown[]];
-            return Reflect.apply(value, target, [...before.reverse(), withFault(String(name), pathOf(args), answer)]);
+            const [callback, ...before] = [...args].reverse() as [Callback, ...unknown[]];
+            return Reflect.apply(value, target, [...before.reverse(), withFault(String(name), pathOf(args), callback)]);
           }
           check(name === 'open' && args[1] === 'read' ? 'read' : String(name), pathOf(args));
           const result = Reflect.apply(value, target, args) as unknown;

@@ -4,7 +4,7 @@ import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import type { CodecName } from '../../src/records/compression.ts';
 import { connectTo } from './raw-client.ts';
 
-export interface Filling {
+export interface FillOptions {
   readonly partitions: number;
   /** The number of batches, distributed round-robin over the partitions. */
   readonly batches: number;
@@ -15,14 +15,14 @@ export interface Filling {
 }
 
 /** The broker at this address must lead all partitions of the topic. */
-export async function fillTopic(address: string, name: string, filling: Filling): Promise<void> {
-  const { partitions, batches, recordsInBatch, codec = 'none' } = filling;
+export async function fillTopic(address: string, name: string, options: FillOptions): Promise<void> {
+  const { partitions, batches, recordsInBatch, codec = 'none' } = options;
   const connection = await connectTo(address);
   const builder = new BatchBuilder();
   try {
     for (let batch = 0; batch < batches; batch++) {
       for (let i = 0; i < recordsInBatch; i++) {
-        const [value, timestamp] = filling.record(batch, i);
+        const [value, timestamp] = options.record(batch, i);
         builder.append(timestamp, null, value);
       }
       const partitionData = [{ index: batch % partitions, records: builder.finish({ codec }) }];

@@ -1,12 +1,12 @@
 import { apacheKafka, BackgroundProcess } from './processes.ts';
 import { until } from './wait.ts';
 
-export interface Read {
+export interface ConsumedRecord {
   readonly offset: number;
   readonly value: string;
 }
 
-interface RecordData extends Read {
+interface RecordData extends ConsumedRecord {
   readonly name: 'record_data';
   readonly partition: number;
 }
@@ -22,7 +22,7 @@ export class GroupMember {
 
   /** Joins `group`, and reads `topic` from the committed offsets, or from the beginning. */
   constructor(bootstrap: string, group: string, topic: string, propertiesPath: string) {
-    const where = [
+    const targetArgs = [
       '--bootstrap-server',
       bootstrap,
       '--group-id',
@@ -32,12 +32,12 @@ export class GroupMember {
       '--reset-policy',
       'earliest',
     ];
-    const args = ['kafka-verifiable-consumer', '--verbose', '--command-config', propertiesPath, ...where];
+    const args = ['kafka-verifiable-consumer', '--verbose', '--command-config', propertiesPath, ...targetArgs];
     this.#consumer = new BackgroundProcess(apacheKafka, args, { env: { HEAP: '-Xmx128m' } });
   }
 
   /** The records that it has read from a partition so far, in their order. */
-  reads(partition: number): Read[] {
+  consumedRecords(partition: number): ConsumedRecord[] {
     const { stdout } = this.#consumer;
     const lines = stdout.slice(0, stdout.lastIndexOf('\n')).split('\n');
     return lines.flatMap((line) => {
@@ -54,7 +54,7 @@ export class GroupMember {
       () => {
         const { exit, stdout, stderr } = this.#consumer;
         if (exit !== undefined) throw new Error(`the consumer ended: ${stdout.slice(-2000)}${stderr.slice(-2000)}`);
-        return partitions.every((partition) => (this.reads(partition).at(-1)?.offset ?? -1) >= offset);
+        return partitions.every((partition) => (this.consumedRecords(partition).at(-1)?.offset ?? -1) >= offset);
       },
       60_000,
     );

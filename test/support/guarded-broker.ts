@@ -7,7 +7,7 @@ import { propertiesText } from '../../src/configs/properties.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
 import { tool as acls } from '../../src/tools/kafka/acls/command.ts';
-import { removeFolder, temporaryFolder } from './processes.ts';
+import { createTempDir, removeTempDir } from './processes.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
 import { type CapturedOptions, type Runnable, runCaptured, type ToolResult } from './tool-io.ts';
 
@@ -19,7 +19,7 @@ export function passwordOf(user: string): string {
 }
 
 /** The configs of a node with two listeners: PLAINTEXT for nodes and administrators, and LOGIN for SASL clients. */
-export const GUARDED: Readonly<Record<string, string>> = {
+export const SECURED_CONFIGS: Readonly<Record<string, string>> = {
   'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT,SSL:SSL,MUTUAL:SSL',
   'sasl.enabled.mechanisms': 'PLAIN',
   'listener.name.login.plain.sasl.jaas.config': `${PLAIN_MODULE} required ${USERS.map((user) => `user_${user}="${passwordOf(user)}"`).join(' ')};`,
@@ -29,7 +29,7 @@ export const GUARDED: Readonly<Record<string, string>> = {
 };
 
 /** Connects to the listener LOGIN as a user. */
-export async function logIn(address: string, user: string): Promise<KafkaConnection> {
+export async function connectAs(address: string, user: string): Promise<KafkaConnection> {
   const connection = await connectTo(address);
   await connection.send(saslHandshakeRequest, saslHandshakeResponse, 1, { mechanism: 'PLAIN' });
   const authBytes = Buffer.from(`\0${user}\0${passwordOf(user)}`);
@@ -38,7 +38,7 @@ export async function logIn(address: string, user: string): Promise<KafkaConnect
   return connection;
 }
 
-export function loginSettings(user: string, password = passwordOf(user)): Record<string, string> {
+export function saslPlainSettings(user: string, password = passwordOf(user)): Record<string, string> {
   return {
     'security.protocol': 'SASL_PLAINTEXT',
     'sasl.mechanism': 'PLAIN',
@@ -46,30 +46,30 @@ export function loginSettings(user: string, password = passwordOf(user)): Record
   };
 }
 
-export class GuardedBroker {
+export class SecuredBroker {
   readonly #server: BrokerServer;
-  readonly #folder: string;
+  readonly #directory: string;
   #fileCount = 0;
 
-  private constructor(server: BrokerServer, folder: string) {
+  private constructor(server: BrokerServer, directory: string) {
     this.#server = server;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   /** @param listeners the names of further listeners */
-  static async start(properties: Record<string, string> = {}, listeners: string[] = []): Promise<GuardedBroker> {
-    const folder = temporaryFolder();
+  static async start(properties: Record<string, string> = {}, listeners: string[] = []): Promise<SecuredBroker> {
+    const directory = createTempDir();
     const all = {
-      ...GUARDED,
+      ...SECURED_CONFIGS,
       listeners: ['PLAINTEXT', 'LOGIN', 'CONTROLLER', ...listeners].map((name) => `${name}://localhost:0`).join(','),
       'controller.listener.names': 'CONTROLLER',
-      'log.dirs': join(folder, 'data'),
+      'log.dirs': join(directory, 'data'),
       'group.initial.rebalance.delay.ms': '0',
       'offsets.topic.num.partitions': '1',
       'share.coordinator.state.topic.num.partitions': '1',
       ...properties,
     };
-    return new GuardedBroker(await BrokerServer.start({ properties: new Map(Object.entries(all)) }), folder);
+    return new SecuredBroker(await BrokerServer.start({ properties: new Map(Object.entries(all)) }), directory);
   }
 
   address(listener = 'LOGIN'): string {
@@ -78,15 +78,20 @@ export class GuardedBroker {
 
   /** Writes a client.properties; returns its path. */
   settingsFile(settings: Readonly<Record<string, string>>): string {
-    const path = join(this.#folder, `client-${this.#fileCount++}.properties`);
+    const path = join(this.#directory, `client-${this.#fileCount++}.properties`);
     writeFileSync(path, propertiesText(settings));
     return path;
   }
 
   /** Runs a tool as a user. `line` has the arguments, separated by blanks. */
   run(tool: Runnable, user: string, line: string, options: CapturedOptions = {}): Promise<ToolResult> {
-    const login = ['--bootstrap-server', this.address(), '--command-config', this.settingsFile(loginSettings(user))];
-    return runCaptured(tool, [...login, ...line.split(' ')], options);
+    const connectionArgs = [
+      '--bootstrap-server',
+      this.address(),
+      '--command-config',
+      this.settingsFile(saslPlainSettings(user)),
+    ];
+    return runCaptured(tool, [...connectionArgs, ...line.split(' ')], options);
   }
 
   async allow(user: string, line: string): Promise<void> {
@@ -96,6 +101,6 @@ export class GuardedBroker {
 
   async close(): Promise<void> {
     await this.#server.close();
-    removeFolder(this.#folder);
+    removeTempDir(this.#directory);
   }
 }

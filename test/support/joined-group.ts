@@ -4,7 +4,7 @@ import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages
 import type { KafkaConnection } from './raw-client.ts';
 import { until } from './wait.ts';
 
-export interface Joining {
+export interface JoinOptions {
   readonly groupId: string;
   readonly protocolType: string;
   readonly protocol?: string;
@@ -12,8 +12,8 @@ export interface Joining {
 }
 
 /** Makes a stable classic group with one member, which stays for five minutes without a heartbeat. */
-export async function joinAlone(connection: KafkaConnection, joining: Joining): Promise<void> {
-  const { groupId, protocolType, protocol = 'default', groupInstanceId = 'worker-1' } = joining;
+export async function joinAlone(connection: KafkaConnection, options: JoinOptions): Promise<void> {
+  const { groupId, protocolType, protocol = 'default', groupInstanceId = 'worker-1' } = options;
   const timeouts = { sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
   const protocols = [{ name: protocol, metadata: Buffer.alloc(0) }];
   await until(`a member joins ${JSON.stringify(groupId)}`, async () => {

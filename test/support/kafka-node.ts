@@ -6,7 +6,7 @@ import { until } from './wait.ts';
 /** The options of a node of Apache Kafka. */
 export interface KafkaNodeOptions {
   /** The directory for the node's files; no other node may use it. */
-  readonly folder: string;
+  readonly directory: string;
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
   /** Further arguments of `kafka-storage format`. */
@@ -27,11 +27,11 @@ export class KafkaNode {
 
   /** Formats the storage, starts Kafka on it, and waits until Kafka logs that it has started. */
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
-    const { folder, clusterId, properties, format = [] } = options;
-    const dataDir = join(folder, 'data');
+    const { directory, clusterId, properties, format = [] } = options;
+    const dataDir = join(directory, 'data');
     mkdirSync(dataDir, { recursive: true });
     const lines = Object.entries({ ...properties, 'log.dirs': dataDir }).map(([name, value]) => `${name}=${value}`);
-    const propertiesPath = join(folder, 'node.properties');
+    const propertiesPath = join(directory, 'node.properties');
     writeFileSync(propertiesPath, `${lines.join('\n')}\n`);
     const formatted = await run(
       apacheKafka,
@@ -40,7 +40,7 @@ export class KafkaNode {
     );
     if (formatted.code !== 0) throw new Error(`kafka-storage format ended with ${formatted.code}: ${formatted.stderr}`);
     // These lines override the defaults of the script, including the port.
-    const kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(await freePort()), ...lines], {
+    const kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(await freePort()), ...lines], {
       env: HEAP,
     });
     const node = new KafkaNode(propertiesPath, kafka);

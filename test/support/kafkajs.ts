@@ -8,7 +8,7 @@ export const OVER_IPV4 = {
 } satisfies Partial<KafkaConfig>;
 
 /** By default, kafkajs allows one second for the connection and for its first response. */
-const PATIENT_CONNECT = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
+const LONG_CONNECT_TIMEOUTS = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
 
 /** kafkajs's own fetch wait, for a test of consumers as users configure them. */
 export const DEFAULT_FETCH_WAIT = { maxWaitTimeInMs: 5000 };
@@ -26,5 +26,5 @@ class ShortFetchKafka extends Kafka {
  */
 export function createKafka(target: string | KafkaConfig, options: Partial<KafkaConfig> = {}): Kafka {
   const connection = typeof target === 'string' ? { brokers: target.split(',') } : target;
-  return new ShortFetchKafka({ ...PATIENT_CONNECT, logLevel: logLevel.NOTHING, ...connection, ...options });
+  return new ShortFetchKafka({ ...LONG_CONNECT_TIMEOUTS, logLevel: logLevel.NOTHING, ...connection, ...options });
 }

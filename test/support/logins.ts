@@ -4,7 +4,7 @@ import { jaasConfig } from '../../src/security/setup/choice.ts';
 
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
-export function login(name: string, password: string, mechanism = 'PLAIN'): Record<string, string> {
+export function saslProperties(name: string, password: string, mechanism = 'PLAIN'): Record<string, string> {
   const options = Object.entries({ username: name, password });
   const module = mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram';
   return { 'sasl.mechanism': mechanism, 'sasl.jaas.config': jaasConfig(module, options) };
@@ -23,7 +23,7 @@ export async function withClient<T>(
 }
 
 /** The topics that a client sees; 'refused' when authentication or the TLS handshake fails. */
-export async function topicsSeen(properties: Readonly<Record<string, string>>): Promise<string[] | 'refused'> {
+export async function visibleTopics(properties: Readonly<Record<string, string>>): Promise<string[] | 'refused'> {
   try {
     return (await withClient(properties, listTopics)).map(({ name }) => name).sort();
   } catch (error) {
@@ -34,8 +34,8 @@ export async function topicsSeen(properties: Readonly<Record<string, string>>): 
 
 /** The mechanisms with which a user can authenticate. */
 export async function mechanismsOf(properties: Readonly<Record<string, string>>, name: string, password: string) {
-  const seen = await Promise.all(
-    MECHANISMS.map((mechanism) => topicsSeen({ ...properties, ...login(name, password, mechanism) })),
+  const results = await Promise.all(
+    MECHANISMS.map((mechanism) => visibleTopics({ ...properties, ...saslProperties(name, password, mechanism) })),
   );
-  return MECHANISMS.filter((_, i) => seen[i] !== 'refused');
+  return MECHANISMS.filter((_, i) => results[i] !== 'refused');
 }

@@ -1,6 +1,6 @@
 /** Runs command lines in this process. The `ottla` of processes.ts starts a real process instead. */
 import type { ProcessIo, TerminalFlags } from '../../src/tools/framework/context.ts';
-import { runNamed } from '../../src/tools/main.ts';
+import { runByName } from '../../src/tools/main.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
 
 /** A string is split at spaces, without quoting. */
@@ -42,10 +42,10 @@ function createIo({ address, defaultAddress, args, stdin, terminal, env, io, ...
  * Kafka's tools, such as `kafka-topics --list`, runs that tool.
  */
 export function ottla(line: CommandLine, options: OttlaOptions = {}): RunningCommand {
-  const [name = 'ottla', ...words] = typeof line === 'string' ? line.split(' ') : line;
+  const [name = 'ottla', ...argv] = typeof line === 'string' ? line.split(' ') : line;
   const bootstrap = options.address === undefined ? [] : ['--bootstrap-server', options.address];
   const io = createIo(options);
-  const result: Promise<ToolResult> = runNamed(name, [...words, ...bootstrap, ...(options.args ?? [])], io)
+  const result: Promise<ToolResult> = runByName(name, [...argv, ...bootstrap, ...(options.args ?? [])], io)
     .then((code) => ({ code, stdout: io.stdout.text, stderr: io.stderr.text }))
     .finally(() => void Object.assign(result, { hasEnded: true }));
   return Object.assign(result, { io, hasEnded: false });

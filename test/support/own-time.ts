@@ -8,7 +8,7 @@ const { cpuUsage } = process;
 /** Reading the CPU time costs a system call, and the broker reads its clock many times for each request. */
 const SAMPLE_MS = 10;
 
-function idleAndProcessorMs(): number {
+function idleAndCpuMs(): number {
   const { user, system } = cpuUsage();
   return nodeTiming.idleTime + (user + system) / 1000;
 }
@@ -18,22 +18,22 @@ function idleAndProcessorMs(): number {
  * do not expire just because the machine is busy. The process's own work still counts, and the wall-clock time is
  * unchanged.
  */
-export function ownTimeClock(real: Clock = systemClock, usedMs: () => number = idleAndProcessorMs): Clock {
+export function loadTolerantClock(real: Clock = systemClock, usedMs: () => number = idleAndCpuMs): Clock {
   let sampledAtMs = real.monotonicMs();
-  let sampledOwnMs = usedMs();
-  let lostMs = 0;
+  let sampledProcessMs = usedMs();
+  let stalledMs = 0;
   let latestMs = sampledAtMs;
 
   const monotonicMs = (): number => {
     const realMs = real.monotonicMs();
     if (realMs - sampledAtMs >= SAMPLE_MS) {
-      const ownMs = usedMs();
+      const processMs = usedMs();
       // Other threads add to the CPU time, so it can advance faster than real time.
-      lostMs += Math.max(0, realMs - sampledAtMs - (ownMs - sampledOwnMs));
+      stalledMs += Math.max(0, realMs - sampledAtMs - (processMs - sampledProcessMs));
       sampledAtMs = realMs;
-      sampledOwnMs = ownMs;
+      sampledProcessMs = processMs;
     }
-    latestMs = Math.max(latestMs, realMs - lostMs);
+    latestMs = Math.max(latestMs, realMs - stalledMs);
     return latestMs;
   };
 
@@ -41,9 +41,9 @@ export function ownTimeClock(real: Clock = systemClock, usedMs: () => number = i
     if (delayMs <= 0) return real.schedule(0, run, isBackground);
     const dueMs = monotonicMs() + delayMs;
     const check = (): void => {
-      const leftMs = dueMs - monotonicMs();
-      if (leftMs <= 0) run();
-      else timer = real.schedule(leftMs, check, isBackground);
+      const remainingMs = dueMs - monotonicMs();
+      if (remainingMs <= 0) run();
+      else timer = real.schedule(remainingMs, check, isBackground);
     };
     let timer = real.schedule(delayMs, check, isBackground);
     return { cancel: () => timer.cancel() };

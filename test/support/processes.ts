@@ -11,9 +11,9 @@ import { until } from './wait.ts';
  * The nearest parent directory that has a package.json. A bundled benchmark is not in the same directory as its source.
  */
 function findRepository(): string {
-  let folder = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder);
-  return folder;
+  let directory = dirname(fileURLToPath(import.meta.url));
+  while (!existsSync(join(directory, 'package.json'))) directory = dirname(directory);
+  return directory;
 }
 
 /** The repository's root directory. */
@@ -21,7 +21,7 @@ export const repository = findRepository();
 /** The script that runs the released Apache Kafka 4.4.0: any of its tools, or a broker. */
 export const apacheKafka = join(repository, 'test/kafka/kafka');
 
-export interface Finished {
+export interface ProcessResult {
   readonly stdout: string;
   readonly stderr: string;
   /** null when a signal ended the process. */
@@ -39,7 +39,7 @@ export interface RunOptions {
  * Runs a command and waits for its end. Throws an Error with its output when it takes longer than `timeoutMs` (default 60
  * s).
  */
-export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Finished> {
+export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
   const child = spawn(command, args, { cwd: options.cwd ?? repository, env: { ...process.env, ...options.env } });
   const stdout: Buffer[] = [];
   const stderr: Buffer[] = [];
@@ -72,12 +72,12 @@ function withoutExtraCertificates(options: RunOptions): RunOptions {
 }
 
 /** The environment for a program that downloads packages: restores NODE_EXTRA_CA_CERTS, which the test setup unsets. */
-export function forRegistry(): NodeJS.ProcessEnv {
+export function packageRegistryEnv(): NodeJS.ProcessEnv {
   return { NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] };
 }
 
 /** Runs one of ottla's own tools as a process. */
-export function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<Finished> {
+export function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
   return run(process.execPath, [join(repository, 'bin', tool), ...args], withoutExtraCertificates(options));
 }
 
@@ -89,11 +89,11 @@ process.on('exit', () => {
 });
 
 /** Returns false when the process is no running broker. */
-async function askBrokerToStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
+async function requestBrokerStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
   const { runningNodes } = await import('../../src/instances/running-nodes.ts');
-  const { askToStop } = await import('../../src/base/system/processes/signals.ts');
+  const { requestStop } = await import('../../src/base/system/processes/signals.ts');
   const node = runningNodes(env).find((found) => found.pid === pid);
-  if (node !== undefined) askToStop(node);
+  if (node !== undefined) requestStop(node);
   return node !== undefined;
 }
 
@@ -145,8 +145,8 @@ export class BackgroundProcess {
 
   /** Sends a signal, and waits until the process has ended. On Windows a broker is asked to stop, as by kafka-server-stop. */
   async stop(signal: NodeJS.Signals = 'SIGTERM', timeoutMs = 60_000): Promise<{ code: number | null }> {
-    const isAsked = IS_WINDOWS && signal !== 'SIGKILL' && (await askBrokerToStop(this.child.pid, this.#env));
-    if (this.exit === undefined && !isAsked) this.child.kill(signal);
+    const isStopRequested = IS_WINDOWS && signal !== 'SIGKILL' && (await requestBrokerStop(this.child.pid, this.#env));
+    if (this.exit === undefined && !isStopRequested) this.child.kill(signal);
     return until(`${this.child.spawnfile} ends after ${signal}`, () => this.exit, timeoutMs);
   }
 }
@@ -174,9 +174,9 @@ export async function serve(
   args: readonly string[] = [],
   options: RunOptions & { dataDir?: string } = {},
 ): Promise<ServedBroker> {
-  const where = options.dataDir === undefined ? ['--ephemeral'] : ['--data-dir', options.dataDir];
+  const storageArgs = options.dataDir === undefined ? ['--ephemeral'] : ['--data-dir', options.dataDir];
   const port = args.includes('--port') ? [] : ['--port', '0'];
-  const all = [join(repository, 'bin/ottla'), 'serve', '--output', 'json', ...port, ...where, ...args];
+  const all = [join(repository, 'bin/ottla'), 'serve', '--output', 'json', ...port, ...storageArgs, ...args];
   const broker = new BackgroundProcess(process.execPath, all, withoutExtraCertificates(options));
   const [line] = await broker.untilPrinted(/\{.*"event":"ready".*\}/, options.timeoutMs);
   const ready = JSON.parse(line) as ServeReady;
@@ -213,7 +213,7 @@ export function cpuMs({ process: { exit }, ready }: ServedBroker): number {
 const FIRST_PORT = 10_000;
 const FIRST_RESERVATION_PORT = 30_000;
 const PORT_GROUPS = 2500;
-const PORTS_A_GROUP = 4;
+const PORTS_PER_GROUP = 4;
 /**
  * `ottla cluster` gives its controllers the ports this far above those of its brokers. These, too, are below the ports that
  * systems use for outgoing connections and for port 0.
@@ -248,8 +248,8 @@ export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
     const index = Math.floor(Math.random() * PORT_GROUPS);
     if (!(await reserve(index))) continue;
-    const port = FIRST_PORT + PORTS_A_GROUP * index;
-    const group = Array.from({ length: PORTS_A_GROUP }, (_, i) => port + i);
+    const port = FIRST_PORT + PORTS_PER_GROUP * index;
+    const group = Array.from({ length: PORTS_PER_GROUP }, (_, i) => port + i);
     const needed = [...group, ...group.map((member) => member + CONTROLLER_PORT_DISTANCE)];
     if ((await Promise.all(needed.map(isPortFree))).every(Boolean)) return port;
   }
@@ -260,7 +260,7 @@ export async function freePort(): Promise<number> {
  * Creates a temporary directory for a test; remove it with {@link removeTempDir}. Returns the real path, because the
  * temp directory is a symlink on macOS, and may be a short name on Windows.
  */
-export function temporaryFolder(): string {
+export function createTempDir(): string {
   return mkdtempSync(join(realpathSync.native(tmpdir()), 'ottla-test-'));
 }
 
@@ -268,9 +268,9 @@ export function temporaryFolder(): string {
  * Windows cannot remove a directory with an open file, so the directory of a test that simulates a crash may remain
  * there.
  */
-export function removeFolder(folder: string): void {
+export function removeTempDir(directory: string): void {
   try {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   } catch (error) {
     const isInUse = ['ENOTEMPTY', 'EBUSY', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '');
     if (!IS_WINDOWS || !isInUse) throw error;
@@ -281,7 +281,7 @@ export function removeFolder(folder: string): void {
 export function isInstalled(command: string): boolean {
   if (command === apacheKafka) return ['bash', 'java', 'mvn'].every(isInstalled);
   if (command.includes('/')) return existsSync(command);
-  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, command)));
+  return (process.env['PATH'] ?? '').split(delimiter).some((directory) => existsSync(join(directory, command)));
 }
 
 /** True where `script` of util-linux gives a command a terminal. The `script` of macOS has other options. */

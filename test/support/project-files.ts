@@ -9,12 +9,12 @@ import { repository } from './processes.ts';
  */
 export function projectFiles(): string[] {
   const ignored = ignore().add(['.git', readFileSync(join(repository, '.gitignore'), 'utf8')].join('\n'));
-  const below = (folder: string): string[] =>
-    readdirSync(join(repository, folder), { withFileTypes: true }).flatMap((entry) => {
-      const path = folder + entry.name + (entry.isDirectory() ? '/' : '');
+  const filesIn = (directory: string): string[] =>
+    readdirSync(join(repository, directory), { withFileTypes: true }).flatMap((entry) => {
+      const path = directory + entry.name + (entry.isDirectory() ? '/' : '');
       if (ignored.ignores(path)) return [];
-      if (entry.isDirectory()) return below(path);
+      if (entry.isDirectory()) return filesIn(path);
       return entry.isFile() ? path : [];
     });
-  return below('').sort();
+  return filesIn('').sort();
 }

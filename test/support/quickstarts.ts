@@ -2,14 +2,14 @@
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { BackgroundProcess, freePort, removeFolder, run, temporaryFolder } from './processes.ts';
-import { PATIENT, until } from './wait.ts';
+import { BackgroundProcess, createTempDir, freePort, removeTempDir, run } from './processes.ts';
+import { LONG_TIMEOUT, until } from './wait.ts';
 
 export type KafkaHome = Awaited<ReturnType<typeof kafkaHome>>;
 
 /** A directory with the `bin` and `config` of a clone or an installed package, for one test. */
 export async function kafkaHome(root: string) {
-  const cwd = temporaryFolder();
+  const cwd = createTempDir();
   const [first, second] = [await freePort(), await freePort()];
   const ports = new Map(
     ['9092', '9093', '9094', '9095', '9096', '9097', '2181'].map((port, i) => [
@@ -17,24 +17,24 @@ export async function kafkaHome(root: string) {
       i < 4 ? first + i : second + i - 4,
     ]),
   );
-  const moved = (text: string): string =>
+  const remap = (text: string): string =>
     text.replaceAll(/\b(?:909\d|2181)\b|\/tmp(?=\/)/g, (found) => String(ports.get(found) ?? cwd));
   symlinkSync(join(root, 'bin'), join(cwd, 'bin'));
   cpSync(join(root, 'config'), join(cwd, 'config'), { recursive: true });
   for (const name of readdirSync(join(cwd, 'config'), { recursive: true, encoding: 'utf8' })) {
     const path = join(cwd, 'config', name);
-    if (name.endsWith('.properties')) writeFileSync(path, moved(readFileSync(path, 'utf8')));
+    if (name.endsWith('.properties')) writeFileSync(path, remap(readFileSync(path, 'utf8')));
   }
   const options = { cwd, env: { TMPDIR: cwd, XDG_DATA_HOME: cwd, XDG_CONFIG_HOME: cwd } };
   const servers: BackgroundProcess[] = [];
   onTestFinished(async () => {
     await Promise.all(servers.map((server) => server.stop('SIGKILL')));
-    removeFolder(cwd);
+    removeTempDir(cwd);
   });
   return {
     /** Runs a line that must succeed, and returns its stdout. */
     async sh(line: string): Promise<string> {
-      const { code, stdout, stderr } = await run('sh', ['-ec', moved(line)], options);
+      const { code, stdout, stderr } = await run('sh', ['-ec', remap(line)], options);
       expect(code, `${line}\n${stdout}${stderr}`).toBe(0);
       return stdout;
     },
@@ -63,7 +63,7 @@ export async function useTopic({ sh }: KafkaHome, topic: string, replicas = 1): 
   return sh(`bin/kafka-topics.sh --describe --topic ${topic} ${BROKER}`);
 }
 
-export async function playKraftQuickstart(home: KafkaHome, file = 'server', mode = '--standalone'): Promise<void> {
+export async function runKraftQuickstart(home: KafkaHome, file = 'server', mode = '--standalone'): Promise<void> {
   await home.sh(
     `bin/kafka-storage.sh format ${mode} -t "$(bin/kafka-storage.sh random-uuid)" -c config/${file}.properties`,
   );
@@ -77,7 +77,7 @@ export async function playKraftQuickstart(home: KafkaHome, file = 'server', mode
  * One copy of server.properties gets appended lines, and the other the sed edits that scripts apply to Apache Kafka's
  * file.
  */
-export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
+export async function runZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   const { sh, start } = home;
   await start('zookeeper');
   const servers = [await start('server')];
@@ -92,7 +92,7 @@ export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   );
   await servers[1]?.stop('SIGKILL');
   const describe = () => sh(`bin/kafka-topics.sh --describe --topic copied ${BROKER}`);
-  await expect.poll(describe, { ...PATIENT, interval: 1000 }).toMatch(/Leader: 7\tReplicas: 1,7,0\tIsr: 7,0/);
+  await expect.poll(describe, { ...LONG_TIMEOUT, interval: 1000 }).toMatch(/Leader: 7\tReplicas: 1,7,0\tIsr: 7,0/);
   expect(await sh('bin/kafka-topics.sh --list --zookeeper localhost:2181 2>&1')).toMatch(
     /--bootstrap-server \w+:\d+,\w+:\d+[^,\d]/,
   );

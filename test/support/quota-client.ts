@@ -38,9 +38,9 @@ export class QuotaClient {
     return this.connection.send(produceRequest, produceResponse, 9, body);
   }
 
-  async fetch(topic: string, fetchOffset: number, more: FetchRequestInput = {}) {
+  async fetch(topic: string, fetchOffset: number, overrides: FetchRequestInput = {}) {
     const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
-    const response = await this.connection.send(fetchRequest, fetchResponse, 12, { topics, ...more });
+    const response = await this.connection.send(fetchRequest, fetchResponse, 12, { topics, ...overrides });
     return { ...response, sizeBytes: response.responses[0]?.partitions[0]?.records?.length ?? 0 };
   }
 
@@ -63,7 +63,7 @@ export class QuotaClient {
     });
   }
 
-  extend(version: number, name: string, count: number) {
+  createPartitions(version: number, name: string, count: number) {
     const body = { topics: [{ name, count, assignments: null }], ...TIMEOUT };
     return this.connection.send(createPartitionsRequest, createPartitionsResponse, version, body);
   }

@@ -12,7 +12,7 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../sr
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
 
-interface Waiting {
+interface PendingRequest {
   resolve(frame: Buffer): void;
   reject(error: Error): void;
 }
@@ -23,23 +23,23 @@ export class KafkaConnection {
   isClosed = false;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #pending = new Map<number, PendingRequest>();
   #nextCorrelationId = 1;
 
   constructor(socket: Socket) {
     this.socket = socket;
     const splitter = new FrameSplitter(100_000_000, (frame) => {
       const correlationId = frame.readInt32BE(0);
-      this.#waiting.get(correlationId)?.resolve(frame);
-      this.#waiting.delete(correlationId);
+      this.#pending.get(correlationId)?.resolve(frame);
+      this.#pending.delete(correlationId);
     });
     socket.on('data', (chunk: Buffer) => splitter.push(chunk));
     socket.on('error', () => {});
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {
         this.isClosed = true;
-        for (const waiting of this.#waiting.values()) waiting.reject(new Error('the connection was closed'));
-        this.#waiting.clear();
+        for (const pending of this.#pending.values()) pending.reject(new Error('the connection was closed'));
+        this.#pending.clear();
         resolve();
       });
     });
@@ -53,7 +53,7 @@ export class KafkaConnection {
   ): Promise<DecodedFields<P>> {
     if (this.isClosed) throw new Error('the connection was closed');
     const correlationId = this.#nextCorrelationId++;
-    const frame = new Promise<Buffer>((resolve, reject) => this.#waiting.set(correlationId, { resolve, reject }));
+    const frame = new Promise<Buffer>((resolve, reject) => this.#pending.set(correlationId, { resolve, reject }));
     for (const chunk of encodeRequest(request, version, correlationId, this.clientId, body)) this.socket.write(chunk);
     const reader = new Reader(await frame);
     readResponseHeader(response, version, reader);
@@ -91,9 +91,9 @@ export async function produceBatch(
     timeoutMs: 60_000,
     topicData: [{ name: topic, partitionData: [{ index: partition, records: builder.finish() }] }],
   });
-  const answer = response.responses[0]?.partitionResponses[0];
-  if (answer === undefined || answer.errorCode !== 0) throw new Error(`produce failed with ${answer?.errorCode}`);
-  return answer.baseOffset;
+  const result = response.responses[0]?.partitionResponses[0];
+  if (result === undefined || result.errorCode !== 0) throw new Error(`produce failed with ${result?.errorCode}`);
+  return result.baseOffset;
 }
 
 /** Reads all values of a partition, from `fromOffset` to the end. */
@@ -111,9 +111,9 @@ export async function readAll(
       minBytes: 0,
       topics: [{ topic, partitions: [{ partition, fetchOffset: offset, partitionMaxBytes: 1 << 20 }] }],
     });
-    const answer = response.responses[0]?.partitions[0];
-    if (answer === undefined || answer.errorCode !== 0) throw new Error(`fetch failed with ${answer?.errorCode}`);
-    const records = answer.records ?? Buffer.alloc(0);
+    const result = response.responses[0]?.partitions[0];
+    if (result === undefined || result.errorCode !== 0) throw new Error(`fetch failed with ${result?.errorCode}`);
+    const records = result.records ?? Buffer.alloc(0);
     if (records.length === 0) return values;
     forEachRecord(records, (cursor) => {
       if (cursor.offset < offset) return;

@@ -27,7 +27,7 @@ function salted(mechanism: ScramName, password: string, salt: string, iterations
   return bytes;
 }
 
-export function shakeHands(connection: KafkaConnection, mechanism: string, version = 1) {
+export function saslHandshake(connection: KafkaConnection, mechanism: string, version = 1) {
   return connection.send(saslHandshakeRequest, saslHandshakeResponse, version, { mechanism });
 }
 
@@ -36,35 +36,41 @@ export function sendToken(connection: KafkaConnection, token: string | Buffer) {
 }
 
 /** The client-final SCRAM message, and the server-final message expected in response. */
-export function scramFinal(mechanism: ScramName, password: string, first: string, challenge: string, noncePrefix = '') {
+export function scramFinal(
+  mechanism: ScramName,
+  password: string,
+  clientFirst: string,
+  challenge: string,
+  noncePrefix = '',
+) {
   const [, nonce, salt = '', iterations] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge) ?? [];
   const hash = hashOf(mechanism);
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
   const key = salted(mechanism, password, salt, Number(iterations));
   const withoutProof = `c=biws,r=${noncePrefix}${nonce}`;
-  const conversation = `${first.slice(first.indexOf(',n=') + 1)},${challenge},${withoutProof}`;
+  const authMessage = `${clientFirst.slice(clientFirst.indexOf(',n=') + 1)},${challenge},${withoutProof}`;
   const clientKey = hmac(key, 'Client Key');
-  const mask = hmac(createHash(hash).update(clientKey).digest(), conversation);
-  const proof = Buffer.from(clientKey.map((byte, i) => byte ^ (mask[i] ?? 0))).toString('base64');
+  const clientSignature = hmac(createHash(hash).update(clientKey).digest(), authMessage);
+  const proof = Buffer.from(clientKey.map((byte, i) => byte ^ (clientSignature[i] ?? 0))).toString('base64');
   return {
     final: `${withoutProof},p=${proof}`,
-    verifier: `v=${hmac(hmac(key, 'Server Key'), conversation).toString('base64')}`,
+    verifier: `v=${hmac(hmac(key, 'Server Key'), authMessage).toString('base64')}`,
   };
 }
 
 /** Authenticates with SCRAM, and returns the last response. Throws when the server signature is wrong. */
-export async function scramLogin(
+export async function scramAuthenticate(
   connection: KafkaConnection,
   mechanism: ScramName,
   user: string,
   password: string,
   { extensions = '', noncePrefix = '' } = {},
 ) {
-  await shakeHands(connection, mechanism);
-  const first = `n,,n=${user},r=nonce${extensions}`;
-  const challenge = await sendToken(connection, first);
+  await saslHandshake(connection, mechanism);
+  const clientFirst = `n,,n=${user},r=nonce${extensions}`;
+  const challenge = await sendToken(connection, clientFirst);
   if (challenge.errorCode !== 0) return challenge;
-  const { final, verifier } = scramFinal(mechanism, password, first, challenge.authBytes.toString(), noncePrefix);
+  const { final, verifier } = scramFinal(mechanism, password, clientFirst, challenge.authBytes.toString(), noncePrefix);
   const response = await sendToken(connection, final);
   if (response.errorCode === 0 && response.authBytes.toString() !== verifier)
     throw new Error('a wrong server signature');
@@ -73,8 +79,8 @@ export async function scramLogin(
 
 /** Adds a SCRAM user through a plaintext listener, and waits until the user can authenticate on the SASL listener. */
 export async function addScramUser(
-  open: string,
-  guarded: string,
+  plaintextAddress: string,
+  saslAddress: string,
   mechanism: ScramName,
   name: string,
   password: string,
@@ -84,13 +90,15 @@ export async function addScramUser(
   const upsertions = [
     { name, mechanism: mechanism === 'SCRAM-SHA-256' ? 1 : 2, iterations: 4096, salt, saltedPassword },
   ];
-  const admin = await connectTo(open);
+  const admin = await connectTo(plaintextAddress);
   await admin.send(alterUserScramCredentialsRequest, alterUserScramCredentialsResponse, 0, { upsertions });
   admin.close();
   const saslName = name.replaceAll('=', '=3D').replaceAll(',', '=2C');
   await until(`${name} can log in`, async () => {
-    const connection = await connectTo(guarded);
-    const { errorCode } = await scramLogin(connection, mechanism, saslName, password).finally(() => connection.close());
+    const connection = await connectTo(saslAddress);
+    const { errorCode } = await scramAuthenticate(connection, mechanism, saslName, password).finally(() =>
+      connection.close(),
+    );
     return errorCode === 0;
   });
 }

@@ -13,11 +13,11 @@ import type { DescribeTransactionsResponse } from '../../src/protocol/messages/6
 import * as batch from '../../src/records/record-batch.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { batchOf } from './batches.ts';
-import { answer, type Body, type Case, untilAnswered } from './side-by-side.ts';
+import { type Body, type RawRequest, sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';
 
-async function send<R>(address: string, request: Case): Promise<R> {
-  const response = await answer(address, request);
+async function send<R>(address: string, request: RawRequest): Promise<R> {
+  const response = await sendRawRequest(address, request);
   if (typeof response === 'string') throw new Error(response);
   return response as R;
 }
@@ -79,14 +79,14 @@ export class RawProducer {
 
   add(name: string, partitions: readonly number[], version = 3, verifyOnly = false): Promise<unknown> {
     const topics = [{ name, partitions }];
-    const ofClient = {
+    const clientBody = {
       v3AndBelowTransactionalId: this.transactionalId,
       v3AndBelowProducerId: this.producerId,
       v3AndBelowProducerEpoch: this.producerEpoch,
       v3AndBelowTopics: topics,
     };
-    const ofBroker = { transactions: [{ ...this.identity, verifyOnly, topics }] };
-    return send(this.address, [24, version, version < 4 ? ofClient : ofBroker]);
+    const brokerBody = { transactions: [{ ...this.identity, verifyOnly, topics }] };
+    return send(this.address, [24, version, version < 4 ? clientBody : brokerBody]);
   }
 
   addOffsets(groupId: string, version = 4): Promise<unknown> {
@@ -123,17 +123,17 @@ export class RawProducer {
 
   /** Commits or aborts, and waits for the markers. */
   async end(committed: boolean, version = 5): Promise<EndTxnResponse> {
-    const response = await this.startToEnd(committed, version);
+    const response = await this.sendEndTxn(committed, version);
     await this.settled();
     return response;
   }
 
-  async startToEnd(committed: boolean, version = 5): Promise<EndTxnResponse> {
+  async sendEndTxn(committed: boolean, version = 5): Promise<EndTxnResponse> {
     return this.#adopt(await send<EndTxnResponse>(this.address, [26, version, { ...this.identity, committed }]));
   }
 
   /** Writes a marker to partition 0, as a coordinator or an administrator does. */
-  mark(name: string, body: Body = {}, version = 2): Promise<unknown> {
+  writeMarker(name: string, body: Body = {}, version = 2): Promise<unknown> {
     const marker = { ...this.identity, topics: [{ name, partitionIndexes: [0] }], ...body };
     return send(this.address, [27, version, { markers: [marker] }]);
   }
@@ -202,7 +202,7 @@ export function stableOffset(bootstrap: string, groupId: string, name: string): 
 
 /** Creates a topic with two partitions on a single broker, and waits until it and the group of its name are served. */
 export async function createTopicAndGroup(bootstrap: string, name: string): Promise<void> {
-  await untilAnswered(bootstrap, [
+  await sendUntilSuccess(bootstrap, [
     19,
     7,
     { topics: [{ name, numPartitions: 2, replicationFactor: 1 }], timeoutMs: 30_000 },

@@ -19,15 +19,20 @@ import {
 import {
   type CertificateOptions,
   type CertifiedKey,
-  makeAuthority,
-  makeCertificate,
+  createCa,
+  issueCertificate,
 } from '../../src/security/certificates/certificates.ts';
 
-const made = { nowMs: Date.now(), random: systemRandom };
-export const AUTHORITY = makeAuthority({ subject: 'CN=authority of tests', ...made });
+const certificateDefaults = { nowMs: Date.now(), random: systemRandom };
+export const AUTHORITY = createCa({ subject: 'CN=authority of tests', ...certificateDefaults });
 
 export function certificateOf(subject: string, options: Partial<CertificateOptions> = {}): CertifiedKey {
-  return makeCertificate(AUTHORITY, { subject, hosts: ['localhost', '127.0.0.1'], ...made, ...options });
+  return issueCertificate(AUTHORITY, {
+    subject,
+    hosts: ['localhost', '127.0.0.1'],
+    ...certificateDefaults,
+    ...options,
+  });
 }
 
 export const TRUST = { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': AUTHORITY.certificate };
@@ -48,7 +53,11 @@ export function plainUsers(listenerName: string): Record<string, string> {
 }
 
 /** The settings of a client that authenticates with SASL/PLAIN. */
-export function loginOf(user: string, protocol = 'SASL_SSL', password = `${user}-secret`): Record<string, string> {
+export function saslSettingsOf(
+  user: string,
+  protocol = 'SASL_SSL',
+  password = `${user}-secret`,
+): Record<string, string> {
   const jaas = `${PLAIN_MODULE} username="${user}" password="${password}";`;
   return { 'security.protocol': protocol, 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas, ...TRUST };
 }
@@ -72,8 +81,8 @@ export function clientOf(bootstrapServers: string, settings: Record<string, stri
 }
 
 /** Writes client settings into a file for `--command-config`. */
-export function settingsFile(folder: string, settings: Record<string, string>): string {
-  const path = join(folder, `${systemRandom.bytes(6).toString('hex')}.properties`);
+export function settingsFile(directory: string, settings: Record<string, string>): string {
+  const path = join(directory, `${systemRandom.bytes(6).toString('hex')}.properties`);
   writeFileSync(path, propertiesText(settings));
   return path;
 }

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { DescribeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
 import type { TestCluster } from './clusters.ts';
-import { answer, untilAnswered } from './side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';
 
 const GROUP_RESOURCE = 32;
 const [SET, DELETE] = [0, 1];
-const MARK = { name: 'share.auto.offset.reset', value: 'earliest' };
+const MARKER = { name: 'share.auto.offset.reset', value: 'earliest' };
 
 /**
  * Waits until the brokers have applied every change that the controller has committed: topics, configs, leaders and all
@@ -19,16 +19,16 @@ const MARK = { name: 'share.auto.offset.reset', value: 'earliest' };
 export async function untilSettled(bootstrap: string): Promise<void> {
   const addresses = bootstrap.split(',');
   const resource = { resourceType: GROUP_RESOURCE, resourceName: `mark-${randomUUID()}` };
-  const hasMark = async (address: string): Promise<boolean | undefined> => {
-    const resources = [{ ...resource, configurationKeys: [MARK.name] }];
-    const { results } = (await answer(address, [32, 4, { resources }])) as Partial<DescribeConfigsResponse>;
-    return results?.[0]?.configs.some(({ value }) => value === MARK.value);
+  const hasMarker = async (address: string): Promise<boolean | undefined> => {
+    const resources = [{ ...resource, configurationKeys: [MARKER.name] }];
+    const { results } = (await sendRawRequest(address, [32, 4, { resources }])) as Partial<DescribeConfigsResponse>;
+    return results?.[0]?.configs.some(({ value }) => value === MARKER.value);
   };
   for (const configOperation of [SET, DELETE]) {
-    const resources = [{ ...resource, configs: [{ ...MARK, configOperation }] }];
-    await untilAnswered(addresses[0] ?? '', [44, 1, { resources }]);
+    const resources = [{ ...resource, configs: [{ ...MARKER, configOperation }] }];
+    await sendUntilSuccess(addresses[0] ?? '', [44, 1, { resources }]);
     for (const address of addresses) {
-      await until(`${address} has all metadata`, async () => (await hasMark(address)) === (configOperation === SET));
+      await until(`${address} has all metadata`, async () => (await hasMarker(address)) === (configOperation === SET));
     }
   }
 }

@@ -10,11 +10,11 @@ import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { AcknowledgeType } from '../../src/share/partition/acknowledgement.ts';
 import { keyedBatchOf } from './batches.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
-import { answer, type Body, type Case, untilAnswered } from './side-by-side.ts';
+import { type Body, type RawRequest, sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';
 
 type Configs = Readonly<Record<string, string>>;
-export type Acknowledged = readonly [firstOffset: number, lastOffset: number, ...types: number[]];
+export type AcknowledgementRange = readonly [firstOffset: number, lastOffset: number, ...types: number[]];
 
 const RESOURCE_GROUP = 32;
 const entriesOf = (configs: Configs) => Object.entries(configs).map(([name, value]) => ({ name, value }));
@@ -44,7 +44,7 @@ export class ShareQueue {
   async create(configs: Configs = {}, topic: Body = {}): Promise<this> {
     // A broker that knows the topic also knows the configs, because they come first.
     const all = entriesOf({ 'share.auto.offset.reset': 'earliest', ...configs });
-    await untilAnswered(this.bootstrap, [
+    await sendUntilSuccess(this.bootstrap, [
       44,
       1,
       { resources: [{ resourceType: RESOURCE_GROUP, resourceName: this.name, configs: all }] },
@@ -57,14 +57,14 @@ export class ShareQueue {
   }
 
   async createTopic(name: string, topic: Body) {
-    await answer(this.bootstrap, [
+    await sendRawRequest(this.bootstrap, [
       19,
       7,
       { timeoutMs: 30_000, topics: [{ name, numPartitions: -1, replicationFactor: -1, ...topic }] },
     ]);
     return until(`topic ${name} exists`, async () => {
-      const request: Case = [3, 12, { topics: [{ name }], allowAutoTopicCreation: false }];
-      return ((await answer(this.bootstrap, request)) as MetadataResponse).topics.find(
+      const request: RawRequest = [3, 12, { topics: [{ name }], allowAutoTopicCreation: false }];
+      return ((await sendRawRequest(this.bootstrap, request)) as MetadataResponse).topics.find(
         ({ errorCode }) => errorCode === 0,
       );
     });
@@ -73,7 +73,7 @@ export class ShareQueue {
   /** Replaces the stored state, as the group coordinator does for a new group and for new offsets. */
   async initialize(stateEpoch: number, startOffset: number): Promise<void> {
     for (const partition of this.partitions) {
-      await untilAnswered(
+      await sendUntilSuccess(
         await this.#coordinator(partition),
         this.#stateRequest(83, { partition, stateEpoch, startOffset }),
       );
@@ -81,18 +81,18 @@ export class ShareQueue {
   }
 
   /** Sends ReadShareGroupState (84) or DeleteShareGroupState (86) for partition 0. */
-  async askCoordinator(apiKey: 84 | 86): Promise<unknown> {
-    return answer(await this.#coordinator(0), this.#stateRequest(apiKey, { partition: 0, leaderEpoch: 0 }));
+  async sendStateRequest(apiKey: 84 | 86): Promise<unknown> {
+    return sendRawRequest(await this.#coordinator(0), this.#stateRequest(apiKey, { partition: 0, leaderEpoch: 0 }));
   }
 
-  #stateRequest(apiKey: number, partition: Body): Case {
+  #stateRequest(apiKey: number, partition: Body): RawRequest {
     return [apiKey, 0, { groupId: this.name, topics: [{ topicId: this.topicId, partitions: [partition] }] }];
   }
 
   #coordinator(partition: number): Promise<string> {
-    const request: Case = [10, 6, { keyType: 2, coordinatorKeys: [`${this.name}:${this.topicId}:${partition}`] }];
+    const request: RawRequest = [10, 6, { keyType: 2, coordinatorKeys: [`${this.name}:${this.topicId}:${partition}`] }];
     return until('there is a share coordinator', async () => {
-      const [found] = ((await answer(this.bootstrap, request)) as FindCoordinatorResponse).coordinators;
+      const [found] = ((await sendRawRequest(this.bootstrap, request)) as FindCoordinatorResponse).coordinators;
       return found?.errorCode === 0 && `${found.host}:${found.port}`;
     });
   }
@@ -102,7 +102,7 @@ export class ShareQueue {
     for (const size of sizes) {
       const records = keyedBatchOf(Array(size).fill(value), {}, timestamp);
       const topicData = [{ name: this.name, partitionData: [{ index, records }] }];
-      await untilAnswered(this.bootstrap, [0, 9, { acks: -1, timeoutMs: 30_000, topicData }]);
+      await sendUntilSuccess(this.bootstrap, [0, 9, { acks: -1, timeoutMs: 30_000, topicData }]);
     }
   }
 
@@ -110,7 +110,7 @@ export class ShareQueue {
   deadLetters(count: number, leader = this.bootstrap) {
     const topics = [{ topic: `dlq.${this.name}`, partitions: [{ partition: 0, partitionMaxBytes: 1 << 20 }] }];
     return until(`there are ${count} dead letters`, async () => {
-      const { responses } = (await answer(leader, [1, 11, { topics }])) as FetchResponse;
+      const { responses } = (await sendRawRequest(leader, [1, 11, { topics }])) as FetchResponse;
       const letters: { key: string | undefined; value: string | undefined; headers: string[] }[] = [];
       forEachRecord(responses[0]?.partitions[0]?.records ?? Buffer.alloc(0), (cursor) => {
         const headers = cursor.headers().map(({ key, value }) => `${key}=${value}`);
@@ -146,10 +146,13 @@ export class QueueMember {
     this.#version = version;
   }
 
-  async fetch(fields: ShareFetchRequestInput = {}, ...acknowledged: Acknowledged[]) {
+  async fetch(fields: ShareFetchRequestInput = {}, ...acknowledged: AcknowledgementRange[]) {
     const limits = { maxWaitMs: 20_000, minBytes: 1, maxBytes: 1 << 20, maxRecords: 500, batchSize: 500 };
     const body = { ...this.#body(acknowledged), ...limits, ...fields };
-    return this.#count(body, await this.connection.send(shareFetchRequest, shareFetchResponse, this.#version, body));
+    return this.#advanceEpoch(
+      body,
+      await this.connection.send(shareFetchRequest, shareFetchResponse, this.#version, body),
+    );
   }
 
   /** Fetches until it gets records, and returns their ranges as text. */
@@ -160,20 +163,20 @@ export class QueueMember {
     );
   }
 
-  async acknowledge(fields: ShareFetchRequestInput, ...acknowledged: Acknowledged[]) {
+  async acknowledge(fields: ShareFetchRequestInput, ...acknowledged: AcknowledgementRange[]) {
     const body = { ...this.#body(acknowledged), ...fields };
-    return this.#count(
+    return this.#advanceEpoch(
       body,
       await this.connection.send(shareAcknowledgeRequest, shareAcknowledgeResponse, this.#version, body),
     );
   }
 
-  #count<T extends { errorCode: number }>({ shareSessionEpoch = 0 }: ShareFetchRequestInput, response: T): T {
+  #advanceEpoch<T extends { errorCode: number }>({ shareSessionEpoch = 0 }: ShareFetchRequestInput, response: T): T {
     if (response.errorCode === 0) this.#epoch = shareSessionEpoch + 1;
     return response;
   }
 
-  #body(acknowledged: readonly Acknowledged[]) {
+  #body(acknowledged: readonly AcknowledgementRange[]) {
     const { name: groupId, topicId } = this.#queue;
     const batches = acknowledged.map(([firstOffset, lastOffset, ...acknowledgeTypes]) => ({
       firstOffset,
@@ -192,10 +195,10 @@ export class QueueMember {
 export async function busyQueue(bootstrap: string): Promise<ShareQueue> {
   const queue = await new ShareQueue(bootstrap, 'jobs').create({ 'share.record.lock.duration.ms': '60000' });
   await queue.produce([100, 5]);
-  await untilAnswered(bootstrap, [10, 3, { key: 'jobs' }]);
-  const join: Case = [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['jobs'] }];
+  await sendUntilSuccess(bootstrap, [10, 3, { key: 'jobs' }]);
+  const join: RawRequest = [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['jobs'] }];
   await until('the member has the topic', async () =>
-    JSON.stringify(await answer(bootstrap, join)).includes(queue.topicId),
+    JSON.stringify(await sendRawRequest(bootstrap, join)).includes(queue.topicId),
   );
   const member = await queue.member('a');
   await member.acquire({ maxRecords: 100 });

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { freePort, removeFolder, repository, run, type ServedBroker, serve, temporaryFolder } from './processes.ts';
+import { createTempDir, freePort, removeTempDir, repository, run, type ServedBroker, serve } from './processes.ts';
 
 /**
  * The shell definitions of each tool. `$RUNS` are arguments with which it keeps running, reading `$INPUT` and writing to `out`.
@@ -115,12 +115,12 @@ export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string):
   let root: string;
   let broker: ServedBroker;
   beforeAll(async () => {
-    root = temporaryFolder();
+    root = createTempDir();
     broker = await serve(['--topic', 'first']);
   });
   afterAll(async () => {
     await broker.stop();
-    removeFolder(root);
+    removeTempDir(root);
   });
 
   describe.each(Object.keys(TOOLS) as ToolName[])('%s', (tool) => {
@@ -139,8 +139,8 @@ export function testShellIdioms(product: 'ottla' | 'Apache Kafka', bin: string):
       };
       const script = [FUNCTIONS, TOOLS[tool], idiom.script].join('\n');
       const { stdout, stderr } = await run('bash', ['--norc', '-c', script], { cwd, env, timeoutMs: 140_000 });
-      const own = product === 'ottla' && tool === 'kafka-server-start' ? idiom.ottlaServer : undefined;
-      expect(stdout.trim().replaceAll('\n', ' '), stderr).toBe(own ?? idiom.except?.[tool] ?? idiom.prints);
+      const ottlaOutput = product === 'ottla' && tool === 'kafka-server-start' ? idiom.ottlaServer : undefined;
+      expect(stdout.trim().replaceAll('\n', ' '), stderr).toBe(ottlaOutput ?? idiom.except?.[tool] ?? idiom.prints);
     });
   });
 }

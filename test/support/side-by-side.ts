@@ -6,7 +6,7 @@ import { connectTo } from './raw-client.ts';
 import { until } from './wait.ts';
 
 export type Body = Readonly<Record<string, unknown>>;
-export type Case = readonly [apiKey: number, version: number, body: Body];
+export type RawRequest = readonly [apiKey: number, version: number, body: Body];
 
 /** The addresses of an ottla broker (`ours`) and an Apache Kafka broker (`theirs`) with the same configs. */
 export interface BrokerPair {
@@ -15,21 +15,23 @@ export interface BrokerPair {
 }
 
 /** Fields that differ between any two clusters. */
-const OWN_FIELDS = ['sessionId', 'clusterId', 'port', 'topicId', 'logDir', 'totalBytes', 'usableBytes'];
+const CLUSTER_SPECIFIC_FIELDS = ['sessionId', 'clusterId', 'port', 'topicId', 'logDir', 'totalBytes', 'usableBytes'];
 const NONE = new Set<unknown>([null, 0, 'AAAAAAAAAAAAAAAAAAAAAA']);
 
 /** Masks what may differ: the content of buffers, and the values of cluster-specific fields and of `ignoredFields`. */
-export function comparable(value: unknown, hidden: readonly string[] = [], key = ''): unknown {
+export function comparable(value: unknown, ignoredFields: readonly string[] = [], key = ''): unknown {
   if (value instanceof Buffer) return `<${value.length} bytes>`;
-  if (Array.isArray(value)) return value.map((element) => comparable(element, hidden));
-  if (OWN_FIELDS.includes(key) && !NONE.has(value)) return '*';
-  if (hidden.includes(key) && value !== null && value !== -1) return '*';
+  if (Array.isArray(value)) return value.map((element) => comparable(element, ignoredFields));
+  if (CLUSTER_SPECIFIC_FIELDS.includes(key) && !NONE.has(value)) return '*';
+  if (ignoredFields.includes(key) && value !== null && value !== -1) return '*';
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, comparable(field, hidden, name)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, comparable(field, ignoredFields, name)]),
+  );
 }
 
 /** The response to a request on a new connection, or the text of the error when there is no response. */
-export async function answer(bootstrap: string, [apiKey, version, body]: Case): Promise<unknown> {
+export async function sendRawRequest(bootstrap: string, [apiKey, version, body]: RawRequest): Promise<unknown> {
   const api = apis.get(apiKey);
   if (api === undefined) throw new Error(`there is no API ${apiKey}`);
   const connection = await connectTo(bootstrap);
@@ -43,13 +45,13 @@ export async function answer(bootstrap: string, [apiKey, version, body]: Case): 
 }
 
 /** Repeats the request until the response has no error code. */
-export async function untilAnswered(bootstrap: string, request: Case): Promise<void> {
+export async function sendUntilSuccess(bootstrap: string, request: RawRequest): Promise<void> {
   let text = '';
-  const isAnswered = async (): Promise<boolean> => {
-    text = JSON.stringify(await answer(bootstrap, request).catch(String));
+  const isSuccessful = async (): Promise<boolean> => {
+    text = JSON.stringify(await sendRawRequest(bootstrap, request).catch(String));
     return /"errorCode":0/.test(text) && !/"errorCode":[^0]/.test(text);
   };
-  await until(`${bootstrap} answers API ${request[0]} without an error`, isAnswered, 100_000).catch((error) => {
+  await until(`${bootstrap} answers API ${request[0]} without an error`, isSuccessful, 100_000).catch((error) => {
     throw new Error(`${error.message}; the last response was ${text.slice(0, 1000)}`);
   });
 }
@@ -58,40 +60,48 @@ export async function untilAnswered(bootstrap: string, request: Case): Promise<v
  * Waits until a broker knows the topics. Kafka's controller acknowledges a change before the brokers have applied it.
  */
 export function untilTopicsKnown(bootstrap: string, ...names: string[]): Promise<void> {
-  return untilAnswered(bootstrap, [3, 9, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }]);
+  return sendUntilSuccess(bootstrap, [
+    3,
+    9,
+    { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false },
+  ]);
 }
 
 /** Records a response for the comparison, and returns it. */
-export type Note = <T>(what: string, response: T) => T;
+export type ResponseRecorder = <T>(label: string, response: T) => T;
 
 /** Runs a script against each broker, and expects it to record the same responses. */
-export async function expectSameNotes(
+export async function expectSameRecording(
   { ours, theirs }: BrokerPair,
-  script: (bootstrap: string, note: Note) => Promise<void>,
-  hidden: readonly string[] = [],
+  script: (bootstrap: string, record: ResponseRecorder) => Promise<void>,
+  ignoredFields: readonly string[] = [],
 ): Promise<void> {
-  const notesOf = async (bootstrap: string) => {
-    const notes: { what: string; response: unknown }[] = [];
-    await script(bootstrap, (what, response) => {
-      notes.push({ what, response: comparable(response, hidden) });
+  const recordingOf = async (bootstrap: string) => {
+    const recording: { label: string; response: unknown }[] = [];
+    await script(bootstrap, (label, response) => {
+      recording.push({ label, response: comparable(response, ignoredFields) });
       return response;
     });
-    return notes;
+    return recording;
   };
-  const [ourNotes, theirNotes] = await Promise.all([notesOf(ours), notesOf(theirs)]);
-  for (const [i, { what, response }] of theirNotes.entries())
-    expect.soft(ourNotes[i]?.response, what).toEqual(response);
-  expect(ourNotes.length).toBe(theirNotes.length);
+  const [ourRecording, theirRecording] = await Promise.all([recordingOf(ours), recordingOf(theirs)]);
+  for (const [i, { label, response }] of theirRecording.entries())
+    expect.soft(ourRecording[i]?.response, label).toEqual(response);
+  expect(ourRecording.length).toBe(theirRecording.length);
 }
 
 /** Expects both brokers to return the same responses to the requests. */
-export function expectSameAnswers(pair: BrokerPair, cases: readonly Case[], hidden?: readonly string[]): Promise<void> {
-  const script = async (bootstrap: string, note: Note): Promise<void> => {
-    for (const request of cases) {
+export function expectSameResponses(
+  pair: BrokerPair,
+  requests: readonly RawRequest[],
+  ignoredFields?: readonly string[],
+): Promise<void> {
+  const script = async (bootstrap: string, record: ResponseRecorder): Promise<void> => {
+    for (const request of requests) {
       const [apiKey, version, body] = request;
-      const what = `${apis.get(apiKey)?.request.name} v${version} ${JSON.stringify(comparable(body))}`;
-      note(what, await answer(bootstrap, request));
+      const label = `${apis.get(apiKey)?.request.name} v${version} ${JSON.stringify(comparable(body))}`;
+      record(label, await sendRawRequest(bootstrap, request));
     }
   };
-  return expectSameNotes(pair, script, hidden);
+  return expectSameRecording(pair, script, ignoredFields);
 }

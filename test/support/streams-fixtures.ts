@@ -5,7 +5,7 @@ import type { FindCoordinatorResponse } from '../../src/protocol/messages/10-fin
 import type { JoinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { batchOf } from './batches.ts';
-import { answer, untilAnswered } from './side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { type Heartbeat, StreamThread, wordCount } from './streams.ts';
 import { until } from './wait.ts';
 
@@ -23,9 +23,9 @@ export class RemoteGroup {
   }
 
   static async find(bootstrap: string, groupId: string): Promise<RemoteGroup> {
-    await untilAnswered(bootstrap, [10, 3, { key: groupId }]);
-    const { host, port } = (await answer(bootstrap, [10, 3, { key: groupId }])) as FindCoordinatorResponse;
-    await untilAnswered(`${host}:${port}`, [15, 5, { groups: [groupId] }]);
+    await sendUntilSuccess(bootstrap, [10, 3, { key: groupId }]);
+    const { host, port } = (await sendRawRequest(bootstrap, [10, 3, { key: groupId }])) as FindCoordinatorResponse;
+    await sendUntilSuccess(`${host}:${port}`, [15, 5, { groups: [groupId] }]);
     return new RemoteGroup(`${host}:${port}`, groupId);
   }
 
@@ -39,29 +39,29 @@ export class RemoteGroup {
     };
     const configs = Object.entries(values).map(([name, value]) => ({ name: `streams.${name}`, value: String(value) }));
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: this.groupId, configs, configurationKeys: null }];
-    await untilAnswered(this.coordinator, [44, 1, { resources }]);
+    await sendUntilSuccess(this.coordinator, [44, 1, { resources }]);
     await until('the coordinator has the configs', async () =>
-      JSON.stringify(await answer(this.coordinator, [32, 4, { resources }])).includes('59999'),
+      JSON.stringify(await sendRawRequest(this.coordinator, [32, 4, { resources }])).includes('59999'),
     );
   }
 
   /** Creates topics with two partitions, and waits until the coordinator knows them. */
   async createTopics(...names: string[]): Promise<void> {
     const topics = names.map((name) => ({ name, numPartitions: 2, replicationFactor: 1 }));
-    await answer(this.coordinator, [19, 7, { topics, timeoutMs: 30_000 }]);
-    await untilAnswered(this.coordinator, [3, 9, { topics, allowAutoTopicCreation: false }]);
+    await sendRawRequest(this.coordinator, [19, 7, { topics, timeoutMs: 30_000 }]);
+    await sendUntilSuccess(this.coordinator, [3, 9, { topics, allowAutoTopicCreation: false }]);
   }
 
-  async beat(thread: StreamThread, fields?: Heartbeat): Promise<StreamsGroupHeartbeatResponse> {
+  async heartbeat(thread: StreamThread, fields?: Heartbeat): Promise<StreamsGroupHeartbeatResponse> {
     return thread.accept(
-      (await answer(this.coordinator, [88, 0, thread.request(fields)])) as StreamsGroupHeartbeatResponse,
+      (await sendRawRequest(this.coordinator, [88, 0, thread.request(fields)])) as StreamsGroupHeartbeatResponse,
     );
   }
 }
 
 async function fillLines(group: RemoteGroup): Promise<void> {
   await group.createTopics(LINES);
-  const { brokers, topics } = (await answer(group.coordinator, [
+  const { brokers, topics } = (await sendRawRequest(group.coordinator, [
     3,
     9,
     { topics: [{ name: LINES }] },
@@ -69,7 +69,7 @@ async function fillLines(group: RemoteGroup): Promise<void> {
   for (const { partitionIndex: index, leaderId } of topics[0]?.partitions ?? []) {
     const leader = brokers.find(({ nodeId }) => nodeId === leaderId);
     const topicData = [{ name: LINES, partitionData: [{ index, records: batchOf([...'abcde'], {}, Date.now()) }] }];
-    await untilAnswered(`${leader?.host}:${leader?.port}`, [
+    await sendUntilSuccess(`${leader?.host}:${leader?.port}`, [
       0,
       9,
       { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData },
@@ -83,13 +83,13 @@ async function startApplication(bootstrap: string, groupId: string, source = LIN
   await group.createTopics(LINES, `${groupId}-counts-repartition`, `${groupId}-counts-changelog`);
   await group.configure();
   const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, committedOffset: partitionIndex + 1 }));
-  await untilAnswered(group.coordinator, [8, 9, { groupId, topics: [{ name: LINES, partitions }] }]);
+  await sendUntilSuccess(group.coordinator, [8, 9, { groupId, topics: [{ name: LINES, partitions }] }]);
   const threads = ['a', 'b'].map((memberId) => new StreamThread(groupId, memberId, wordCount(groupId, source)));
-  const beatAll = async (fields?: Heartbeat) => {
-    for (const thread of threads) await group.beat(thread, fields);
+  const heartbeatAll = async (fields?: Heartbeat) => {
+    for (const thread of threads) await group.heartbeat(thread, fields);
   };
-  for (let round = 0; round < 4; round++) await beatAll();
-  return beatAll;
+  for (let round = 0; round < 4; round++) await heartbeatAll();
+  return heartbeatAll;
 }
 
 /**
@@ -108,17 +108,17 @@ export async function startStreamsFixtures(bootstrap: string): Promise<() => voi
     protocolType: 'consumer',
     protocols: [{ name: 'stream' }],
   };
-  const { memberId, generationId } = (await answer(coordinator, [11, 3, join])) as JoinGroupResponse;
-  await answer(coordinator, [14, 2, { groupId, memberId, generationId }]);
+  const { memberId, generationId } = (await sendRawRequest(coordinator, [11, 3, join])) as JoinGroupResponse;
+  await sendRawRequest(coordinator, [14, 2, { groupId, memberId, generationId }]);
   for (const name of ['app-stopped', 'app-old', 'app-again']) {
-    const beatAll = await startApplication(bootstrap, name);
-    await beatAll({ memberEpoch: -1 });
+    const heartbeatAll = await startApplication(bootstrap, name);
+    await heartbeatAll({ memberEpoch: -1 });
   }
   const heartbeats = [
     await startApplication(bootstrap, 'app-running'),
     await startApplication(bootstrap, 'app-waiting', 'app-missing'),
-    () => answer(coordinator, [12, 2, { groupId, memberId, generationId }]),
+    () => sendRawRequest(coordinator, [12, 2, { groupId, memberId, generationId }]),
   ];
-  const timer = setInterval(() => Promise.allSettled(heartbeats.map((beat) => beat())), 10_000);
+  const timer = setInterval(() => Promise.allSettled(heartbeats.map((sendHeartbeat) => sendHeartbeat())), 10_000);
   return () => clearInterval(timer);
 }

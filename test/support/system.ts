@@ -4,15 +4,15 @@
 export const IS_WINDOWS = process.platform === 'win32';
 
 /** The environment variables that give a process its own temporary directory. */
-export function withTemporaryFolder(folder: string): { TMPDIR: string; TEMP: string } {
-  return { TMPDIR: folder, TEMP: folder };
+export function tempDirEnv(dir: string): { TMPDIR: string; TEMP: string } {
+  return { TMPDIR: dir, TEMP: dir };
 }
 
 /** The variables that give a process a data home and a temporary directory of its own, and so its own local instances. */
-export function withOwnInstances(
+export function isolatedInstancesEnv(
   directory: string,
 ): Record<'TMPDIR' | 'TEMP' | 'XDG_DATA_HOME' | 'LOCALAPPDATA', string> {
-  return { ...withTemporaryFolder(directory), XDG_DATA_HOME: directory, LOCALAPPDATA: directory };
+  return { ...tempDirEnv(directory), XDG_DATA_HOME: directory, LOCALAPPDATA: directory };
 }
 
 /** A path, or a text with paths, with `/` between the names on every system. */

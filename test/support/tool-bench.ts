@@ -9,21 +9,25 @@ import { until } from './wait.ts';
 /** A broker in this process, for tests that run tools against it, and a directory for their files. */
 export class ToolBench {
   readonly broker: Broker;
-  readonly folder = mkdtempSync(join(tmpdir(), 'ottla-test-'));
+  readonly directory = mkdtempSync(join(tmpdir(), 'ottla-test-'));
 
   private constructor(broker: Broker) {
     this.broker = broker;
   }
 
-  static async start(topics: readonly TopicDefinition[], page = false): Promise<ToolBench> {
+  static async start(topics: readonly TopicDefinition[], hasWebUi = false): Promise<ToolBench> {
     return new ToolBench(
-      await startBroker({ topics, ...(page && { page }), config: { 'group.initial.rebalance.delay.ms': 0 } }),
+      await startBroker({
+        topics,
+        ...(hasWebUi && { page: hasWebUi }),
+        config: { 'group.initial.rebalance.delay.ms': 0 },
+      }),
     );
   }
 
   async close(): Promise<void> {
     await this.broker.close();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** Runs a tool with `--bootstrap-server` in front of its arguments. */
@@ -32,16 +36,16 @@ export class ToolBench {
   }
 
   /** Runs a tool on a terminal, and presses Ctrl-C when its stderr matches `pattern`. */
-  async runUntilTold(tool: Runnable, argv: readonly string[], told: RegExp): Promise<ToolResult> {
+  async runUntilStderr(tool: Runnable, argv: readonly string[], pattern: RegExp): Promise<ToolResult> {
     const io = new TypingIo();
     const result = runTool(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
-    await until(`the tool says ${told}`, () => told.test(io.stderr.text)).finally(() => io.interrupt('SIGINT'));
+    await until(`the tool says ${pattern}`, () => pattern.test(io.stderr.text)).finally(() => io.interrupt('SIGINT'));
     return result;
   }
 
   /** Writes a file into the directory; returns its path. */
   file(name: string, text: string): string {
-    const path = join(this.folder, name);
+    const path = join(this.directory, name);
     writeFileSync(path, text);
     return path;
   }

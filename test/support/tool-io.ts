@@ -1,15 +1,15 @@
 import { PassThrough, Readable } from 'node:stream';
 import type { Clock } from '../../src/base/clock.ts';
 import { type Random, seededRandom } from '../../src/base/random.ts';
-import type { CommandContext, Interrupt, TerminalFlags, ToolOutput } from '../../src/tools/framework/context.ts';
+import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/tools/framework/context.ts';
 import type { CommandDeclaration } from '../../src/tools/framework/declaration.ts';
 import { runKafkaTool } from '../../src/tools/kafka/runner/run-tool.ts';
 import type { Tool } from '../../src/tools/kafka/runner/tool.ts';
-import { runNamed } from '../../src/tools/main.ts';
-import { ownTimeClock } from './own-time.ts';
+import { runByName } from '../../src/tools/main.ts';
+import { loadTolerantClock } from './own-time.ts';
 
 /** Collects the output of a tool. */
-export class KeptOutput implements ToolOutput {
+export class CapturedOutput implements ToolOutput {
   readonly chunks: Buffer[] = [];
   needsDrain = false;
   closed = false;
@@ -31,14 +31,14 @@ export class KeptOutput implements ToolOutput {
 /** The environment of a tool under test: streams, clock, terminal and signals. */
 export class TestIo implements CommandContext {
   readonly stdin: Readable;
-  readonly stdout = new KeptOutput();
-  readonly stderr = new KeptOutput();
+  readonly stdout = new CapturedOutput();
+  readonly stderr = new CapturedOutput();
   readonly env = {};
   readonly cwd = '/';
   readonly terminal: TerminalFlags = { stdin: false, stdout: false, stderr: false };
   readonly calledAs: string = 'kafka-test';
   readonly columns: number = 80;
-  readonly clock: Clock = ownTimeClock();
+  readonly clock: Clock = loadTolerantClock();
   readonly random: Random = seededRandom(1);
   readonly name: string = 'ottla test';
   readonly output: CommandContext['output'] = 'text';
@@ -47,8 +47,8 @@ export class TestIo implements CommandContext {
   readonly isWatching = false;
   readonly progress = {};
   readonly target: CommandContext['target'] = { origins: new Map() };
-  readonly warnings: CommandContext['warnings'] = { printed: new Set(), advice: new Map() };
-  #interrupt: ((signal: Interrupt) => void) | undefined;
+  readonly warnings: CommandContext['warnings'] = { printed: new Set(), hints: new Map() };
+  #interrupt: ((signal: ShutdownSignal) => void) | undefined;
 
   constructor(input: string | Iterable<Buffer> = '') {
     this.stdin = Readable.from(typeof input === 'string' ? [Buffer.from(input)] : input);
@@ -59,7 +59,7 @@ export class TestIo implements CommandContext {
   }
 
   /** A field, because a tool may call it on a copy that `ioWith` has made. */
-  readonly onInterrupt = (run: (signal: Interrupt) => void): (() => void) => {
+  readonly onInterrupt = (run: (signal: ShutdownSignal) => void): (() => void) => {
     this.#interrupt = run;
     return () => {
       this.#interrupt = undefined;
@@ -71,7 +71,7 @@ export class TestIo implements CommandContext {
     return this.#interrupt !== undefined;
   }
 
-  interrupt(signal: Interrupt): void {
+  interrupt(signal: ShutdownSignal): void {
     this.#interrupt?.(signal);
   }
 }
@@ -92,12 +92,12 @@ export interface ToolResult {
 /** One of Kafka's tools, or the declaration of one of ottla's own top-level commands. */
 export type Runnable = Tool | CommandDeclaration;
 
-export const isOwn = (tool: Runnable): tool is CommandDeclaration =>
+export const isOttlaCommand = (tool: Runnable): tool is CommandDeclaration =>
   'examples' in tool && !/^(?:kafka|zookeeper)-/.test(tool.name);
 
 /** Runs a tool and waits for its end. */
 export async function runTool(tool: Runnable, argv: readonly string[], io = new TestIo()): Promise<ToolResult> {
-  const code = isOwn(tool) ? await runNamed(tool.name, argv, io) : await runKafkaTool(tool, argv, io);
+  const code = isOttlaCommand(tool) ? await runByName(tool.name, argv, io) : await runKafkaTool(tool, argv, io);
   return { code, stdout: io.stdout.text, stderr: io.stderr.text };
 }
 

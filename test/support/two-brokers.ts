@@ -12,18 +12,18 @@ import { runtimeDirectories } from '../../src/base/system/files/runtime-director
 import { registerNode } from '../../src/instances/running-nodes.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { ottla } from './ottla.ts';
-import { removeFolder, temporaryFolder } from './processes.ts';
-import { withOwnInstances } from './system.ts';
+import { createTempDir, removeTempDir } from './processes.ts';
+import { isolatedInstancesEnv } from './system.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
 
 export type Side = 'left' | 'right';
 export const SIDES = ['left', 'right'] as const;
 export type Variables = Record<string, string | undefined>;
 
-export interface Call {
+export interface InvocationOptions {
   readonly env?: Variables;
   /** True when stderr is a terminal. Stdin never is one, so no command prompts. */
-  readonly isWatched?: boolean;
+  readonly isStderrTerminal?: boolean;
   readonly stdin?: string;
   /** The name of the program; `ottla` by default. */
   readonly program?: string;
@@ -31,12 +31,12 @@ export interface Call {
   readonly mayBeEndless?: boolean;
 }
 
-export interface Outcome extends ToolResult {
+export interface InvocationResult extends ToolResult {
   /** The brokers that got a connection. */
   readonly reached: Side[];
 }
 
-interface Connected {
+interface TrackedSocket {
   readonly port: number | undefined;
   readonly socket: Socket;
 }
@@ -44,11 +44,11 @@ interface Connected {
 /** Call it at the top of a test file. Each broker has the topic `orders`, and a topic with the name of its side. */
 export function twoBrokers() {
   const brokers = new Map<Side, Awaited<ReturnType<typeof startBroker>>>();
-  let folder = '';
-  let folders = 0;
+  let rootDir = '';
+  let dirCount = 0;
   // An interrupted command may still open a connection while the next one runs.
-  const socketsOfRun = new AsyncLocalStorage<Connected[]>();
-  const hear = (message: unknown): void => {
+  const socketsOfRun = new AsyncLocalStorage<TrackedSocket[]>();
+  const onSocket = (message: unknown): void => {
     const { socket } = message as { socket: Socket };
     const sockets = socketsOfRun.getStore();
     socket.once('connect', () => sockets?.push({ port: socket.remotePort, socket }));
@@ -56,26 +56,26 @@ export function twoBrokers() {
   const addressOf = (side: Side): string => brokers.get(side)?.bootstrapServers ?? '';
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    rootDir = createTempDir();
     for (const side of SIDES) brokers.set(side, await startBroker({ topics: ['orders', side], page: true }));
-    subscribe('net.client.socket', hear);
+    subscribe('net.client.socket', onSocket);
   });
   afterAll(async () => {
     socketsOfRun.disable();
-    unsubscribe('net.client.socket', hear);
+    unsubscribe('net.client.socket', onSocket);
     await Promise.all([...brokers.values()].map((broker) => broker.close()));
-    removeFolder(folder);
+    removeTempDir(rootDir);
   });
 
-  function newFolder(): string {
-    const path = join(folder, String(++folders));
+  function newDirectory(): string {
+    const path = join(rootDir, String(++dirCount));
     mkdirSync(path);
     return path;
   }
 
   /** The variables of a user for whom these brokers run locally, the newest last. Each is named `local-SIDE`. */
   function machine(...running: Side[]): Variables {
-    const env = { ...withOwnInstances(newFolder()), XDG_CONFIG_HOME: newFolder() };
+    const env = { ...isolatedInstancesEnv(newDirectory()), XDG_CONFIG_HOME: newDirectory() };
     for (const [startedAtMs, side] of running.entries()) {
       const node = {
         nodeId: 1,
@@ -84,33 +84,33 @@ export function twoBrokers() {
         clusterId: brokers.get(side)?.clusterId ?? '',
         startedAtMs,
       };
-      const forget = registerNode(env, { ...node, name: `local-${side}`, dataDir: newFolder() });
+      const unregister = registerNode(env, { ...node, name: `local-${side}`, dataDir: newDirectory() });
       const [entries = ''] = runtimeDirectories(env);
       copyFileSync(join(entries, `${process.pid}.json`), join(entries, `${side}.json`));
-      forget();
+      unregister();
     }
     return env;
   }
 
   /** Writes a file, and returns its path. */
   function file(content: string | Buffer, name = 'client.properties'): string {
-    const path = join(newFolder(), name);
+    const path = join(newDirectory(), name);
     writeFileSync(path, content);
     return path;
   }
 
-  async function run(argv: readonly string[], call: Call = {}): Promise<Outcome> {
-    const { env = machine(), isWatched = false, stdin = '', program = 'ottla', mayBeEndless = false } = call;
-    const terminal = { stdin: false, stdout: false, stderr: isWatched };
+  async function run(argv: readonly string[], options: InvocationOptions = {}): Promise<InvocationResult> {
+    const { env = machine(), isStderrTerminal = false, stdin = '', program = 'ottla', mayBeEndless = false } = options;
+    const terminal = { stdin: false, stdout: false, stderr: isStderrTerminal };
     const calledAs = program === 'ottla' ? `ottla ${argv[0]}` : program;
     const io = new TestIo(stdin);
-    const sockets: Connected[] = [];
-    const interruptWhenHeard = (): void => {
+    const sockets: TrackedSocket[] = [];
+    const interruptAfterRequest = (): void => {
       if (io.isInterruptible && sockets.some(({ socket }) => socket.bytesWritten > 0)) io.interrupt('SIGINT');
     };
-    const timer = mayBeEndless ? setInterval(interruptWhenHeard, 2) : undefined;
+    const timer = mayBeEndless ? setInterval(interruptAfterRequest, 2) : undefined;
     const result = await socketsOfRun
-      .run(sockets, () => ottla([program, ...argv], { io, env, terminal, calledAs, cwd: folder }))
+      .run(sockets, () => ottla([program, ...argv], { io, env, terminal, calledAs, cwd: rootDir }))
       .finally(() => clearInterval(timer));
     const reached = SIDES.filter((side) => sockets.some(({ port }) => addressOf(side).endsWith(`:${port}`)));
     return { ...result, reached };

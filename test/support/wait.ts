@@ -1,12 +1,12 @@
 /** Options for a wait of the library that must succeed. Its default of 4 s is too short for a busy machine. */
-export const PATIENT = { timeoutMs: 60_000 } as const;
+export const LONG_TIMEOUT = { timeoutMs: 60_000 } as const;
 
 /** A timeout that no test outlasts. A wait with it ends only through the event that the test causes. */
 export const NEVER_MS = 3_600_000;
 
 /** Waits until `probe` returns something other than undefined or false; throws after `timeoutMs`. */
 export async function until<T>(
-  what: string,
+  description: string,
   probe: () => T | undefined | false | Promise<T | undefined | false>,
   timeoutMs = 60_000,
 ): Promise<T> {
@@ -14,7 +14,7 @@ export async function until<T>(
   for (;;) {
     const value = await probe();
     if (value !== undefined && value !== false) return value;
-    if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting until ${what}`);
+    if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting until ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }

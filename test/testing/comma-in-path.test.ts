@@ -8,14 +8,14 @@ import { nodeProperties } from '../../src/cluster/spec/server-properties.ts';
 import { dataDirsOf } from '../../src/configs/log-dirs.ts';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { brokerProperties } from '../../src/instances/options/broker-options.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { TestIo } from '../support/tool-io.ts';
 
 let root: string;
 beforeEach(() => {
-  root = temporaryFolder();
+  root = createTempDir();
 });
-afterEach(() => removeFolder(root));
+afterEach(() => removeTempDir(root));
 
 async function startAndStop(options: StartBrokerOptions) {
   const broker = await startBroker({ ephemeral: false, ...options });

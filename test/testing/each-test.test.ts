@@ -1,7 +1,7 @@
 /** Goal: the hooks of the option `restore` pass their timeout on, and name the missed records of a failed test. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { addReturns } from '../../src/testing/setups/each-test.ts';
-import { rememberOptions } from '../../src/testing/setups/suite.ts';
+import { addRestoreHooks } from '../../src/testing/setups/each-test.ts';
+import { registerOptions } from '../../src/testing/setups/suite.ts';
 import type { SuiteHelpers } from '../../src/testing/suite-helpers.ts';
 
 test('a failed test names skipped and deleted records, and the hooks outlast the timeout', async () => {
@@ -20,7 +20,7 @@ test('a failed test names skipped and deleted records, and the hooks outlast the
   };
   const currentTest = () => ({ name: 'bills', result: { state: 'fail' } });
   const runner = { beforeAll: add, afterAll: add, beforeEach: add, afterEach: add, currentTest };
-  addReturns(broker as unknown as SuiteHelpers, runner, 300_000);
+  addRestoreHooks(broker as unknown as SuiteHelpers, runner, 300_000);
   for (const hook of hooks) await hook();
   expect(restore).toHaveBeenLastCalledWith('state', { keepMembers: false, timeoutMs: 300_000 });
   expect(warn.mock.calls.map(([text]) => text)).toEqual([
@@ -30,5 +30,5 @@ test('a failed test names skipped and deleted records, and the hooks outlast the
 });
 
 test.each([-1, 1.5, '10s'])('restoreTimeoutMs %s is refused', (restoreTimeoutMs) => {
-  expect(() => rememberOptions({ restoreTimeoutMs } as never)).toThrow('restoreTimeoutMs must be a whole number');
+  expect(() => registerOptions({ restoreTimeoutMs } as never)).toThrow('restoreTimeoutMs must be a whole number');
 });

@@ -1,7 +1,7 @@
 /** Goal: a test suite writes and checks records with schemas as easily as others. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
-import { PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT } from '../support/wait.ts';
 
 let broker: Broker;
 beforeAll(async () => {
@@ -20,7 +20,7 @@ test('a record with a schema is written and read as its content, and its bytes s
   await register('orders-value', RECORD);
   await register('orders-key', 'string');
   await broker.produce('orders', [{ key: 'k7', value: { total: 5 }, schema: true }, 'plain text']);
-  const [record, plain] = await broker.waitForRecords('orders', 2, PATIENT);
+  const [record, plain] = await broker.waitForRecords('orders', 2, LONG_TIMEOUT);
   expect(record).toMatchObject({ key: 'k7', value: '{"total":5}' });
   expect(record?.json()).toEqual({ total: 5 });
   expect(record?.valueBytes).toEqual(Buffer.from([0, 0, 0, 0, 1, 10]));

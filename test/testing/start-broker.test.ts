@@ -2,13 +2,13 @@
 import { existsSync } from 'node:fs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
-import { optionsTakenBy } from '../../src/node/options/table.ts';
+import { optionsAcceptedBy } from '../../src/node/options/table.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { readOptions } from '../../src/testing/options.ts';
 import { createKafka, DEFAULT_FETCH_WAIT } from '../support/kafkajs.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { NEVER_MS, PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT, NEVER_MS } from '../support/wait.ts';
 
 const started: Broker[] = [];
 const start = async (options: StartBrokerOptions = {}): Promise<Broker> => {
@@ -53,7 +53,7 @@ describe('options', () => {
   });
 
   test('null counts as no value for every option, and so does the false of `isDebug && onFatal`', async () => {
-    const nulls = Object.fromEntries(optionsTakenBy('startBroker').map(([name]) => [name, null]));
+    const nulls = Object.fromEntries(optionsAcceptedBy('startBroker').map(([name]) => [name, null]));
     expect(await (await start(nulls)).topics()).toEqual([]);
     const options: object = { onFatal: false };
     expect(await (await start(options)).topics()).toEqual([]);
@@ -91,8 +91,8 @@ describe('options', () => {
   });
 
   test('data that was in log.dirs before the start is deleted only on request', async () => {
-    const dataDir = temporaryFolder();
-    onTestFinished(() => removeFolder(dataDir));
+    const dataDir = createTempDir();
+    onTestFinished(() => removeTempDir(dataDir));
     const first = await start({ dataDir, topics: ['a'] });
     await first.produce('a', ['kept']);
     await first.close();
@@ -139,7 +139,7 @@ describe('records', () => {
 
   test('waitForRecords sees later records, also in a topic created later, and a timeout says what is missing', async () => {
     const broker = await start();
-    const waiting = broker.waitForRecords('later', 2, PATIENT);
+    const waiting = broker.waitForRecords('later', 2, LONG_TIMEOUT);
     await broker.produce('later', ['a']);
     await broker.produce('later', ['b']);
     expect(valuesOf(await waiting)).toEqual(['a', 'b']);
@@ -175,11 +175,11 @@ describe('consumers', () => {
       expect.poll(() => broker.waitForGroup('readers', { members, timeoutMs: 20 }).catch(String));
     await failureWith(1).toContain('the group readers has 0 members (Dead), expected 1 member, after 20 ms');
     const { consumer, values } = await consume(broker, 'orders');
-    await broker.waitForGroup('readers', { members: 1, lag: 0, ...PATIENT });
+    await broker.waitForGroup('readers', { members: 1, lag: 0, ...LONG_TIMEOUT });
     expect(values).toEqual(['a', 'b']);
     await failureWith(2).toContain('the group readers has 1 member (Stable), expected 2 members, after 20 ms');
     await consumer.disconnect();
-    await broker.waitForGroup('readers', { members: 0, ...PATIENT });
+    await broker.waitForGroup('readers', { members: 0, ...LONG_TIMEOUT });
   });
 
   test('clear removes all records, also from compacted topics, while consumers keep running', async () => {
@@ -190,11 +190,11 @@ describe('consumers', () => {
       ],
     });
     const { consumer, values } = await consume(broker, 'orders');
-    await broker.waitForGroup('readers', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('readers', { lag: 0, ...LONG_TIMEOUT });
     await broker.clear();
     expect([await broker.records('orders'), await broker.records('state')]).toEqual([[], []]);
     await broker.produce('orders', ['new']);
-    await broker.waitForGroup('readers', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('readers', { lag: 0, ...LONG_TIMEOUT });
     expect(values).toEqual(['old', 'new']);
     expect(valuesOf(await broker.records('orders'))).toEqual(['new']);
     await consumer.disconnect();
@@ -282,7 +282,7 @@ test('a call that is running when the broker is closed fails at once and says so
     broker.waitForRecords('none', 1, patient),
   ];
   const results = Promise.allSettled(calls);
-  await broker.waitForGroup('none', { members: 0, ...PATIENT });
+  await broker.waitForGroup('none', { members: 0, ...LONG_TIMEOUT });
   await broker.close();
   for (const result of await results) expect(String(Reflect.get(result, 'reason'))).toContain('the broker is closed');
   await expect(broker.records('a')).rejects.toThrow('the broker is closed');
@@ -302,7 +302,7 @@ test('fake timers in the test do not affect the broker', async () => {
   vi.setSystemTime(new Date('2020-01-01'));
   const broker = await start({ topics: ['orders'] });
   await broker.produce('orders', ['a']);
-  const [record] = await broker.waitForRecords('orders', 1, PATIENT);
+  const [record] = await broker.waitForRecords('orders', 1, LONG_TIMEOUT);
   expect(new Date(record?.timestamp ?? 0).getUTCFullYear()).toBeGreaterThan(2020);
 });
 

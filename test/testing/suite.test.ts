@@ -3,13 +3,13 @@ import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
-import { broker, endRun, prepareFile, rememberOptions, startRun } from '../../src/testing/setups/suite.ts';
+import { broker, endRun, prepareFile, registerOptions, startRun } from '../../src/testing/setups/suite.ts';
 import { clientOf } from '../support/secured-http.ts';
 
 afterAll(() => endRun());
 
 test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
-  const project = rememberOptions({ schemaRegistry: true });
+  const project = registerOptions({ schemaRegistry: true });
   await startRun();
   await prepareFile(project);
   expect(process.env['SCHEMA_REGISTRY_URL']).toBe(broker.url);
@@ -22,7 +22,7 @@ test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
 
 test('it takes faults and forced actions, although its broker runs in another process', async () => {
   await endRun();
-  const project = rememberOptions({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
+  const project = registerOptions({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
   await startRun();
   await prepareFile(project);
   await broker.produce(
@@ -55,7 +55,7 @@ test('its calls work in a test that forbids HTTP requests, as nock and msw do', 
 
 test('a worker that goes on with another project keeps nothing of the last one', async () => {
   const rich = { per: 'run', schemaRegistry: true, users: { shop: 'secret' }, topics: ['orders'] } as const;
-  const [first, second] = [rememberOptions(rich), rememberOptions({ topics: ['invoices'] })];
+  const [first, second] = [registerOptions(rich), registerOptions({ topics: ['invoices'] })];
   const names = () => Object.keys(process.env).sort();
   await prepareFile(second);
   const plain = names();
@@ -64,12 +64,12 @@ test('a worker that goes on with another project keeps nothing of the last one',
   await broker.produce('orders', ['kept']);
   await prepareFile(second);
   expect([names(), await broker.topics()]).toEqual([plain, ['invoices']]);
-  await prepareFile(rememberOptions({ ...rich }));
+  await prepareFile(registerOptions({ ...rich }));
   expect(await broker.records('orders')).toMatchObject([{ value: 'kept' }]);
 });
 
 test('with restore, two workers never empty the same shared broker', async () => {
-  const project = rememberOptions({ per: 'run', restore: true });
+  const project = registerOptions({ per: 'run', restore: true });
   await startRun();
   onTestFinished(() => void vi.unstubAllEnvs());
   const addresses: string[] = [];

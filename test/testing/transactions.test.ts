@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { brokers } from '../broker/harness.ts';
 import { coordinatorOf, RawProducer, stableOffset } from '../support/raw-transactions.ts';
-import { PATIENT } from '../support/wait.ts';
+import { LONG_TIMEOUT } from '../support/wait.ts';
 
 const { start } = brokers();
 
@@ -21,7 +21,7 @@ async function afterCommitAndAbort() {
 test('the first transaction needs no retry', async () => {
   const broker = await start({ topics: ['t'] });
   const producer = new RawProducer(await coordinatorOf(broker.bootstrapServers, 'id', 1), 'id');
-  const responses = [await producer.init(), await producer.write('t', 'x'), await producer.startToEnd(true)];
+  const responses = [await producer.init(), await producer.write('t', 'x'), await producer.sendEndTxn(true)];
   expect(responses.map(({ errorCode }) => errorCode)).toEqual([0, 0, 0]);
 });
 
@@ -52,12 +52,12 @@ test('records refuses an unknown option, because it would ignore it', async () =
 
 test('the lag counts open and committed records, but neither markers nor aborted records', async () => {
   const { broker, producer } = await afterCommitAndAbort();
-  await broker.waitForGroup('g', { lag: 0, ...PATIENT });
+  await broker.waitForGroup('g', { lag: 0, ...LONG_TIMEOUT });
   await producer.untilWritten('t', 'next');
   await expect(broker.waitForGroup('g', { lag: 0, timeoutMs: 100 })).rejects.toThrow();
   await producer.end(true);
   await expect(broker.waitForGroup('g', { lag: 0, timeoutMs: 100 })).rejects.toThrow();
-  await broker.waitForGroup('g', { lag: 1, ...PATIENT });
+  await broker.waitForGroup('g', { lag: 1, ...LONG_TIMEOUT });
 });
 
 test('clear aborts open transactions, and leaves other producers alone', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ENTRY_POINTS, libraryExports } from '../../scripts/reference/library.ts';
 import { pagesWithRegions } from '../../scripts/reference/regions.ts';
-import { optionsTakenBy } from '../../src/node/options/table.ts';
+import { optionsAcceptedBy } from '../../src/node/options/table.ts';
 
 const root = join(import.meta.dirname, '../..');
 const EXPORTS = libraryExports(root);
@@ -30,7 +30,7 @@ test.each([
 ] as const)('%s has the options that the table of start options gives to %s', (type, starter) => {
   const members = EXPORTS.flatMap(({ name, members }) => (name === type ? members : []));
   expect(members.map(({ name }) => name).sort()).toEqual(
-    optionsTakenBy(starter)
+    optionsAcceptedBy(starter)
       .map(([name]) => name)
       .sort(),
   );

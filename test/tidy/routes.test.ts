@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { control } from '../../src/control/http/mount.ts';
+import { testApiMount } from '../../src/control/http/mount.ts';
 import { Router } from '../../src/http/router.ts';
 import { MOUNTS } from '../../src/node/http/mounts.ts';
-import { registry } from '../../src/node/http/registry.ts';
-import type { PageContext } from '../../src/page/context.ts';
+import { schemaRegistryMount } from '../../src/node/http/registry.ts';
+import type { WebUiContext } from '../../src/page/context.ts';
 import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
 
 const page = readFileSync(new URL('../../docs/reference/http.md', import.meta.url), 'utf8');
@@ -19,9 +19,9 @@ const context = {
   bootstrapServers: '',
   terminal: { command: 'ottla', bootstrapServers: '' },
   onClose: () => {},
-} as unknown as PageContext;
+} as unknown as WebUiContext;
 const mounts = MOUNTS.map((mount) => mount(context));
-const registryMount = mounts[MOUNTS.indexOf(registry)];
+const registryMount = mounts[MOUNTS.indexOf(schemaRegistryMount)];
 
 const routesOf = ({ handler }: (typeof mounts)[number]): string[] =>
   handler instanceof Router
@@ -42,10 +42,10 @@ test('the page lists all routes but those below /_/', () => {
   expect(documented.sort()).toEqual(routes.sort());
 });
 
-// `control` lies below `page`, so the table of imports keeps these routes from using the page's code or its context.
+// `test-api` is a lower layer than `web-ui`, so these routes cannot use the web UI's code or context.
 test('src/control serves all routes below /ottla/v1', () => {
   const serving = MOUNTS.filter((mount) => routesOf(mount(context)).some((route) => route.includes(' /ottla/v1/')));
-  expect(serving).toEqual([control]);
+  expect(serving).toEqual([testApiMount]);
 });
 
 test('each route reaches its own mount, and so its own access rule', () => {

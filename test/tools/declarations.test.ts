@@ -11,17 +11,17 @@ import type { CommandDeclaration } from '../../src/tools/framework/declaration.t
 import type { CommandParser } from '../../src/tools/framework/parser.ts';
 import { addedOptionsOf } from '../../src/tools/kafka/parsers/added-options.ts';
 import type { ParsingTool, Tool } from '../../src/tools/kafka/runner/tool.ts';
-import { runNamed } from '../../src/tools/main.ts';
-import { ownCommands } from '../support/commands.ts';
-import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { runByName } from '../../src/tools/main.ts';
+import { ottlaCommandParsers } from '../support/commands.ts';
+import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { TestIo, type ToolResult } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
-const directory = temporaryFolder();
-afterAll(() => removeFolder(directory));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 const NOBODY = `127.0.0.1:${await freePort()}`;
 
-const all = await ownCommands();
+const all = await ottlaCommandParsers();
 const modules = await Promise.all([...COMMANDS.values()].map((load) => load()));
 const kafkaTools = modules.flatMap((module) => ('tool' in module ? module.tool : []));
 const declared = ({ declaration }: CommandParser): CommandDeclaration => declaration ?? expect.unreachable();
@@ -39,7 +39,7 @@ function ioFor(name: string, isTerminal: boolean): TestIo {
 
 async function run([name = '', ...argv]: readonly string[], isTerminal = false): Promise<ToolResult> {
   const io = ioFor(name, isTerminal);
-  const code = await runNamed(name, argv, io);
+  const code = await runByName(name, argv, io);
   return { code, stdout: io.stdout.text, stderr: io.stderr.text };
 }
 
@@ -225,7 +225,7 @@ describe("Kafka's tools", () => {
       test('names the address once at a terminal, while it retries as Kafka does', async ({ expect }) => {
         const io = Object.assign(ioFor(name, true), { terminal: { stdin: false, stdout: false, stderr: true } });
         const clock = withSpeed(io);
-        const ended = runNamed(name, argv, io);
+        const ended = runByName(name, argv, io);
         const naming = () => io.stderr.text.split('\n').filter((line) => line.includes(`:${NOBODY.split(':')[1]}`));
         await until('it names the address', () => naming().length > 0);
         expect(io.stdout.text + io.stderr.text).not.toMatch(STACK_TRACE);
@@ -235,11 +235,11 @@ describe("Kafka's tools", () => {
         expect(naming()).toEqual([expect.stringMatching(/no broker at|does not answer/)]);
       });
 
-      if (tool.answersInJson !== true) return;
+      if (tool.supportsJsonOutput !== true) return;
       test('gives one JSON error', async ({ expect }) => {
         const io = ioFor(name, false);
         withSpeed(io).speed = 1000;
-        await runNamed(name, [...argv, '--output', 'json'], io);
+        await runByName(name, [...argv, '--output', 'json'], io);
         const code = expect.toBeOneOf(['REQUEST_TIMED_OUT', 'BROKER_NOT_AVAILABLE']);
         // A tool that reports on each of its items has a list.
         expect([JSON.parse(io.stdout.text)].flat()).toMatchObject([{ code, error: expect.any(String) }]);
@@ -257,7 +257,7 @@ describe("Kafka's tools", () => {
         1,
         expect.stringMatching(`^${name}: .*--no-such-option.*\n$`),
       ]);
-      if (tool.answersInJson === true)
+      if (tool.supportsJsonOutput === true)
         expect(JSON.parse((await run([...line, '--output', 'json'])).stdout)).toMatchObject({ code: 'USAGE_ERROR' });
     },
   );

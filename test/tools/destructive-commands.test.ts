@@ -15,7 +15,7 @@ const GONE = 'gone';
 
 let bench: ToolBench;
 
-const ottla = ottlaWith(() => ({ address: bench.broker.bootstrapServers, cwd: bench.folder }));
+const ottla = ottlaWith(() => ({ address: bench.broker.bootstrapServers, cwd: bench.directory }));
 
 /** The output of a command that must succeed. */
 async function outputOf(line: string): Promise<string> {

@@ -1,20 +1,20 @@
 /** Goal: a list whose commas PowerShell has turned into blanks works, or gets a warning. So does a name that can never match. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseTopicSpec, plainConfigs } from '../../src/configs/topic-spec.ts';
+import { normalizeConfigs, parseTopicSpec } from '../../src/configs/topic-spec.ts';
 import type { CommandContext } from '../../src/tools/framework/context.ts';
 import { collectPairs } from '../../src/tools/framework/options/values.ts';
-import { withRestoredLists } from '../../src/tools/kafka/parsers/list-options.ts';
+import { restoreListCommas } from '../../src/tools/kafka/parsers/list-options.ts';
 import { splitRegistryUrls } from '../../src/tools/ottla/serde/registry-access.ts';
 import { splitConfigs } from '../../src/tools/ottla/topics/configs.ts';
-import { GuardedBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/guarded-broker.ts';
 import { ottlaWith } from '../support/ottla.ts';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env: { OTTLA_PASSWORD: 'secret' } }));
 const viaShim = (line: string) => ottla(line.split(' ').map((word) => word.replaceAll(',', ' ')));
 
 beforeAll(async () => {
-  broker = await GuardedBroker.start();
+  broker = await SecuredBroker.start();
   await ottla('topics create a b -p 3');
   await ottla('produce a -p 2', { stdin: 'x\n' });
   await ottla('consume a -g g -n 1');
@@ -63,12 +63,15 @@ test.each([
 
 test('start options and registry URLs get their commas back, and paths and secrets keep their blanks', () => {
   const { configs } = parseTopicSpec('t:1:1:cleanup.policy=compact delete retention.ms=1 hour');
-  expect(plainConfigs(configs, () => {})).toEqual({ 'cleanup.policy': 'compact,delete', 'retention.ms': '3600000' });
+  expect(normalizeConfigs(configs, () => {})).toEqual({
+    'cleanup.policy': 'compact,delete',
+    'retention.ms': '3600000',
+  });
   expect(collectPairs('listeners=A://:1 B://[::1]:2')).toEqual({ listeners: 'A://:1,B://[::1]:2' });
   expect(collectPairs('log.dirs=/my logs')).toEqual({ 'log.dirs': '/my logs' });
   expect(splitRegistryUrls('http://a http://b')).toEqual(['http://a', 'http://b']);
   for (const name of ['ssl.key.password', 'listener.name.a.plain.sasl.jaas.config', 'plugin.rule'])
-    expect([...splitConfigs([`${name}=a b.c=d,e.f=g`]).typed]).toEqual([[name, 'a b.c=d,e.f=g']]);
+    expect([...splitConfigs([`${name}=a b.c=d,e.f=g`]).rawConfigs]).toEqual([[name, 'a b.c=d,e.f=g']]);
 });
 
 test('an ACL whose topic has a blank can be deleted by that name', async () => {
@@ -114,7 +117,7 @@ test.each([
 /** The value that one of Kafka's tools gets for an option, and the number of warnings. */
 function received(tool: string, name: string, value: string) {
   const io = { stderr: { write() {} }, warnings: { printed: new Set() } } as unknown as CommandContext;
-  return [withRestoredLists(tool, [{ name, value }], io)[0]?.value, io.warnings.printed.size];
+  return [restoreListCommas(tool, [{ name, value }], io)[0]?.value, io.warnings.printed.size];
 }
 
 test.each([

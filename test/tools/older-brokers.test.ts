@@ -6,8 +6,8 @@ import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { ottla } from '../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
-import { withOwnInstances } from '../support/system.ts';
+import { createTempDir, removeTempDir } from '../support/processes.ts';
+import { isolatedInstancesEnv } from '../support/system.ts';
 
 /** The highest versions of Kafka 2.1 by API key. -1: not for clients. */
 const NEWEST = [
@@ -18,7 +18,7 @@ const NEWEST = [
 let folder: string;
 let broker: BrokerServer;
 beforeAll(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   const handlers = ALL_HANDLERS.flatMap((handler) => {
     const max = NEWEST[handler.apiKey] ?? -1;
     if (max < handler.versions.min) return [];
@@ -35,14 +35,14 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await broker.close();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function run(line: string, stdin = '') {
   const [name = '', ...words] = line.split(' ');
   const address = ['--bootstrap-server', broker.bootstrapServers];
   const argv = name === 'ottla' ? [...words, ...address] : [...address, ...words];
-  return ottla([name, ...argv], { stdin, calledAs: name, env: withOwnInstances(folder) });
+  return ottla([name, ...argv], { stdin, calledAs: name, env: isolatedInstancesEnv(folder) });
 }
 
 test.each([

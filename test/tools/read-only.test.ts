@@ -24,7 +24,7 @@ function run(line: string, io = new TestIo(), file = readOnly): Promise<ToolResu
   const cluster = ['--bootstrap-server', bench.broker.bootstrapServers, '--command-config', file];
   const words = (line.includes('@') ? line : `${line} @`).split(' ').flatMap((word) => (word === '@' ? cluster : word));
   const calledAs = words[0]?.startsWith('kafka-') ? words[0] : 'ottla';
-  return ottla(words, { io, cwd: bench.folder, calledAs });
+  return ottla(words, { io, cwd: bench.directory, calledAs });
 }
 
 const CHANGES = [

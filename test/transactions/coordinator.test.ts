@@ -11,7 +11,7 @@ import { buildCoordinatorBatch } from '../../src/coordinator/batch.ts';
 import type { CoordinatorRecord } from '../../src/coordinator/types.ts';
 import { ErrorCode, errorNameOf } from '../../src/protocol/error-codes.ts';
 import { transactionKey, transactionValue } from '../../src/transactions/transaction.ts';
-import { type ProducerAnswer, TransactionCoordinator } from '../../src/transactions/transaction-coordinator.ts';
+import { type ProducerIdResult, TransactionCoordinator } from '../../src/transactions/transaction-coordinator.ts';
 import type { Marker } from '../../src/transactions/types.ts';
 import { ManualClock } from '../support/clock.ts';
 
@@ -112,7 +112,7 @@ function sender(producerEpoch: number, producerId = 1) {
 }
 
 /** The answers arrive in the returned list: `id:epoch`, or the name of an error. */
-function answers(send: (reply: (answer: ProducerAnswer) => void) => void): string[] {
+function answers(send: (reply: (answer: ProducerIdResult) => void) => void): string[] {
   const texts: string[] = [];
   send(({ errorCode, producerId, producerEpoch }) =>
     texts.push(errorCode === 0 ? `${producerId}:${producerEpoch}` : errorNameOf(errorCode)),

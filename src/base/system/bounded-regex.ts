@@ -10,18 +10,18 @@ let sandbox: { readonly script: Script; readonly context: Record<string, unknown
  * timeout uses wall-clock time, so on a busy machine a match is retried with the remaining budget.
  */
 export class RegexBudget {
-  #leftMs: number;
+  #remainingMs: number;
 
   constructor(limitMs: number) {
-    this.#leftMs = limitMs;
+    this.#remainingMs = limitMs;
   }
 
   /** Undefined when the budget is spent. */
   test(regex: RegExp, text: string): boolean | undefined {
-    while (this.#leftMs > 0) {
+    while (this.#remainingMs > 0) {
       const before = process.cpuUsage();
-      const result = testWithin(regex, text, this.#leftMs);
-      this.#leftMs -= Math.max(process.cpuUsage(before).user / 1000, result === undefined ? INTERRUPTION_MS : 0);
+      const result = testWithin(regex, text, this.#remainingMs);
+      this.#remainingMs -= Math.max(process.cpuUsage(before).user / 1000, result === undefined ? INTERRUPTION_MS : 0);
       if (result !== undefined) return result;
     }
     return undefined;

@@ -68,8 +68,8 @@ function bridgeNameOf(address: string, routes: readonly Route[]): string | undef
 export function containerBridges(): Bridge[] {
   const routes = readRoutes();
   if (!routes.some(isToContainers)) return [];
-  const ownLines = kernelTable('fib_trie').matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/32 host LOCAL/g);
-  return [...new Set(Array.from(ownLines, ([, address = '']) => address))].flatMap((address) => {
+  const localLines = kernelTable('fib_trie').matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/32 host LOCAL/g);
+  return [...new Set(Array.from(localLines, ([, address = '']) => address))].flatMap((address) => {
     const name = bridgeNameOf(address, routes);
     return name === undefined ? [] : [{ name, address }];
   });

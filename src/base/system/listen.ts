@@ -11,7 +11,7 @@ const LOCAL_HOSTS: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost
 /** Linux refuses to bind one address beside a listener on all addresses. macOS and Windows allow it, and give it that address's clients. */
 const HAS_EXCLUSIVE_BINDS = process.platform === 'linux';
 /** A closed port refuses the connection at once. A timeout means a listener with a full backlog, or a packet filter. */
-const SILENCE_MS = 250;
+const CONNECT_TIMEOUT_MS = 250;
 const MAX_FREE_PORT_TRIES = 20;
 
 /** A port that was bound. */
@@ -51,7 +51,7 @@ export function bindServer(server: Server, options: Address & { readonly backlog
  * Describes why a bind failed, when another port would help; the text follows "the port" in a message. Windows reserves
  * ranges of ports, and rejects them with EACCES. It has no privileged ports.
  */
-export function whyPortIsTaken(error: unknown): string | undefined {
+export function bindFailureReason(error: unknown): string | undefined {
   const code = (error as NodeJS.ErrnoException | undefined)?.code;
   if (code === 'EACCES' && process.platform === 'win32') return 'is reserved by Windows, as for Hyper-V or WSL';
   return code === 'EADDRINUSE' ? 'is in use' : undefined;
@@ -72,7 +72,7 @@ function isBound(address: Address): Promise<boolean> {
 
 function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence'> {
   return new Promise((resolve) => {
-    const socket = connect({ ...address, timeout: SILENCE_MS });
+    const socket = connect({ ...address, timeout: CONNECT_TIMEOUT_MS });
     socket.once('connect', () => {
       // The system may give the socket the very port that it connects to. An ordinary close would then block that port for a minute.
       const isSelf = socket.localPort === address.port;
@@ -90,19 +90,19 @@ function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence
 }
 
 /** Also true for a paused process, because the OS accepts its connections. */
-async function answers(address: Address, hasExclusiveBinds: boolean): Promise<boolean> {
+async function hasListener(address: Address, hasExclusiveBinds: boolean): Promise<boolean> {
   const outcome = await tryToConnect(address);
   if (outcome !== 'silence') return outcome === 'answer';
   if (await isBound(address)) return true;
   return !hasExclusiveBinds && isBound({ ...address, host: address.host === '::1' ? '::' : '0.0.0.0' });
 }
 
-async function isAnswered(port: number, hasExclusiveBinds: boolean): Promise<boolean> {
+async function hasLoopbackListener(port: number, hasExclusiveBinds: boolean): Promise<boolean> {
   // A forwarded port may accept connections although nothing has bound it, also on Linux.
-  if (await answers({ host: '127.0.0.1', port }, hasExclusiveBinds)) return true;
+  if (await hasListener({ host: '127.0.0.1', port }, hasExclusiveBinds)) return true;
   // The first connection by IPv6 takes 7 ms. A refused bind alone proves nothing, because an outgoing connection may have the port.
   const ipv6 = { host: '::1', port };
-  return (!hasExclusiveBinds || (await isBound(ipv6))) && answers(ipv6, hasExclusiveBinds);
+  return (!hasExclusiveBinds || (await isBound(ipv6))) && hasListener(ipv6, hasExclusiveBinds);
 }
 
 /** Returns undefined when the port that the system has chosen is in use on another address. */
@@ -114,11 +114,11 @@ async function bindAnyPort<Bound extends BoundPort>(
   const bound = await bind(0);
   const { port } = bound;
   if (hasExclusiveBinds) {
-    const twin = host === '::1' ? '127.0.0.1' : '::1';
-    if (host === '::' || host === 'localhost' || !(await isBound({ host: twin, port }))) return bound;
+    const otherLoopback = host === '::1' ? '127.0.0.1' : '::1';
+    if (host === '::' || host === 'localhost' || !(await isBound({ host: otherLoopback, port }))) return bound;
   }
   bound.close();
-  if (hasExclusiveBinds || (await isAnswered(port, false))) return undefined;
+  if (hasExclusiveBinds || (await hasLoopbackListener(port, false))) return undefined;
   return bind(port).catch((error: unknown) => (isInUseError(error) ? undefined : Promise.reject(error)));
 }
 
@@ -132,7 +132,7 @@ export async function bindUnused<Bound extends BoundPort>(
   hasExclusiveBinds = HAS_EXCLUSIVE_BINDS,
 ): Promise<Bound> {
   if (!LOCAL_HOSTS.has(host) || !isPort(port)) return bind(port);
-  if (port !== 0 && !(await isAnswered(port, hasExclusiveBinds))) return bind(port);
+  if (port !== 0 && !(await hasLoopbackListener(port, hasExclusiveBinds))) return bind(port);
   for (let tries = 0; port === 0 && tries < MAX_FREE_PORT_TRIES; tries++) {
     const bound = await bindAnyPort(host, bind, hasExclusiveBinds);
     if (bound !== undefined) return bound;

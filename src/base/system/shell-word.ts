@@ -48,7 +48,7 @@ export function canBeShellWord(text: string, shell: Shell = userShell()): boolea
   return shell === 'cmd' || !/[&|<>^]/.test(text) || (text.includes(' ') && !text.includes('"'));
 }
 
-/** Quotes a text, if it needs quotes. For a text that a client chose, use `offeredCommand`. */
+/** Quotes a text, if it needs quotes. For a text that a client chose, use `suggestedCommand`. */
 export function shellWord(text: string, shell: Shell = userShell()): string {
   // zsh replaces a word that begins with = by the path of a program.
   const plain = shell === 'sh' ? /^(?!=)[\w@%+=:,./-]+$/ : /^[\w+=:./\\-]+$/;

@@ -2,7 +2,7 @@ const INSERT_COST = 1;
 const SUBSTITUTE_COST = 2;
 const DELETE_COST = 4;
 /** The cost from which on a name is not similar any more. */
-const UNLIKE_COST = 7;
+const DISSIMILAR_COST = 7;
 
 /** The cost of turning `from` into `to`, as git and argparse4j compute it: swapping two neighbours is free. */
 function editCost(from: string, to: string): number {
@@ -28,7 +28,7 @@ function editCost(from: string, to: string): number {
 export function closest(word: string, names: readonly string[]): string[] {
   const costs = names.map((name) => ({ name, cost: name.startsWith(word) ? 0 : editCost(word, name) }));
   const lowest = Math.min(...costs.map(({ cost }) => cost));
-  if (!(lowest < UNLIKE_COST)) return [];
+  if (!(lowest < DISSIMILAR_COST)) return [];
   return costs
     .filter(({ cost }) => cost === lowest)
     .map(({ name }) => name)
@@ -58,21 +58,21 @@ function differentLength(a: string, b: string): number {
 /** The name that a person probably meant with a misspelled one; fast enough for thousands of names that clients chose. */
 export function similarName(misspelled: string, names: Iterable<string>): string | undefined {
   const plain = (name: string) => name.toLowerCase().replaceAll(/[._]/g, '-');
-  const meant = plain(misspelled);
+  const normalized = plain(misspelled);
   let best: string | undefined;
-  let least = Math.min(MAX_DIFFERENT_LENGTH + 1, meant.length / 2);
+  let bestLength = Math.min(MAX_DIFFERENT_LENGTH + 1, normalized.length / 2);
   for (const name of names) {
-    if (name === misspelled || Math.abs(name.length - meant.length) > MAX_DIFFERENT_LENGTH) continue;
-    const length = differentLength(meant, plain(name));
-    if (length >= least) continue;
+    if (name === misspelled || Math.abs(name.length - normalized.length) > MAX_DIFFERENT_LENGTH) continue;
+    const length = differentLength(normalized, plain(name));
+    if (length >= bestLength) continue;
     best = name;
-    least = length;
+    bestLength = length;
   }
   return best;
 }
 
 /** The names that other tools use for options and fields, in lower case and without separators. */
-const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
+const ALIASES: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     name: ['topic', 'topicname'],
     topic: ['topicname'],
@@ -100,10 +100,10 @@ const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
 );
 
 /** A name in lower case and without separators. */
-export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s._-]/g, '');
+export const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/[\s._-]/g, '');
 
 /** The known name that a word matches, ignoring case and separators, or as an alias. */
-export function sameName(word: string, known: readonly string[]): string | undefined {
-  const plain = plainName(word);
-  return known.find((name) => plainName(name) === plain || OTHER_WORDS.get(name)?.includes(plain));
+export function resolveAlias(word: string, known: readonly string[]): string | undefined {
+  const plain = normalizeName(word);
+  return known.find((name) => normalizeName(name) === plain || ALIASES.get(name)?.includes(plain));
 }

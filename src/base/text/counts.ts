@@ -1,7 +1,7 @@
 /** Formats numbers and plurals. Also used in the browser. */
 
 /** `12,345`, with at most one decimal. Not by Intl: its tables take a browser a tenth of a second to load. */
-export function count(value: number): string {
+export function formatCount(value: number): string {
   return String(Math.round(value * 10) / 10).replaceAll(/\B(?=(?:\d{3})+(?!\d))/g, ',');
 }
 
@@ -14,11 +14,11 @@ export function plural(value: number, one: string, several = `${one}s`): string 
  * `1 record`, `12,345 records`
  * @param format `String` gives `12345 records`
  */
-export function counted(value: number, noun: string, format: (value: number) => string = count): string {
+export function pluralize(value: number, noun: string, format: (value: number) => string = formatCount): string {
   return `${format(value)} ${plural(value, noun)}`;
 }
 
 /** The word before a number that is an estimate, with its space; else empty. */
-export function about(isEstimate: boolean | undefined): string {
+export function approxPrefix(isEstimate: boolean | undefined): string {
   return isEstimate ? 'about ' : '';
 }

@@ -16,8 +16,8 @@ interface Decimal {
 function decimalOf(text: string): Decimal | undefined {
   const match = NUMBER.exec(text);
   if (match === null) return undefined;
-  const [, sign = '', whole = '', fraction = '', exponent = '0'] = match;
-  const all = whole + fraction;
+  const [, sign = '', integerPart = '', fraction = '', exponent = '0'] = match;
+  const all = integerPart + fraction;
   let end = all.length;
   while (all[end - 1] === '0') end--;
   if (end === 0) return { sign: '', digits: '', exponent: 0 };
@@ -49,7 +49,7 @@ export function canonicalNumber(text: string): string {
 }
 
 /** True when the number has no fraction, whatever its size. */
-export function isWhole(text: string): boolean {
+export function isIntegerText(text: string): boolean {
   return (decimalOf(text)?.exponent ?? -1) >= 0;
 }
 

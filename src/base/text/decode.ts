@@ -45,28 +45,28 @@ export interface ReadOptions extends DecodeOptions {
   readonly cwd?: string | undefined;
   readonly fileSystem?: FileSystem | undefined;
   /** True for a file that a running broker reads: waiting for a pipe would stop its only thread. */
-  readonly refusesPipes?: boolean | undefined;
+  readonly rejectsPipes?: boolean | undefined;
 }
 
 export interface DecodedText {
   readonly text: string;
   readonly encoding: TextEncoding;
   /** True when a byte order mark was removed, at the start or from the start of a later line. */
-  readonly hadMark: boolean;
+  readonly hadBom: boolean;
 }
 
 interface Detected {
   readonly encoding: Exclude<TextEncoding, 'Latin-1'>;
-  readonly markBytes: number;
+  readonly bomBytes: number;
 }
 
 const SAMPLE_BYTES = 512;
 /** A text without ASCII may show its first NUL byte only at the end of a line. */
 const LINES_SAMPLE_BYTES = 64 * 1024;
 const LINE_FEED = 0x0a;
-const NOTHING: Buffer = Buffer.alloc(0);
+const EMPTY: Buffer = Buffer.alloc(0);
 // `cat a b` leaves the BOM of b at the start of a line.
-const MARKS_AT_LINE_STARTS = /(?<=^|[\r\n])\uFEFF+/g;
+const BOMS_AT_LINE_STARTS = /(?<=^|[\r\n])\uFEFF+/g;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -87,7 +87,7 @@ function looksWide(sample: Buffer, width: 2 | 4, order: 'LE' | 'BE', share: numb
 }
 
 function detect(bytes: Buffer, name: string): Detected {
-  if (startsWith(bytes, 0xef, 0xbb, 0xbf)) return { encoding: 'UTF-8', markBytes: 3 };
+  if (startsWith(bytes, 0xef, 0xbb, 0xbf)) return { encoding: 'UTF-8', bomBytes: 3 };
   const sample = bytes.subarray(0, SAMPLE_BYTES);
   const hasNul = sample.includes(0);
   if (
@@ -96,13 +96,13 @@ function detect(bytes: Buffer, name: string): Detected {
     (hasNul && (looksWide(sample, 4, 'LE', 0.9) || looksWide(sample, 4, 'BE', 0.9)))
   )
     throw new TextError(name, 'not text', 'is in UTF-32; save it as UTF-8');
-  if (startsWith(bytes, 0xff, 0xfe)) return { encoding: 'UTF-16LE', markBytes: 2 };
-  if (startsWith(bytes, 0xfe, 0xff)) return { encoding: 'UTF-16BE', markBytes: 2 };
-  if (hasNul && looksWide(sample, 2, 'LE', 0.5)) return { encoding: 'UTF-16LE', markBytes: 0 };
-  if (hasNul && looksWide(sample, 2, 'BE', 0.5)) return { encoding: 'UTF-16BE', markBytes: 0 };
+  if (startsWith(bytes, 0xff, 0xfe)) return { encoding: 'UTF-16LE', bomBytes: 2 };
+  if (startsWith(bytes, 0xfe, 0xff)) return { encoding: 'UTF-16BE', bomBytes: 2 };
+  if (hasNul && looksWide(sample, 2, 'LE', 0.5)) return { encoding: 'UTF-16LE', bomBytes: 0 };
+  if (hasNul && looksWide(sample, 2, 'BE', 0.5)) return { encoding: 'UTF-16BE', bomBytes: 0 };
   const lines = bytes.subarray(0, LINES_SAMPLE_BYTES);
   const wide = lines.includes(0) && (['UTF-16LE', 'UTF-16BE'] as const).find((order) => hasUtf16Lines(lines, order));
-  return { encoding: wide || 'UTF-8', markBytes: 0 };
+  return { encoding: wide || 'UTF-8', bomBytes: 0 };
 }
 
 function countLineFeeds(text: string, end = text.length): number {
@@ -144,7 +144,7 @@ function decodeUtf16(bytes: Buffer, encoding: Utf16, name: string, firstLine: nu
 export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions = {}): DecodedText {
   const { name = 'The input', invalidUtf8 = 'refuse' } = options;
   const detected = detect(asBuffer(bytes), name);
-  const body = asBuffer(bytes).subarray(detected.markBytes);
+  const body = asBuffer(bytes).subarray(detected.bomBytes);
   const encoding = detected.encoding === 'UTF-8' && !isUtf8(body) ? 'Latin-1' : detected.encoding;
   const raw =
     detected.encoding === 'UTF-8'
@@ -157,10 +157,10 @@ export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions
   }
   if (encoding === 'Latin-1' && invalidUtf8 === 'refuse')
     throw new TextError(name, 'not text', `is not UTF-8 in line ${firstLineThatIsNotUtf8(body)}; save it as UTF-8`);
-  const marked = encoding === 'Latin-1' ? raw.replace(/[^\r\n]+/g, asUtf8IfValid) : raw;
-  const text = marked.replace(MARKS_AT_LINE_STARTS, '');
+  const withBoms = encoding === 'Latin-1' ? raw.replace(/[^\r\n]+/g, asUtf8IfValid) : raw;
+  const text = withBoms.replace(BOMS_AT_LINE_STARTS, '');
   if (text.startsWith('{\\rtf')) throw new TextError(name, 'not text', 'is rich text (RTF); save it as plain text');
-  return { text, encoding, hadMark: detected.markBytes > 0 || text.length < marked.length };
+  return { text, encoding, hadBom: detected.bomBytes > 0 || text.length < withBoms.length };
 }
 
 /**
@@ -181,30 +181,30 @@ function unreadable(name: string, error: unknown): TextError {
 /** Reads the bytes of a user's file, pipe or device, and never more than the limit. Throws TextError. */
 export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
   const { name = path, maxBytes = MAX_TEXT_FILE_BYTES, cwd, fileSystem = nodeFileSystem } = options;
-  const place = cwd === undefined || path === '/dev/stdin' ? path : resolve(cwd, path);
-  let isFolder: boolean;
+  const resolvedPath = cwd === undefined || path === '/dev/stdin' ? path : resolve(cwd, path);
+  let isDirectory: boolean;
   let bytes: Buffer | undefined;
   try {
-    if (options.refusesPipes === true && isPipeOrDevice(place)) throw new Error('it is a pipe or a device');
-    isFolder = fileSystem.isDirectory(place);
-    if (!isFolder && !(fileSystem.exists(place) && fileSystem.fileSizeBytes(place) > maxBytes))
-      bytes = fileSystem.readFile(place, maxBytes + 1);
+    if (options.rejectsPipes === true && isPipeOrDevice(resolvedPath)) throw new Error('it is a pipe or a device');
+    isDirectory = fileSystem.isDirectory(resolvedPath);
+    if (!isDirectory && !(fileSystem.exists(resolvedPath) && fileSystem.fileSizeBytes(resolvedPath) > maxBytes))
+      bytes = fileSystem.readFile(resolvedPath, maxBytes + 1);
   } catch (error) {
     throw unreadable(name, error);
   }
-  if (isFolder) throw new TextError(name, 'folder', 'is a directory, not a file');
+  if (isDirectory) throw new TextError(name, 'folder', 'is a directory, not a file');
   if (bytes !== undefined && bytes.length <= maxBytes) return bytes;
   const limit = maxBytes % MIB === 0 ? `${maxBytes / MIB} MiB` : `${maxBytes} bytes`;
   throw new TextError(name, 'too large', `is larger than the limit of ${limit}`);
 }
 
 /** True for a file that can be read in chunks and repeatedly; false for a pipe or a device. Throws TextError. */
-export function isPlainFile(path: string, { name = path, cwd = '' }: ReadOptions): boolean {
-  const place = resolve(cwd, path);
+export function isRegularFile(path: string, { name = path, cwd = '' }: ReadOptions): boolean {
+  const resolvedPath = resolve(cwd, path);
   try {
-    if (path === '/dev/stdin' || isPipeOrDevice(place)) return false;
-    if (!nodeFileSystem.isDirectory(place)) {
-      nodeFileSystem.open(place, 'read').close();
+    if (path === '/dev/stdin' || isPipeOrDevice(resolvedPath)) return false;
+    if (!nodeFileSystem.isDirectory(resolvedPath)) {
+      nodeFileSystem.open(resolvedPath, 'read').close();
       return true;
     }
   } catch (error) {
@@ -219,12 +219,12 @@ export function readTextFile(path: string, options: ReadOptions = {}): string {
 }
 
 /** Removes the byte order mark that `cat a b` leaves at the start of a line of UTF-8. It copies nothing. */
-export function withoutMark(line: Buffer): Buffer {
-  return hasMarkAt(line, 0) ? line.subarray(3) : line;
+export function stripBom(line: Buffer): Buffer {
+  return hasBomAt(line, 0) ? line.subarray(3) : line;
 }
 
 /** True when the byte order mark of UTF-8 stands at this position. */
-export function hasMarkAt(bytes: Buffer, at: number): boolean {
+export function hasBomAt(bytes: Buffer, at: number): boolean {
   return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
@@ -237,10 +237,10 @@ export class TextStreamDecoder {
   readonly #mayHaveNul: boolean;
   #encoding: Detected['encoding'] | undefined;
   /** The first bytes, until they tell the encoding; later, the start of a character of UTF-16. */
-  #held = NOTHING;
+  #pending = EMPTY;
   #line = 1;
   #lineStart = '';
-  #hadMark = false;
+  #hadBom = false;
 
   /** `mayHaveNul` is for text in which NUL is expected. UTF-16 then needs its byte order mark. */
   constructor(options: Pick<DecodeOptions, 'name'> & { readonly mayHaveNul?: boolean | undefined } = {}) {
@@ -254,8 +254,8 @@ export class TextStreamDecoder {
   }
 
   /** True when the stream began with a byte order mark. */
-  get hadMark(): boolean {
-    return this.#hadMark;
+  get hadBom(): boolean {
+    return this.#hadBom;
   }
 
   /** Returns the next bytes of UTF-8, which may be none. Throws TextError for UTF-32 and for broken UTF-16. */
@@ -265,31 +265,31 @@ export class TextStreamDecoder {
 
   /** Returns the bytes that were held back. Call it once, when the stream has ended. */
   end(): Buffer {
-    return this.#encoding === 'UTF-8' ? NOTHING : this.#convert(NOTHING, true);
+    return this.#encoding === 'UTF-8' ? EMPTY : this.#convert(EMPTY, true);
   }
 
   #convert(chunk: Buffer, isLast: boolean): Buffer {
-    let bytes = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
-    this.#held = NOTHING;
+    let bytes = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
+    this.#pending = EMPTY;
     if (this.#mayHaveNul && (bytes[0] ?? 0xff) < 0xef) this.#encoding ??= 'UTF-8';
     if (this.#encoding === undefined) {
       // A short first line must not wait for the second.
       const hasLine = bytes.includes(LINE_FEED);
       const isPlainLine = hasLine && !bytes.includes(0) && (bytes[0] as number) < 0xfe;
       if (bytes.length < (hasLine ? 8 : LINES_SAMPLE_BYTES) && !isPlainLine && !isLast) {
-        this.#held = bytes;
-        return NOTHING;
+        this.#pending = bytes;
+        return EMPTY;
       }
-      const { encoding, markBytes } = detect(bytes, this.#name);
+      const { encoding, bomBytes } = detect(bytes, this.#name);
       this.#encoding = encoding;
-      this.#hadMark = markBytes > 0;
-      if (markBytes > 0) bytes = bytes.subarray(markBytes);
+      this.#hadBom = bomBytes > 0;
+      if (bomBytes > 0) bytes = bytes.subarray(bomBytes);
     }
     if (this.#encoding === 'UTF-8') return bytes;
     let end = isLast ? bytes.length : bytes.length & ~1;
     const highByte = bytes[this.#encoding === 'UTF-16LE' ? end - 1 : end - 2] ?? 0;
     if (!isLast && (highByte & 0xfc) === 0xd8) end -= 2;
-    this.#held = bytes.subarray(end);
+    this.#pending = bytes.subarray(end);
     const text = decodeUtf16(bytes.subarray(0, end), this.#encoding, this.#name, this.#line, this.#lineStart);
     const lastLine = text.lastIndexOf('\n') + 1;
     this.#lineStart = ((lastLine > 0 ? '' : this.#lineStart) + text.slice(lastLine)).slice(0, LINE_SAMPLE_LENGTH);

@@ -1,5 +1,5 @@
 /** Formats and parses human-readable and ISO 8601 durations. Also used in the browser. */
-import { counted } from './counts.ts';
+import { pluralize } from './counts.ts';
 
 const SECOND = { ms: 1000, name: 'second', short: 's' };
 /** The units of printed durations, the largest first. */
@@ -25,15 +25,15 @@ export function durationText(
     const ms = Math.max(0, Math.round(durationMs / 1000)) * 1000;
     const unit = UNITS.find((candidate) => ms >= 2 * candidate.ms) ?? SECOND;
     const value = Math.round(ms / unit.ms);
-    return style === 'short' ? `${value} ${unit.short}` : counted(value, unit.name);
+    return style === 'short' ? `${value} ${unit.short}` : pluralize(value, unit.name);
   }
   const fitting = UNITS.filter(({ ms }) => durationMs >= ms);
-  const whole = fitting.find(({ ms }) => durationMs % ms === 0);
-  const isExact = style === 'exact' || (whole !== undefined && durationMs / whole.ms <= MAX_READABLE_COUNT);
-  const unit = isExact ? whole : (fitting.find(({ ms }) => durationMs >= 2 * ms) ?? fitting[0]);
+  const exactUnit = fitting.find(({ ms }) => durationMs % ms === 0);
+  const isExact = style === 'exact' || (exactUnit !== undefined && durationMs / exactUnit.ms <= MAX_READABLE_COUNT);
+  const unit = isExact ? exactUnit : (fitting.find(({ ms }) => durationMs >= 2 * ms) ?? fitting[0]);
   return unit === undefined
     ? `${Math.round(durationMs)} ms`
-    : counted(Math.round(durationMs / unit.ms), unit.name, String);
+    : pluralize(Math.round(durationMs / unit.ms), unit.name, String);
 }
 
 /** A duration without loss of precision: `90 minutes`, `1 day 2 hours 5 seconds`. */
@@ -44,7 +44,7 @@ export function fullDurationText(durationMs: number): string {
   const terms = UNITS.flatMap(({ ms, name }) => {
     const count = Math.floor(restMs / ms);
     restMs %= ms;
-    return count === 0 ? [] : counted(count, name, String);
+    return count === 0 ? [] : pluralize(count, name, String);
   });
   return [...terms, ...(restMs === 0 ? [] : [`${restMs} ms`])].join(' ');
 }
@@ -54,7 +54,7 @@ export function waitText(durationMs: number): string {
   return durationMs < 60_000 ? `${durationMs} ms` : fullDurationText(durationMs);
 }
 
-const TYPED_UNITS: readonly (readonly [RegExp, number])[] = [
+const INPUT_UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(?:ms|millis(?:econds?)?)$/i, 1],
   [/^s(?:ec(?:ond)?s?)?$/i, 1000],
   [/^m(?:in(?:ute)?s?)?$/i, 60_000],
@@ -71,7 +71,7 @@ export function parseDuration(text: string): number | undefined {
   let durationMs = 0;
   do {
     const [term = '', number, word = ''] = /^(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*/i.exec(rest) ?? [];
-    const unitMs = TYPED_UNITS.find(([pattern]) => pattern.test(word))?.[1];
+    const unitMs = INPUT_UNITS.find(([pattern]) => pattern.test(word))?.[1];
     if (unitMs === undefined) return undefined;
     durationMs += Number(number) * unitMs;
     rest = rest.slice(term.length);
@@ -85,8 +85,8 @@ const finite = (value: number | undefined): number | undefined => (Number.isFini
 export function durationWarning(text: string): string | undefined {
   const durationMs = parseDuration(text);
   if (durationMs === undefined || /^\s*P/i.test(text) || !/M(?![a-zA-Z])/.test(text)) return undefined;
-  const typed = text.trim().replaceAll(/\s+/g, ' ');
-  return `${typed} means ${fullDurationText(durationMs)}: M is minutes, not months. For months, write days, such as 180d`;
+  const input = text.trim().replaceAll(/\s+/g, ' ');
+  return `${input} means ${fullDurationText(durationMs)}: M is minutes, not months. For months, write days, such as 180d`;
 }
 
 /** A suffix for an error about a duration or a time; empty unless the text has months or years. */

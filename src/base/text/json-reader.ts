@@ -6,7 +6,7 @@
 
 export const MAX_JSON_DEPTH = 500;
 
-const WORD = /true|false|null|-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
+const LITERAL = /true|false|null|-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -24,13 +24,13 @@ export class JsonError extends Error {
   readonly line: number;
   readonly isTooDeep: boolean;
   /** The structured form of the message. `expected` is missing for an invalid string. */
-  readonly mistake: { readonly position: number; readonly expected?: string } | undefined;
+  readonly details: { readonly position: number; readonly expected?: string } | undefined;
 
-  constructor(message: string, line: number, isTooDeep = false, mistake?: JsonError['mistake']) {
+  constructor(message: string, line: number, isTooDeep = false, details?: JsonError['details']) {
     super(message);
     this.line = line;
     this.isTooDeep = isTooDeep;
-    this.mistake = mistake;
+    this.details = details;
   }
 }
 
@@ -38,7 +38,7 @@ export interface JsonOptions {
   /** True to skip comments as Java writes them. */
   readonly comments?: boolean;
   /** Allows comments, also after the value, and trailing commas. */
-  readonly isEdited?: boolean;
+  readonly isJsonc?: boolean;
 }
 
 /**
@@ -48,24 +48,25 @@ export interface JsonOptions {
 export class JsonReader {
   readonly #text: string;
   readonly #hasComments: boolean;
-  readonly #isEdited: boolean;
+  readonly #isJsonc: boolean;
   /** The closing brackets of the open arrays and objects. */
   readonly #open: string[] = [];
   #isBeforeFirstMember = false;
   #position = 0;
   #line = 1;
   /** The position up to which the lines are counted. */
-  #counted = 0;
+  #linesCountedTo = 0;
 
-  constructor(text: string, { comments = false, isEdited = false }: JsonOptions = {}) {
+  constructor(text: string, { comments = false, isJsonc = false }: JsonOptions = {}) {
     this.#text = text;
-    this.#hasComments = comments || isEdited;
-    this.#isEdited = isEdited;
+    this.#hasComments = comments || isJsonc;
+    this.#isJsonc = isJsonc;
   }
 
   /** The line of the last token. */
   get line(): number {
-    for (; this.#counted < this.#position; this.#counted++) if (this.#text[this.#counted] === '\n') this.#line++;
+    for (; this.#linesCountedTo < this.#position; this.#linesCountedTo++)
+      if (this.#text[this.#linesCountedTo] === '\n') this.#line++;
     return this.#line;
   }
 
@@ -78,8 +79,8 @@ export class JsonReader {
   enter(): 'object' | 'array' | undefined {
     if (this.#open.length > MAX_JSON_DEPTH)
       throw new JsonError(`it is nested more than ${MAX_JSON_DEPTH} levels deep`, this.line, true);
-    const isObject = this.#skips('{');
-    if (!isObject && !this.#skips('[')) return undefined;
+    const isObject = this.#trySkip('{');
+    if (!isObject && !this.#trySkip('[')) return undefined;
     this.#open.push(isObject ? '}' : ']');
     this.#isBeforeFirstMember = true;
     return isObject ? 'object' : 'array';
@@ -90,10 +91,10 @@ export class JsonReader {
     const closing = this.#open[this.#open.length - 1] ?? '';
     const isFirst = this.#isBeforeFirstMember;
     this.#isBeforeFirstMember = false;
-    if (!this.#skips(closing)) {
+    if (!this.#trySkip(closing)) {
       if (isFirst) return true;
-      if (!this.#skips(',')) this.#fail(`"," or "${closing}"`);
-      if (!this.#isEdited || !this.#skips(closing)) return true;
+      if (!this.#trySkip(',')) this.#fail(`"," or "${closing}"`);
+      if (!this.#isJsonc || !this.#trySkip(closing)) return true;
     }
     this.#open.pop();
     return false;
@@ -102,19 +103,19 @@ export class JsonReader {
   /** Reads the name of a member and its colon. Returns the name with its quotes and escapes. */
   name(): string {
     const name = this.#peek() === QUOTE ? this.#string() : this.#fail('a name in double quotes');
-    return this.#skips(':') ? name : this.#fail('":"');
+    return this.#trySkip(':') ? name : this.#fail('":"');
   }
 
   /** Reads a string, a number, `true`, `false` or `null`, and returns it as it is written. */
   scalar(): string {
     if (this.#peek() === QUOTE) return this.#string();
-    WORD.lastIndex = this.#position;
-    return WORD.test(this.#text) ? this.#take(WORD.lastIndex) : this.#fail('a value');
+    LITERAL.lastIndex = this.#position;
+    return LITERAL.test(this.#text) ? this.#take(LITERAL.lastIndex) : this.#fail('a value');
   }
 
   /** Checks that only whitespace follows. */
   end(): void {
-    if (this.#isEdited) this.#peek();
+    if (this.#isJsonc) this.#peek();
     if (this.rest.trim() !== '') this.#fail('the end of the text');
   }
 
@@ -154,12 +155,12 @@ export class JsonReader {
   }
 
   #take(end: number): string {
-    const piece = this.#text.slice(this.#position, end);
+    const token = this.#text.slice(this.#position, end);
     this.#position = end;
-    return piece;
+    return token;
   }
 
-  #skips(char: string): boolean {
+  #trySkip(char: string): boolean {
     if (this.#peek() !== char.charCodeAt(0)) return false;
     this.#position++;
     return true;
@@ -227,8 +228,8 @@ export function depthOfJson(text: string): number {
 export function jsonTokens(text: string): string[] {
   const tokens: string[] = [];
   for (let at = 0, end = 0; at < text.length; at = end) {
-    WORD.lastIndex = at;
-    end = WORD.test(text) ? WORD.lastIndex : after(text, at);
+    LITERAL.lastIndex = at;
+    end = LITERAL.test(text) ? LITERAL.lastIndex : after(text, at);
     if (text.charCodeAt(at) > SPACE) tokens.push(text.slice(at, end));
   }
   return tokens;
@@ -255,7 +256,7 @@ export function isJson(text: string): boolean {
 
 /** True for a valid but incomplete prefix of an object or array. */
 export function isUnfinishedJson(text: string): boolean {
-  const reader = new JsonReader(text, { isEdited: true });
+  const reader = new JsonReader(text, { isJsonc: true });
   const readMembers = (kind: 'object' | 'array' | undefined): void => {
     while (reader.hasMember()) {
       if (kind === 'object') reader.name();
@@ -269,6 +270,6 @@ export function isUnfinishedJson(text: string): boolean {
     if (kind !== undefined) readMembers(kind);
     return false;
   } catch (error) {
-    return error instanceof JsonError && error.mistake?.position === text.length;
+    return error instanceof JsonError && error.details?.position === text.length;
   }
 }

@@ -30,7 +30,7 @@ export function restoreConfigCommas(name: string, value: string): string {
 }
 
 /** Does the same, and removes the brackets that kafka-configs needs around a list. */
-export function plainList(name: string, value: string): string {
+export function normalizeListValue(name: string, value: string): string {
   return LIST_CONFIG.test(name) ? restoreCommas(value.replace(/^\[([^[\]]*)\]$/, '$1')) : value;
 }
 

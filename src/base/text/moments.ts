@@ -1,6 +1,6 @@
 /** Parses user-entered timestamps, and formats them for output. */
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
-import { otherUnitOf, unitDoubt } from './time-units.ts';
+import { guessTimestampUnit, timestampUnitWarning } from './time-units.ts';
 
 const DATE = /^(\d{4})([-/])(\d\d)\2(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
 const COMPACT_DATE = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)?(?!\d)/i;
@@ -19,20 +19,20 @@ const FUTURE = /^(?:(?:now\s*)?\+|in\s)(.+)$/is;
 /** JavaScript has no later date, and no earlier one than its negative. */
 const MAX_TIME_MS = 8.64e15;
 /** The amounts by which clocks are set back when daylight saving time ends. */
-const CLOCK_STEPS_MS = [1_800_000, 3_600_000, 7_200_000];
+const DST_SHIFTS_MS = [1_800_000, 3_600_000, 7_200_000];
 
-/** The forms that {@link parseMoment} accepts, for messages and help. */
-export const MOMENT_FORMS = '10m, 1h30m, 2d, 2026-12-17, 2026-12-17T06:00, @SECONDS or ms since 1970';
+/** The forms that {@link parseTimestampMs} accepts, for messages and help. */
+export const TIMESTAMP_FORMATS = '10m, 1h30m, 2d, 2026-12-17, 2026-12-17T06:00, @SECONDS or ms since 1970';
 
 /** The zone of a time that names none. */
 export type DefaultZone = 'local' | 'utc';
 
-export interface Moment {
+export interface ParsedTimestamp {
   readonly timeMs: number;
   /** The distance from now, if the text gave one. The past is negative. */
   readonly relativeMs?: number;
   /** The time for output, with its zone: `2026-12-17 06:00:00 +09:00`, and maybe `(6 minutes ago)`. */
-  readonly understood: string;
+  readonly displayText: string;
   /** Set for ambiguous input. */
   readonly warning?: string | undefined;
 }
@@ -41,63 +41,76 @@ export interface Moment {
  * Reads a time that a person typed: a distance from now (`10m`, `-10m`, `10m ago`, `+5m`, `now`), a date with or without a time, ms since
  * 1970, or `@` and seconds. Undefined when the text has none of these forms, and when there is no such day or time.
  */
-export function readMoment(typed: string, nowMs: number, zone: DefaultZone = 'local'): Moment | undefined {
+export function parseTimestampInput(
+  input: string,
+  nowMs: number,
+  zone: DefaultZone = 'local',
+): ParsedTimestamp | undefined {
   // rpk puts `@` before every time.
-  const text = typed.trim().replace(/^@/, '');
+  const text = input.trim().replace(/^@/, '');
   const [past, future] = [PAST.exec(text), FUTURE.exec(text)];
   const distance = /^now$/i.test(text) ? '0s' : (past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
   const durationMs = parseDuration(distance);
   if (durationMs !== undefined) {
     const relativeMs = Math.round(future === null ? 0 - durationMs : durationMs);
-    return { ...momentFromNow(relativeMs, nowMs, zone), warning: durationWarning(distance) };
+    return { ...timestampFromNow(relativeMs, nowMs, zone), warning: durationWarning(distance) };
   }
-  const seconds = EPOCH_SECONDS.exec(typed.trim())?.[1];
+  const seconds = EPOCH_SECONDS.exec(input.trim())?.[1];
   // Earlier releases have ignored a dash before a date.
-  const absolute = /^-\d+$/.test(typed.trim()) ? text : text.replace(/^-/, '');
+  const absolute = /^-\d+$/.test(input.trim()) ? text : text.replace(/^-/, '');
   const isMs = EPOCH_MS.test(absolute) && !DIGITS_OF_DATE.test(absolute);
   const timeMs = seconds ? Math.round(Number(seconds) * 1000) : isMs ? Number(absolute) : parseDate(absolute, zone);
   if (timeMs === undefined) return undefined;
-  const understood = momentText(timeMs, zone);
-  const twice = (stepMs: number): boolean => momentText(timeMs + stepMs).slice(0, 19) === understood.slice(0, 19);
-  const isRepeated = zone === 'local' && namesNoZone(absolute) && CLOCK_STEPS_MS.some(twice);
-  const repeated = `the clocks show this time twice, and it means the first: ${understood}. For the second, add its zone`;
-  return { timeMs, understood, warning: isMs ? unitDoubt(timeMs) : isRepeated ? repeated : undefined };
+  const displayText = formatTimestamp(timeMs, zone);
+  const occursTwice = (stepMs: number): boolean =>
+    formatTimestamp(timeMs + stepMs).slice(0, 19) === displayText.slice(0, 19);
+  const isAmbiguous = zone === 'local' && lacksZone(absolute) && DST_SHIFTS_MS.some(occursTwice);
+  const ambiguityWarning = `the clocks show this time twice, and it means the first: ${displayText}. For the second, add its zone`;
+  return {
+    timeMs,
+    displayText,
+    warning: isMs ? timestampUnitWarning(timeMs) : isAmbiguous ? ambiguityWarning : undefined,
+  };
 }
 
 /** The time at a distance from now. The past is negative. */
-export function momentFromNow(relativeMs: number, nowMs: number, zone: DefaultZone = 'local'): Moment {
+export function timestampFromNow(relativeMs: number, nowMs: number, zone: DefaultZone = 'local'): ParsedTimestamp {
   const timeMs = nowMs + relativeMs;
   const length = fullDurationText(Math.abs(relativeMs));
-  const words = relativeMs === 0 ? 'now' : relativeMs < 0 ? `${length} ago` : `in ${length}`;
-  return { timeMs, relativeMs, understood: `${momentText(Math.floor(timeMs / 1000) * 1000, zone)} (${words})` };
+  const relativeText = relativeMs === 0 ? 'now' : relativeMs < 0 ? `${length} ago` : `in ${length}`;
+  return {
+    timeMs,
+    relativeMs,
+    displayText: `${formatTimestamp(Math.floor(timeMs / 1000) * 1000, zone)} (${relativeText})`,
+  };
 }
 
-/** The ms since 1970 of {@link readMoment}. */
-export function parseMoment(text: string, nowMs: number, zone: DefaultZone = 'local'): number | undefined {
-  return readMoment(text, nowMs, zone)?.timeMs;
+/** The ms since 1970 of {@link parseTimestampInput}. */
+export function parseTimestampMs(text: string, nowMs: number, zone: DefaultZone = 'local'): number | undefined {
+  return parseTimestampInput(text, nowMs, zone)?.timeMs;
 }
 
 /** A suffix for an error about a time; empty when there is no hint for this text. */
-export function momentHint(text: string): string {
+export function timestampHint(text: string): string {
   const digits = text.trim();
-  return otherUnitOf(digits) === 'seconds' ? `; for seconds since 1970, write @${digits}` : calendarHint(text);
+  return guessTimestampUnit(digits) === 'seconds' ? `; for seconds since 1970, write @${digits}` : calendarHint(text);
 }
 
-/** A time with its zone, in a form that {@link readMoment} reads: `2026-12-17 06:00:00 +09:00`, `2026-12-17 06:00:00.250 UTC`. */
-function momentText(timeMs: number, zone: DefaultZone = 'local'): string {
+/** A time with its zone, in a form that {@link parseTimestampInput} reads: `2026-12-17 06:00:00 +09:00`, `2026-12-17 06:00:00.250 UTC`. */
+function formatTimestamp(timeMs: number, zone: DefaultZone = 'local'): string {
   const minutes = zone === 'utc' ? 0 : -Math.round(new Date(timeMs).getTimezoneOffset());
-  const shownMs = timeMs + minutes * 60_000;
-  if (!(Math.abs(shownMs) <= MAX_TIME_MS)) return `${timeMs} ms since 1970`;
+  const localMs = timeMs + minutes * 60_000;
+  if (!(Math.abs(localMs) <= MAX_TIME_MS)) return `${timeMs} ms since 1970`;
   const clock = (ms: number): string =>
     new Date(ms)
       .toISOString()
       .replace('T', ' ')
       .replace(/(?:\.000)?Z$/, '');
   const offset = `${minutes < 0 ? '-' : '+'}${clock(Math.abs(minutes) * 60_000).slice(11, 16)}`;
-  return `${clock(shownMs)} ${minutes === 0 ? 'UTC' : offset}`;
+  return `${clock(localMs)} ${minutes === 0 ? 'UTC' : offset}`;
 }
 
-function namesNoZone(text: string): boolean {
+function lacksZone(text: string): boolean {
   return DATE.exec(withSeparators(text))?.[9] === '';
 }
 
@@ -118,19 +131,19 @@ function parseDate(text: string, defaultZone: DefaultZone): number | undefined {
       match[5] !== undefined && (local.getHours() !== Number(hours) || local.getMinutes() !== Number(minutes));
     return isSkipped ? undefined : local.getTime() + millis;
   }
-  const [whole, sign = '+', zoneHours = 0, zoneMinutes = 0] = ZONE.exec(zone) ?? [];
-  if (whole === undefined) return undefined;
+  const [zoneMatch, sign = '+', zoneHours = 0, zoneMinutes = 0] = ZONE.exec(zone) ?? [];
+  if (zoneMatch === undefined) return undefined;
   return utcMs + millis - Number(`${sign}1`) * (Number(zoneHours) * 60 + Number(zoneMinutes)) * 60_000;
 }
 
 /** Rewrites the other usual forms of a date with a time as `2026-12-17T06:00:00`. Logs have brackets around it. */
-function withSeparators(written: string): string {
-  const text = written.trim().replace(/^\[(.*)\]$/, '$1');
-  const named = (DAY_FIRST.exec(text) ?? MONTH_FIRST.exec(text))?.groups;
-  if (named === undefined) {
+function withSeparators(input: string): string {
+  const text = input.trim().replace(/^\[(.*)\]$/, '$1');
+  const groups = (DAY_FIRST.exec(text) ?? MONTH_FIRST.exec(text))?.groups;
+  if (groups === undefined) {
     return text.replace(COMPACT_DATE, (_, y, m, d, h, min, s = '00') => `${y}-${m}-${d}T${h}:${min}:${s}`);
   }
-  const { year, month = '', day = '', time, zone } = named;
+  const { year, month = '', day = '', time, zone } = groups;
   const number = String(MONTHS.indexOf(month.toLowerCase()) + 1);
   return `${year}-${number.padStart(2, '0')}-${day.padStart(2, '0')}T${time}${zone}`;
 }

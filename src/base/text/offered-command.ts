@@ -24,17 +24,17 @@ const NOT_FOR_AN_ACL = /^(?:User:\*)?$|^\s|\s$/;
  * A line to paste into a terminal; a comment when no line can carry one of the names.
  * @param command the start of the line, which is not quoted
  */
-export function offeredCommand(command: string, words: readonly string[], shell: Shell = userShell()): string {
-  const isGrant = words.includes('--allow-principal');
-  const written: string[] = [];
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] as string;
-    const name = NAMING_OPTIONS.has(word) ? words[++at] : undefined;
-    if (![word, name ?? ''].every((text) => canBeShellWord(text, shell))) return NO_COMMAND;
+export function suggestedCommand(command: string, args: readonly string[], shell: Shell = userShell()): string {
+  const isGrant = args.includes('--allow-principal');
+  const quotedArgs: string[] = [];
+  for (let at = 0; at < args.length; at++) {
+    const arg = args[at] as string;
+    const name = NAMING_OPTIONS.has(arg) ? args[++at] : undefined;
+    if (![arg, name ?? ''].every((text) => canBeShellWord(text, shell))) return NO_COMMAND;
     if (name !== undefined && isGrant && NOT_FOR_AN_ACL.test(name)) return NO_COMMAND;
     // A separate word that begins with a dash would be taken for an option.
     const value = name === undefined ? '' : `${name.startsWith('-') ? '=' : ' '}${shellWord(name, shell)}`;
-    written.push(shellWord(word, shell) + value);
+    quotedArgs.push(shellWord(arg, shell) + value);
   }
-  return [command, ...written].join(' ');
+  return [command, ...quotedArgs].join(' ');
 }

@@ -32,7 +32,7 @@ export function isAscii(text: string): boolean {
 /**
  * Restores ASCII dashes and spaces, and removes typographic quotes. Invisible characters are replaced by `invisible`.
  */
-export function asTyped(text: string, invisible = ''): string {
+export function normalizeTypography(text: string, invisible = ''): string {
   if (isAscii(text)) return text;
   return text.replace(DASHES, '-').replace(SPACES, ' ').replace(INVISIBLE, invisible).replace(QUOTES, '');
 }

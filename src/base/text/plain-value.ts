@@ -1,6 +1,6 @@
 /** Kafka takes plain numbers as the values of configs. People may write `1 hour` for milliseconds and `100 MB` for bytes. */
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
-import { plainList } from './lists.ts';
+import { normalizeListValue } from './lists.ts';
 import { fullSizeText, parseSize, sizeWarning } from './sizes.ts';
 
 const DURATION = {
@@ -15,39 +15,39 @@ const SIZE = {
   warning: sizeWarning,
   forms: () => 'a whole number of bytes, or a size such as 500KB, 100MB or 1GiB',
 };
-const WHOLE_NUMBER = /^\s*[-+]?\d+\s*$/;
+const INTEGER = /^\s*[-+]?\d+\s*$/;
 
 function kindOf(name: string): typeof DURATION | undefined {
   return name.endsWith('.ms') ? DURATION : name.endsWith('.bytes') ? SIZE : undefined;
 }
 
-/** The value for Kafka. A text that is no duration, size or list stays as it is; {@link configProblem} explains it. */
-export function plainValue(name: string, text: string): string {
+/** The value for Kafka. A text that is no duration, size or list stays as it is; {@link validateConfigValue} explains it. */
+export function normalizeConfigValue(name: string, text: string): string {
   const value = kindOf(name)?.parse(text);
-  return value === undefined ? plainList(name, text) : String(Math.round(value));
+  return value === undefined ? normalizeListValue(name, text) : String(Math.round(value));
 }
 
 /**
  * The error message for an invalid duration or size, such as `6 months`. Undefined for a valid one, and for any other
  * config.
  */
-export function configProblem(name: string, typedText: string): string | undefined {
+export function validateConfigValue(name: string, input: string): string | undefined {
   const kind = kindOf(name);
-  if (kind === undefined || WHOLE_NUMBER.test(typedText) || kind.parse(typedText) !== undefined) return undefined;
-  return `${name} must be ${kind.forms(typedText)}`;
+  if (kind === undefined || INTEGER.test(input) || kind.parse(input) !== undefined) return undefined;
+  return `${name} must be ${kind.forms(input)}`;
 }
 
 /**
  * Explains a user-entered config value: its readable form (`6 minutes` or `1 GB`, also for a plain number), and a
  * warning that begins with the config's name. {@link validateConfigValue} reports invalid values.
  */
-export function configRemarks(name: string, typedText: string): { understood?: string; warning?: string } {
+export function explainConfigValue(name: string, input: string): { displayText?: string; warning?: string } {
   const kind = kindOf(name);
-  const plain = plainValue(name, typedText);
-  if (kind === undefined || !WHOLE_NUMBER.test(plain)) return {};
+  const plain = normalizeConfigValue(name, input);
+  if (kind === undefined || !INTEGER.test(plain)) return {};
   const value = Number(plain);
-  if (value === -1 && name.includes('retention')) return { understood: 'no limit' };
+  if (value === -1 && name.includes('retention')) return { displayText: 'no limit' };
   if (value < 0 || !Number.isSafeInteger(value)) return {};
-  const warning = kind.warning(typedText);
-  return { understood: kind.text(value), ...(warning !== undefined && { warning: `${name}=${warning}` }) };
+  const warning = kind.warning(input);
+  return { displayText: kind.text(value), ...(warning !== undefined && { warning: `${name}=${warning}` }) };
 }

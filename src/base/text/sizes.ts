@@ -1,5 +1,5 @@
 /** Human-readable sizes, in powers of 1000. Also used in the browser. */
-import { counted } from './counts.ts';
+import { pluralize } from './counts.ts';
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
 
@@ -23,14 +23,14 @@ export function fullSizeText(sizeBytes: number): string {
     if (decimal >= 1 && sizeBytes % (1000 ** power / 10) === 0) return `${decimal} ${UNITS[power]}`;
     if (binary >= 1 && Number.isInteger(binary * 2)) return `${binary} ${UNITS[power]?.[0]}iB`;
   }
-  return counted(sizeBytes, 'byte');
+  return pluralize(sizeBytes, 'byte');
 }
 
-const TYPED_SIZE = /^(\d+(?:\.\d*)?|\.\d+)\s*(?:([KMGTP])(i?)(B?)|B|bytes?)$/i;
+const SIZE_PATTERN = /^(\d+(?:\.\d*)?|\.\d+)\s*(?:([KMGTP])(i?)(B?)|B|bytes?)$/i;
 
 /** Converts a size with a unit, such as `100 MB`, `1GiB` or `1.5k`, to bytes; undefined for any other text. */
 export function parseSize(text: string): number | undefined {
-  const [, number, letter = 'B', binary] = TYPED_SIZE.exec(text.trim()) ?? [];
+  const [, number, letter = 'B', binary] = SIZE_PATTERN.exec(text.trim()) ?? [];
   const power = UNITS.findIndex((name) => name.startsWith(letter.toUpperCase()));
   const sizeBytes = Math.round(Number(number) * (binary ? 1024 : 1000) ** power);
   return Number.isFinite(sizeBytes) ? sizeBytes : undefined;
@@ -38,10 +38,10 @@ export function parseSize(text: string): number | undefined {
 
 /** The warning for an ambiguous size. Java and Docker read `1g` as 1 GiB, and `1Gb` may be bits. */
 export function sizeWarning(text: string): string | undefined {
-  const [, number, letter, binary, last] = TYPED_SIZE.exec(text.trim()) ?? [];
+  const [, number, letter, binary, last] = SIZE_PATTERN.exec(text.trim()) ?? [];
   if (letter === undefined) return undefined;
   const capital = letter.toUpperCase();
-  const meaning = `${number}${letter}${binary}${last} means ${counted(parseSize(text) ?? 0, 'byte')}`;
+  const meaning = `${number}${letter}${binary}${last} means ${pluralize(parseSize(text) ?? 0, 'byte')}`;
   if (last === 'b' && letter === capital) return `${meaning}: b is bytes, not bits`;
   if (last !== '' || binary !== '') return undefined;
   return `${meaning}. Write ${number}${capital}B for that, or ${number}${capital}iB for powers of 1024`;

@@ -1,12 +1,12 @@
 /** The values of a file in YAML or JSON. Each has its line, and a scalar has its text as it was written. */
-import { Pace, type Steps } from '../waiting/steps.ts';
+import { StepBudget, type Steps } from '../waiting/steps.ts';
 import { TextError } from './decode.ts';
 import { JsonReader, unquoted } from './json-reader.ts';
 
 export const MAX_DEPTH = 200;
-const VALUES_A_STEP = 5000;
+const VALUES_PER_STEP = 5000;
 
-interface Marked {
+interface NodeProps {
   readonly line: number;
   /** The tag of YAML, such as `!!str` or `!reset`. */
   readonly tag?: string | undefined;
@@ -14,7 +14,7 @@ interface Marked {
   readonly anchor?: string | undefined;
 }
 
-export interface Scalar extends Marked {
+export interface Scalar extends NodeProps {
   /** `plain` has no quotes, so it may be a number, a flag or null. The text of `binary` is base64. */
   readonly kind: 'plain' | 'quoted' | 'binary';
   readonly text: string;
@@ -29,15 +29,15 @@ export interface Member {
   readonly merged?: readonly MapTree[];
 }
 
-export interface MapTree extends Marked {
+export interface MapTree extends NodeProps {
   readonly kind: 'map';
   /** The members, with those of merged maps in the place of `<<`. */
   readonly members: ReadonlyMap<string, Member>;
   /** The members as they are written in YAML. */
-  readonly written?: readonly Member[];
+  readonly sourceMembers?: readonly Member[];
 }
 
-export type Tree = Scalar | MapTree | (Marked & { readonly kind: 'list'; readonly items: readonly Tree[] });
+export type Tree = Scalar | MapTree | (NodeProps & { readonly kind: 'list'; readonly items: readonly Tree[] });
 
 export function isNull(tree: Tree): boolean {
   return tree.kind === 'plain' && /^(?:null|Null|NULL|~|)$/.test(tree.text);
@@ -45,20 +45,20 @@ export function isNull(tree: Tree): boolean {
 
 export class TooDeepError extends TextError {}
 
-export function tooDeep(name: string): TextError {
+export function tooDeepError(name: string): TextError {
   return new TooDeepError(name, 'too large', `is nested more than ${MAX_DEPTH} levels deep`);
 }
 
 /** Reads JSON with comments and trailing commas, many times faster than YAML. Throws JsonError and TextError. */
 export function* jsonTree(text: string, name: string): Steps<Tree> {
-  const pace = new Pace(VALUES_A_STEP);
-  const reader = new JsonReader(text, { isEdited: true });
+  const budget = new StepBudget(VALUES_PER_STEP);
+  const reader = new JsonReader(text, { isJsonc: true });
   const scalarOf = (json: string): Scalar =>
     json[0] === '"'
       ? { kind: 'quoted', line: reader.line, text: unquoted(json), json }
       : { kind: 'plain', line: reader.line, text: json };
   function* readCollection(kind: 'object' | 'array', depth: number): Steps<Tree> {
-    if (depth > MAX_DEPTH) throw tooDeep(name);
+    if (depth > MAX_DEPTH) throw tooDeepError(name);
     const { line } = reader;
     const items: Tree[] = [];
     const members = new Map<string, Member>();
@@ -74,7 +74,7 @@ export function* jsonTree(text: string, name: string): Steps<Tree> {
       const value = inner === undefined ? scalarOf(reader.scalar()) : yield* readCollection(inner, depth + 1);
       if (key) members.set(key.text, { key, value });
       else items.push(value);
-      if (pace.isDue()) yield;
+      if (budget.shouldYield()) yield;
     }
     return kind === 'array' ? { kind: 'list', line, items } : { kind: 'map', line, members };
   }

@@ -1,11 +1,11 @@
 /** The reader of YAML. It replaces aliases and merge keys, and converts no scalar, so `007` and `no` stay as they are. */
 
 import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type YAMLMap, type YAMLSeq } from 'yaml';
-import { Pace, type Steps } from '../waiting/steps.ts';
-import { isNull, MAX_DEPTH, type MapTree, type Member, type Tree, tooDeep } from './tree.ts';
+import { StepBudget, type Steps } from '../waiting/steps.ts';
+import { isNull, MAX_DEPTH, type MapTree, type Member, type Tree, tooDeepError } from './tree.ts';
 import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, type ParsedYaml, parseYaml, tooLarge } from './yaml-syntax.ts';
 
-const VALUES_A_STEP = 1000;
+const VALUES_PER_STEP = 1000;
 
 /** The value of an anchor, and all that a copy of it costs. */
 interface Anchored {
@@ -25,9 +25,9 @@ export function* yamlTrees(
   text: string,
   name: string,
   check: (tree: Tree) => void = () => {},
-  pieceLength?: number,
+  chunkLength?: number,
 ): Steps<Tree[]> {
-  const parsed = yield* parseYaml(text, name, pieceLength);
+  const parsed = yield* parseYaml(text, name, chunkLength);
   const builder = new TreeBuilder(name, parsed, check);
   const trees: Tree[] = [];
   for (const { contents } of parsed.documents) trees.push(yield* builder.treeOf(contents, 0, 1));
@@ -37,7 +37,7 @@ export function* yamlTrees(
 class TreeBuilder {
   readonly #name: string;
   readonly #parsed: ParsedYaml;
-  readonly #pace = new Pace(VALUES_A_STEP);
+  readonly #budget = new StepBudget(VALUES_PER_STEP);
   readonly #check: (tree: Tree) => void;
   /** An anchor is undefined while its own value is read. */
   readonly #anchors = new Map<string, Anchored | undefined>();
@@ -54,15 +54,15 @@ class TreeBuilder {
 
   /** @param outerLine the line of a value that is left out */
   *treeOf(node: unknown, depth: number, outerLine: number): Steps<Tree> {
-    if (this.#pace.isDue()) yield;
+    if (this.#budget.shouldYield()) yield;
     if (!isNode(node)) return { kind: 'plain', line: outerLine, text: '' };
     const line = this.#parsed.lineOf(node.range?.[0] ?? 0);
     if (isAlias(node)) return this.#aliasedTree(node.source, depth, line);
-    if (node.anchor === undefined) return yield* this.#ownTree(node, depth, line);
+    if (node.anchor === undefined) return yield* this.#buildTree(node, depth, line);
     const [values, characters, deepest] = [this.#values, this.#characters, this.#deepest];
     this.#anchors.set(node.anchor, undefined);
     this.#deepest = depth;
-    const tree = yield* this.#ownTree(node, depth, line);
+    const tree = yield* this.#buildTree(node, depth, line);
     const cost = { values: this.#values - values, characters: this.#characters - characters };
     // An anchor of the same name within the value comes later, and wins.
     if (this.#anchors.get(node.anchor) === undefined)
@@ -84,48 +84,50 @@ class TreeBuilder {
     this.#values += values;
     this.#characters += characters;
     this.#deepest = Math.max(this.#deepest, depth);
-    if (depth > MAX_DEPTH) throw tooDeep(this.#name);
+    if (depth > MAX_DEPTH) throw tooDeepError(this.#name);
     if (this.#values > MAX_VALUES) throw tooLarge(this.#name, 'values');
     if (this.#characters > MAX_CHARACTERS) throw tooLarge(this.#name, 'characters');
   }
 
-  *#ownTree(node: Node, depth: number, line: number): Steps<Tree> {
+  *#buildTree(node: Node, depth: number, line: number): Steps<Tree> {
     const text = isScalar(node) ? (node.source ?? '') : '';
     this.#count(1, text.length, depth);
-    const marks = { line, tag: node.tag?.replace('tag:yaml.org,2002:', '!!'), anchor: node.anchor };
-    const isPlain = marks.tag === undefined && isScalar(node) && node.type === 'PLAIN';
+    const props = { line, tag: node.tag?.replace('tag:yaml.org,2002:', '!!'), anchor: node.anchor };
+    const isPlain = props.tag === undefined && isScalar(node) && node.type === 'PLAIN';
     const tree: Tree = isMap(node)
-      ? { kind: 'map', ...marks, ...(yield* this.#membersOf(node, depth + 1, line)) }
+      ? { kind: 'map', ...props, ...(yield* this.#membersOf(node, depth + 1, line)) }
       : isSeq(node)
-        ? { kind: 'list', ...marks, items: yield* this.#itemsOf(node, depth + 1, line) }
-        : { kind: marks.tag === '!!binary' ? 'binary' : isPlain ? 'plain' : 'quoted', ...marks, text };
+        ? { kind: 'list', ...props, items: yield* this.#itemsOf(node, depth + 1, line) }
+        : { kind: props.tag === '!!binary' ? 'binary' : isPlain ? 'plain' : 'quoted', ...props, text };
     this.#check(tree);
     return tree;
   }
 
   *#itemsOf(list: YAMLSeq, depth: number, line: number): Steps<Tree[]> {
     const trees: Tree[] = [];
-    for (const { items } of this.#parsed.piecesOf(list))
+    for (const { items } of this.#parsed.chunksOf(list))
       for (const item of items) trees.push(yield* this.treeOf(item, depth, line));
     return trees;
   }
 
   /** The map's own keys win, then those of the first merged map. */
-  *#membersOf(map: YAMLMap, depth: number, line: number): Steps<Pick<MapTree, 'members' | 'written'>> {
+  *#membersOf(map: YAMLMap, depth: number, line: number): Steps<Pick<MapTree, 'members' | 'sourceMembers'>> {
     const members = new Map<string, Member>();
     const ownKeys = new Set<string>();
-    const written: Member[] = [];
-    for (const { items } of this.#parsed.piecesOf(map)) {
+    const sourceMembers: Member[] = [];
+    for (const { items } of this.#parsed.chunksOf(map)) {
       for (const item of items) {
         // A key does not count as a value.
         this.#values--;
         const key = yield* this.treeOf(item.key, depth, line);
         if (key.kind !== 'plain' && key.kind !== 'quoted')
           throw invalidYaml(this.#name, key.line, 'a key must be a string; a value that begins with {{ needs quotes');
-        written.push(this.#add({ key, value: yield* this.treeOf(item.value, depth, key.line) }, members, ownKeys));
+        sourceMembers.push(
+          this.#add({ key, value: yield* this.treeOf(item.value, depth, key.line) }, members, ownKeys),
+        );
       }
     }
-    return { members, written };
+    return { members, sourceMembers };
   }
 
   /** Returns the member as it is written. */

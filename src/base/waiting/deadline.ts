@@ -1,7 +1,7 @@
 /** Waiting with a timeout: by polling, or for a promise. */
 import { type Clock, sleep } from '../clock.ts';
 
-export interface Polling {
+export interface PollOptions {
   readonly clock: Clock;
   /** No check starts after this time. There is always at least one check. */
   readonly timeoutMs: number;
@@ -14,7 +14,7 @@ export interface Polling {
 }
 
 /** The options for checks that block by themselves, such as fetches. */
-export const WITHOUT_PAUSE: Pick<Polling, 'pauseMs' | 'sleep'> = { pauseMs: 0, sleep: async () => {} };
+export const WITHOUT_PAUSE: Pick<PollOptions, 'pauseMs' | 'sleep'> = { pauseMs: 0, sleep: async () => {} };
 
 /**
  * Repeats `check` until it has a result, and returns that. `undefined` and `false` mean "not yet". Returns undefined
@@ -22,17 +22,17 @@ export const WITHOUT_PAUSE: Pick<Polling, 'pauseMs' | 'sleep'> = { pauseMs: 0, s
  * @param check gets the remaining time, which is never negative, and the number of pauses so far
  */
 export async function pollUntil<T>(
-  { clock, timeoutMs, pauseMs, sleep: pause = (delayMs) => sleep(clock, delayMs) }: Polling,
-  look: (leftMs: number, pauses: number) => Promise<T | undefined | false> | T | undefined | false,
+  { clock, timeoutMs, pauseMs, sleep: pause = (delayMs) => sleep(clock, delayMs) }: PollOptions,
+  check: (remainingMs: number, pauses: number) => Promise<T | undefined | false> | T | undefined | false,
 ): Promise<T | undefined> {
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   const timeLeftMs = (): number => Math.max(0, deadlineMs - clock.monotonicMs());
   for (let pauses = 0; ; pauses++) {
-    const result = await look(timeLeftMs(), pauses);
+    const result = await check(timeLeftMs(), pauses);
     if (result !== undefined && result !== false) return result;
-    const leftMs = timeLeftMs();
-    if (leftMs === 0) return undefined;
-    await pause(Math.min(typeof pauseMs === 'number' ? pauseMs : pauseMs(pauses), leftMs));
+    const remainingMs = timeLeftMs();
+    if (remainingMs === 0) return undefined;
+    await pause(Math.min(typeof pauseMs === 'number' ? pauseMs : pauseMs(pauses), remainingMs));
   }
 }
 
@@ -40,7 +40,7 @@ export async function pollUntil<T>(
  * Gives the result of `work`, or undefined when it takes longer than `timeoutMs`. The work goes on then, and its failure is dropped.
  * @param isBackground true when the wait must not keep the process alive
  */
-export function within<T>(
+export function withTimeout<T>(
   clock: Clock,
   timeoutMs: number,
   work: Promise<T>,

@@ -4,7 +4,7 @@ import type { Clock } from '../clock.ts';
 const SLICE_MS = 4;
 
 /** Divides a long job into short slices, so that the broker can serve its clients between them. */
-export class Slices {
+export class TimeSlicer {
   readonly #clock: Clock;
   #startMs: number;
   /** True when nobody waits for the result any more. The job checks it after each {@link yieldToEventLoop}. */
@@ -16,11 +16,11 @@ export class Slices {
   }
 
   /** True when the current time slice is used up. */
-  get isOver(): boolean {
+  get shouldYield(): boolean {
     return this.#clock.monotonicMs() - this.#startMs > SLICE_MS;
   }
 
-  async rest(): Promise<void> {
+  async yieldToEventLoop(): Promise<void> {
     await new Promise<void>((resolve) => void this.#clock.schedule(1, resolve, true));
     this.#startMs = this.#clock.monotonicMs();
   }

@@ -4,24 +4,24 @@ import { type Clock, sleep } from '../clock.ts';
 export type Steps<Result = void> = Generator<void, Result, void>;
 
 /** Counts units of work, and ends a step after a fixed number of them. */
-export class Pace {
-  readonly #countOfStep: number;
+export class StepBudget {
+  readonly #unitsPerStep: number;
   #count = 0;
 
-  constructor(countOfStep: number) {
-    this.#countOfStep = countOfStep;
+  constructor(unitsPerStep: number) {
+    this.#unitsPerStep = unitsPerStep;
   }
 
   /** True when the step is over, and the work should yield. */
-  isDue(count = 1): boolean {
+  shouldYield(count = 1): boolean {
     this.#count += count;
-    if (this.#count < this.#countOfStep) return false;
+    if (this.#count < this.#unitsPerStep) return false;
     this.#count = 0;
     return true;
   }
 }
 
-export function atOnce<Result>(steps: Steps<Result>): Result {
+export function runStepsSync<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -32,7 +32,7 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
  * Runs each step in its own event loop iteration, so that a broker in this process can serve its clients. Unlike
  * `TimeSlicer`, it keeps the process alive.
  */
-export async function inTurns<Result>(steps: Steps<Result>, clock: Clock): Promise<Result> {
+export async function runStepsAsync<Result>(steps: Steps<Result>, clock: Clock): Promise<Result> {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;

@@ -6,7 +6,7 @@ import type { NodeContext } from '../config/node-context.ts';
 import type { Deliveries, Delivery } from '../partitions/deliveries.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 
-export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'nextOffset'> {
+export interface DeliveryView extends Omit<Delivery, 'recipient' | 'nextOffset'> {
   readonly nodeId: number;
   readonly clientId: string;
   /** The deliveries of one connection have the same number. It counts within one replica. */
@@ -17,19 +17,19 @@ export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'nextOffset'>
   readonly rewinds?: readonly never[];
 }
 
-export interface SeenDeliveries
+export interface ReplicaDeliveriesView
   extends Pick<Deliveries, 'completeSinceMs' | 'completeFromOffset' | 'floorOffset' | 'deletions'> {
   readonly topic: string;
   readonly partition: number;
   readonly nodeId: number;
-  readonly all: readonly SeenDelivery[];
+  readonly all: readonly DeliveryView[];
 }
 
 export function deliveriesOf(
   { clock, image, node }: NodeContext,
   replicas: ReplicaManager,
   topics: readonly string[],
-): SeenDeliveries[] {
+): ReplicaDeliveriesView[] {
   const { nodeId } = node;
   const toWallMs = clock.nowMs() - clock.monotonicMs();
   return topics.flatMap((topic) =>

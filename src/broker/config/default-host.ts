@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
-import { within } from '../../base/waiting/deadline.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
 import { isThisMachine } from '../../network/this-machine.ts';
 import type { ListenerConfig } from '../listeners/listener-config.ts';
 import type { BrokerEnvironment } from './environment.ts';
 import type { NodeConfig } from './node-config.ts';
 
-const LOOKUP_MS = 2000;
+const LOOKUP_TIMEOUT_MS = 2000;
 
 function voterHost({ quorumVoters, nodeId }: NodeConfig): string | undefined {
   return quorumVoters.find(({ id }) => id === nodeId)?.host;
@@ -29,7 +29,11 @@ export async function findDefaultHost(
   const isUsed = (listener: ListenerConfig): boolean =>
     configuredHost(listener, node) === undefined && (mayHavePeers || listener.advertised !== undefined);
   if (!node.listeners.some(isUsed)) return name;
-  const address = await within(clock, LOOKUP_MS, new Promise<string | undefined>((done) => addressOfHost(name, done)));
+  const address = await withTimeout(
+    clock,
+    LOOKUP_TIMEOUT_MS,
+    new Promise<string | undefined>((done) => addressOfHost(name, done)),
+  );
   if (address !== undefined && isThisMachine(address)) return name;
   const controllers = [...node.quorumVoters, ...node.quorumBootstrapServers].map(({ host }) => host);
   const host = controllers.length === 0 ? 'localhost' : (voterHost(node) ?? controllers.find(isThisMachine) ?? name);

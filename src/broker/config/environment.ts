@@ -5,7 +5,7 @@ import { type Random, systemRandom } from '../../base/random.ts';
 import type { SettingOrigins } from '../../base/setting-origins.ts';
 import { type FileSystem, nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { type Leniencies, lenienciesOf } from '../../configs/leniencies.ts';
-import type { LoggingPart } from '../../configs/loggers.ts';
+import type { LogComponent } from '../../configs/loggers.ts';
 import { type Connector, tcpConnector } from '../../network/connector.ts';
 import { type ListenFunction, tcpListen } from '../listeners/tcp-server.ts';
 
@@ -18,7 +18,7 @@ export interface BrokerEnvironment {
   /** The initial level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
   readonly logLevel?: string;
   /** The components whose loggers start at INFO, whatever the root level is. */
-  readonly infoParts?: readonly LoggingPart[];
+  readonly infoComponents?: readonly LogComponent[];
   /** The origins of the properties, for errors and warnings. */
   readonly origins?: SettingOrigins | undefined;
   readonly connector: Connector;

@@ -63,12 +63,12 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     securityProtocolMap: config.string('listener.security.protocol.map'),
   });
   const quorumBootstrapServers = listOf(properties.get('controller.quorum.bootstrap.servers')).map((text) =>
-    hostAndPort('controller.quorum.bootstrap.servers', text),
+    parseHostAndPort('controller.quorum.bootstrap.servers', text),
   );
-  const quorumVoters = listOf(properties.get('controller.quorum.voters')).map(voter);
+  const quorumVoters = listOf(properties.get('controller.quorum.voters')).map(parseVoter);
   if (!roles.has('controller') && quorumBootstrapServers.length === 0 && quorumVoters.length === 0) {
-    const needed = 'controller.quorum.bootstrap.servers (or controller.quorum.voters) must name the controllers';
-    throw configError(`${needed} when process.roles is only broker`, 'process.roles');
+    const requirement = 'controller.quorum.bootstrap.servers (or controller.quorum.voters) must name the controllers';
+    throw configError(`${requirement} when process.roles is only broker`, 'process.roles');
   }
   const controllerListenerName = controllerListenerNames[0]?.toUpperCase() ?? DEFAULT_CONTROLLER_LISTENER;
   return {
@@ -97,15 +97,15 @@ function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
   const className = config.stringOrNull('authorizer.class.name') ?? '';
   if (className === '') return undefined;
   if (className !== STANDARD_AUTHORIZER) {
-    const why = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
-    throw configError(`authorizer.class.name ${why}; received "${className}"`, 'authorizer.class.name');
+    const reason = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
+    throw configError(`authorizer.class.name ${reason}; received "${className}"`, 'authorizer.class.name');
   }
   const properties = config.staticProperties;
-  const listed = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
-  const superUsers = listed.filter((user) => user !== '');
-  const wrong = superUsers.find((user) => !user.includes(':'));
-  if (wrong !== undefined) {
-    throw configError(`super.users must look like User:alice;User:bob, received "${wrong}"`, 'super.users');
+  const entries = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
+  const superUsers = entries.filter((user) => user !== '');
+  const invalidUser = superUsers.find((user) => !user.includes(':'));
+  if (invalidUser !== undefined) {
+    throw configError(`super.users must look like User:alice;User:bob, received "${invalidUser}"`, 'super.users');
   }
   const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
   return { superUsers: new Set(superUsers), allowsWithoutAcl };
@@ -155,7 +155,7 @@ function interBrokerListener(listeners: readonly ListenerConfig[], config: Broke
 }
 
 /** Parses `host:port`; an IPv6 address is in brackets. Throws KafkaError INVALID_CONFIG. */
-function hostAndPort(option: string, text: string): HostAndPort {
+function parseHostAndPort(option: string, text: string): HostAndPort {
   const match = /^(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+)$/.exec(text);
   const port = Number(match?.[3] ?? 0);
   if (match === null || port < 1 || port > 65_535) {
@@ -164,7 +164,7 @@ function hostAndPort(option: string, text: string): HostAndPort {
   return { host: match[1] ?? match[2] ?? '', port };
 }
 
-function voter(text: string): HostAndPort & { id: number } {
+function parseVoter(text: string): HostAndPort & { id: number } {
   const match = /^(\d+)@(.+)$/.exec(text);
   if (match === null) {
     throw configError(
@@ -172,7 +172,7 @@ function voter(text: string): HostAndPort & { id: number } {
       'controller.quorum.voters',
     );
   }
-  return { id: Number(match[1]), ...hostAndPort('controller.quorum.voters', match[2] ?? '') };
+  return { id: Number(match[1]), ...parseHostAndPort('controller.quorum.voters', match[2] ?? '') };
 }
 
 /** Applies the dynamic configs of this broker and of all brokers. */

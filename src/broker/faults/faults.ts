@@ -1,25 +1,25 @@
-import { soon, type Timer } from '../../base/clock.ts';
-import { CONTROL_CLIENT_ID, classifyClient } from '../../base/own-clients.ts';
-import { isFromNode } from '../../protocol/request-parts.ts';
+import { scheduleMicrotask, type Timer } from '../../base/clock.ts';
+import { classifyClient, TEST_API_CLIENT_ID } from '../../base/own-clients.ts';
+import { isInterNodeRequest } from '../../protocol/request-parts.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import { requestReader } from '../requests/request-reader.ts';
-import { type ClientRequest, clientRequestOf, fitsSender } from './client-request.ts';
-import { failsParts, HinderedClients, HitRequest } from './hit-request.ts';
-import { type Journal, ownJournal, SharedJournal } from './journal.ts';
-import { covers, type Part, type Struct, touches } from './parts.ts';
+import { type ClientRequest, clientRequestOf, matchesHeader } from './client-request.ts';
+import { FaultBlockedClients, FaultedRequest, failsPerResource } from './hit-request.ts';
+import { inMemoryJournal, type Journal, SharedJournal } from './journal.ts';
+import { covers, overlaps, type RequestResource, type Struct } from './parts.ts';
 import { RequestLog } from './request-log.ts';
-import type { Rule } from './rule.ts';
-import { type Entry, RuleBook } from './rule-book.ts';
+import type { InstalledRule } from './rule.ts';
+import { type RuleJournalEntry, RuleRegistry } from './rule-book.ts';
 import type { FaultRule } from './types.ts';
 
 /**
  * A request reloads shared rules older than this, since a node that was frozen or unreachable has missed their changes.
  */
-const MAX_AGE_MS = 1;
+const MAX_RULES_AGE_MS = 1;
 /**
  * The reload interval while there are no rules. With rules a timer polls too, because a removed rule must release its
  * delayed requests.
@@ -28,9 +28,9 @@ const POLL_MS = 250;
 /** A rule without an API skips these, so that clients can connect and authenticate. */
 const HANDSHAKES: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate']);
 const NO_IDS: readonly number[] = [];
-const NO_RULES: readonly Rule[] = [];
+const NO_RULES: readonly InstalledRule[] = [];
 
-export interface FaultsOptions {
+export interface FaultInjectorOptions {
   /** True to record the requests of clients. */
   readonly recordsRequests?: boolean | undefined;
   /** The file in which the brokers of a local cluster share their rules. */
@@ -39,7 +39,7 @@ export interface FaultsOptions {
   readonly rules?: readonly FaultRule[] | undefined;
 }
 
-function mayHurtFetches({ fields: { api = 'Fetch' }, action, origin }: Rule): boolean {
+function mayAffectFetches({ fields: { api = 'Fetch' }, action, origin }: InstalledRule): boolean {
   return action !== undefined && !origin.isOfFail && (api === 'Fetch' || api === 'ShareFetch');
 }
 
@@ -47,9 +47,9 @@ function mayHurtFetches({ fields: { api = 'Fetch' }, action, origin }: Rule): bo
  * Injects faults by intercepting requests between the dispatcher and the handlers. Installed only while there is a rule
  * or requests are recorded.
  */
-export class Faults {
-  readonly hindered = new HinderedClients();
-  readonly book: RuleBook;
+export class FaultInjector {
+  readonly blockedClients = new FaultBlockedClients();
+  readonly registry: RuleRegistry;
   /** Undefined when requests are not recorded. */
   readonly log: RequestLog | undefined;
   readonly isShared: boolean;
@@ -57,8 +57,8 @@ export class Faults {
   wasRestarted: boolean;
   readonly #context: FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
   readonly #dispatcher: Dispatcher;
-  readonly #journal: Journal<Entry>;
-  #readMs = 0;
+  readonly #journal: Journal<RuleJournalEntry>;
+  #lastReadMs = 0;
   #timer: Timer | undefined;
   #hasFailed = false;
   #isClosed = false;
@@ -67,55 +67,56 @@ export class Faults {
     context: FromNode<'nodeId' | 'clock' | 'logger' | 'image'>,
     dispatcher: Dispatcher,
     purgatory: Purgatory,
-    { recordsRequests, journalPath, rules = [] }: FaultsOptions,
+    { recordsRequests, journalPath, rules = [] }: FaultInjectorOptions,
   ) {
     const { nodeId, logger } = context;
     this.#context = context;
     this.#dispatcher = dispatcher;
     this.isShared = journalPath !== undefined;
     this.log = recordsRequests === true ? new RequestLog(nodeId) : undefined;
-    this.#journal = journalPath === undefined ? ownJournal() : new SharedJournal(journalPath);
-    const added = ({ id, state, isActive }: Rule): void => {
+    this.#journal = journalPath === undefined ? inMemoryJournal() : new SharedJournal(journalPath);
+    const onAdded = ({ id, state, isActive }: InstalledRule): void => {
       if (isActive) logger.warn(`fault ${id} is added: it ${state.description}`);
-      this.#placeGate();
+      this.#updateInterceptor();
     };
-    this.book = new RuleBook(this.#journal, nodeId, {
+    this.registry = new RuleRegistry(this.#journal, nodeId, {
       added: (rule) => {
-        added(rule);
+        onAdded(rule);
         // A fetch already in the purgatory would bypass the rule and get the next records.
-        if (mayHurtFetches(rule)) soon(() => purgatory.completeAll(({ isClientFetch }) => isClientFetch === true));
+        if (mayAffectFetches(rule))
+          scheduleMicrotask(() => purgatory.completeAll(({ isClientFetch }) => isClientFetch === true));
       },
       removed: (rule) => {
         logger.warn(`fault ${rule.id} is removed`);
-        for (const release of rule.releases) release();
-        this.#placeGate();
+        for (const release of rule.releaseCallbacks) release();
+        this.#updateInterceptor();
       },
       cleared: () => {
         this.log?.clear();
         this.wasRestarted = false;
       },
     });
-    this.wasRestarted = this.book.receivers.has(nodeId);
-    for (const rule of this.book.rules.values()) added(rule);
-    for (const add of rules) this.book.write({ add });
-    this.#placeGate();
+    this.wasRestarted = this.registry.receivers.has(nodeId);
+    for (const rule of this.registry.rules.values()) onAdded(rule);
+    for (const add of rules) this.registry.write({ add });
+    this.#updateInterceptor();
   }
 
   /** Removes all rules, and the recorded requests of all brokers that share them. */
   clear(): void {
     if (this.#isClosed) return;
-    this.book.catchUp();
-    if (this.book.rules.size + this.book.receivers.size > 0) this.book.write({ clear: true });
+    this.registry.catchUp();
+    if (this.registry.rules.size + this.registry.receivers.size > 0) this.registry.write({ clear: true });
   }
 
   /** Releases the delayed requests. Later requests are not intercepted. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#placeGate();
-    for (const rule of this.book.rules.values()) {
+    this.#updateInterceptor();
+    for (const rule of this.registry.rules.values()) {
       rule.isRemoved = true;
-      for (const release of rule.releases) release();
+      for (const release of rule.releaseCallbacks) release();
     }
     this.log?.clear();
     this.#journal.close();
@@ -125,34 +126,34 @@ export class Faults {
     return this.#isClosed;
   }
 
-  #placeGate(): void {
-    const hasRules = this.book.rules.size > 0;
+  #updateInterceptor(): void {
+    const hasRules = this.registry.rules.size > 0;
     if (this.#isClosed) this.#dispatcher.serve = serveRequest;
     else if (this.log !== undefined || hasRules) this.#dispatcher.serve = this.#serve;
-    else this.#dispatcher.serve = this.isShared ? this.#lookAndServe : serveRequest;
+    else this.#dispatcher.serve = this.isShared ? this.#pollAndServe : serveRequest;
     if (!this.isShared || !hasRules || this.#isClosed) return;
     this.#timer ??= this.#context.clock.schedule(POLL_MS, () => this.#poll(), true);
   }
 
   #poll(): void {
     this.#timer = undefined;
-    this.#useBook(undefined);
-    this.#placeGate();
+    this.#syncRegistry(undefined);
+    this.#updateInterceptor();
   }
 
-  readonly #lookAndServe: ServeRequest = (handler, services, reader, context, sink) => {
-    if (context.receivedAtMs - this.#readMs > POLL_MS && context.listener.type === 'broker') {
-      this.#readMs = context.receivedAtMs;
-      this.#useBook(undefined);
+  readonly #pollAndServe: ServeRequest = (handler, services, reader, context, sink) => {
+    if (context.receivedAtMs - this.#lastReadMs > POLL_MS && context.listener.type === 'broker') {
+      this.#lastReadMs = context.receivedAtMs;
+      this.#syncRegistry(undefined);
     }
-    (this.book.rules.size === 0 ? serveRequest : this.#serve)(handler, services, reader, context, sink);
+    (this.registry.rules.size === 0 ? serveRequest : this.#serve)(handler, services, reader, context, sink);
   };
 
   /** Writes an entry, or only reads. Clients are served even when the shared file fails. */
-  #useBook(entry: Entry | undefined): Rule | undefined {
+  #syncRegistry(entry: RuleJournalEntry | undefined): InstalledRule | undefined {
     try {
-      if (entry !== undefined) return this.book.write(entry);
-      this.book.catchUp();
+      if (entry !== undefined) return this.registry.write(entry);
+      this.registry.catchUp();
     } catch (error) {
       if (!this.#hasFailed)
         this.#context.logger.error(
@@ -166,39 +167,39 @@ export class Faults {
 
   readonly #serve: ServeRequest = (handler, services, reader, context, sink) => {
     const { clientId, receivedAtMs } = context;
-    const isOwn = context.principal === THIS_NODE || classifyClient(clientId) === 'internal';
+    const isInternal = context.principal === THIS_NODE || classifyClient(clientId) === 'internal';
     if (
       context.listener.type !== 'broker' ||
-      clientId === CONTROL_CLIENT_ID ||
-      (isOwn && !this.book.ruleOfFail(handler.name))
+      clientId === TEST_API_CLIENT_ID ||
+      (isInternal && !this.registry.failCallRule(handler.name))
     ) {
       serveRequest(handler, services, reader, context, sink);
       return;
     }
-    if (this.isShared && receivedAtMs - this.#readMs > MAX_AGE_MS) {
-      this.#readMs = receivedAtMs;
-      this.#useBook(undefined);
+    if (this.isShared && receivedAtMs - this.#lastReadMs > MAX_RULES_AGE_MS) {
+      this.#lastReadMs = receivedAtMs;
+      this.#syncRegistry(undefined);
     }
     const { buffer: frame, position } = reader;
     const decoded = handler.decode(reader, context);
     const body = decoded.body as Struct;
     const request = clientRequestOf(handler, services, body, context);
-    const isClient = !isOwn && !isFromNode(request.api, request.version, body);
-    const wantsAnswer = body['acks'] !== 0;
-    const hits = this.book.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, wantsAnswer);
+    const isClient = !isInternal && !isInterNodeRequest(request.api, request.version, body);
+    const expectsResponse = body['acks'] !== 0;
+    const hits = this.registry.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, expectsResponse);
     if (isClient) this.#record(request, hits);
     if (hits !== NO_RULES && hits.some(({ action }) => action !== undefined)) {
-      this.hindered.note(request.api, context.connection, hits, services.clock.nowMs());
-      new HitRequest({ handler, services, context, sink, frame, request, wantsAnswer }, hits).run();
-    } else if (handler.isPassedOn)
+      this.blockedClients.record(request.api, context.connection, hits, services.clock.nowMs());
+      new FaultedRequest({ handler, services, context, sink, frame, request, expectsResponse }, hits).run();
+    } else if (handler.isForwardedVerbatim)
       serveRequest(handler, services, requestReader(services, frame, position), context, sink);
     else decoded.handle(services, sink);
   };
 
-  #record(request: ClientRequest, hits: readonly Rule[]): void {
+  #record(request: ClientRequest, hits: readonly InstalledRule[]): void {
     if (this.log === undefined) return;
     const { nodeId, clock } = this.#context;
-    if (!this.book.receivers.has(nodeId)) this.#useBook({ receive: true, by: nodeId });
+    if (!this.registry.receivers.has(nodeId)) this.#syncRegistry({ receive: true, by: nodeId });
     this.log.add(request, clock.nowMs(), hits.length === 0 ? NO_IDS : hits.map(({ id }) => id));
   }
 
@@ -206,21 +207,31 @@ export class Faults {
    * Counts a request against the rules that it matches. When two rules would replace the response for a resource, only
    * the older one counts.
    */
-  #hitsOf(handler: RegisteredHandler, request: ClientRequest, isClient: boolean, wantsAnswer: boolean): Rule[] {
+  #hitsOf(
+    handler: RegisteredHandler,
+    request: ClientRequest,
+    isClient: boolean,
+    expectsResponse: boolean,
+  ): InstalledRule[] {
     const { nodeId } = this.#context;
-    const hits: Rule[] = [];
-    let untouched = request.parts;
-    for (const rule of this.book.rules.values()) {
-      const { fields, replacesAnswer } = rule;
-      if (!rule.isActive || !(rule.origin.isOfFail ? wantsAnswer : isClient) || !fitsSender(fields, request, nodeId))
+    const hits: InstalledRule[] = [];
+    let unaffected = request.resources;
+    for (const rule of this.registry.rules.values()) {
+      const { fields, replacesResponse } = rule;
+      if (
+        !rule.isActive ||
+        !(rule.origin.isOfFail ? expectsResponse : isClient) ||
+        !matchesHeader(fields, request, nodeId)
+      )
         continue;
       if (fields.api === undefined && HANDSHAKES.has(request.api)) continue;
-      const isChosen = (part: Part): boolean => touches(fields, part) && (covers(fields, part) || this.#exists(fields));
-      if (!(replacesAnswer ? untouched : request.parts).some(isChosen)) continue;
-      if (this.#useBook({ choose: rule.id, by: nodeId }) === undefined) continue;
+      const isSelected = (resource: RequestResource): boolean =>
+        overlaps(fields, resource) && (covers(fields, resource) || this.#exists(fields));
+      if (!(replacesResponse ? unaffected : request.resources).some(isSelected)) continue;
+      if (this.#syncRegistry({ choose: rule.id, by: nodeId }) === undefined) continue;
       hits.push(rule);
-      if (replacesAnswer)
-        untouched = failsParts(rule, handler, request) ? untouched.filter((it) => !covers(fields, it)) : [];
+      if (replacesResponse)
+        unaffected = failsPerResource(rule, handler, request) ? unaffected.filter((it) => !covers(fields, it)) : [];
     }
     return hits;
   }

@@ -15,7 +15,7 @@ export interface Journal<Entry> {
 }
 
 /** The journal of a standalone broker. */
-export function ownJournal<Entry>(): Journal<Entry> {
+export function inMemoryJournal<Entry>(): Journal<Entry> {
   const unread: Entry[] = [];
   return {
     append: (entry) => void unread.push(entry),
@@ -36,7 +36,7 @@ export class SharedJournal<Entry> implements Journal<Entry> {
   #chunk = EMPTY_BUFFER;
   #position = 0;
   /** The start of a line whose end is not read yet. */
-  #rest = EMPTY_BUFFER;
+  #partialLine = EMPTY_BUFFER;
 
   constructor(path: string) {
     this.#path = path;
@@ -62,9 +62,9 @@ export class SharedJournal<Entry> implements Journal<Entry> {
       count = readSync(descriptor, this.#chunk, 0, CHUNK_BYTES, this.#position);
       if (count === 0) return;
       this.#position += count;
-      const bytes = Buffer.concat([this.#rest, this.#chunk.subarray(0, count)]);
+      const bytes = Buffer.concat([this.#partialLine, this.#chunk.subarray(0, count)]);
       const end = bytes.lastIndexOf(NEWLINE) + 1;
-      this.#rest = bytes.subarray(end);
+      this.#partialLine = bytes.subarray(end);
       for (const line of bytes.toString('utf8', 0, end).split('\n')) {
         const entry = line === '' ? undefined : parseObject(line);
         if (entry !== undefined) apply(entry as Entry);

@@ -1,15 +1,15 @@
 import { sleep } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { checkApiName, presentErrorName } from '../../protocol/known-names.ts';
+import { canonicalErrorName, checkApiName } from '../../protocol/known-names.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
-import type { Faults } from './faults.ts';
-import type { Rule } from './rule.ts';
-import type { Entry } from './rule-book.ts';
+import type { FaultInjector } from './faults.ts';
+import type { InstalledRule } from './rule.ts';
+import type { RuleJournalEntry } from './rule-book.ts';
 import type { FaultOperations, FaultRule } from './types.ts';
 
 const MAX_RULES = 1000;
-const CHECK_MS = 4;
+const POLL_INTERVAL_MS = 4;
 
 type Context = FromNode<'nodeId' | 'clock' | 'image'>;
 
@@ -21,47 +21,47 @@ function checkNode({ image }: Context, node: number | undefined): void {
 }
 
 /** Throws KafkaError INVALID_REQUEST for a rule that would have to work on brokers with which this one shares no rules. */
-function checkReach({ nodeId, image }: Context, { isShared }: Faults, { node }: FaultRule): void {
+function checkRuleScope({ nodeId, image }: Context, { isShared }: FaultInjector, { node }: FaultRule): void {
   if (isShared || node === nodeId || image.brokers.size <= 1) return;
-  const remedy = `give the rule the node ${nodeId}, and send rules for other brokers to those`;
-  throw new KafkaError('INVALID_REQUEST', `manually configured brokers do not share fault rules; ${remedy}`);
+  const hint = `give the rule the node ${nodeId}, and send rules for other brokers to those`;
+  throw new KafkaError('INVALID_REQUEST', `manually configured brokers do not share fault rules; ${hint}`);
 }
 
-export function faultOperations(context: Context, faults: Faults): FaultOperations {
+export function faultOperations(context: Context, faults: FaultInjector): FaultOperations {
   const { nodeId, clock, image } = context;
-  const { book } = faults;
-  const rules = (): Rule[] => {
+  const { registry } = faults;
+  const rules = (): InstalledRule[] => {
     if (faults.isClosed) throw new KafkaError('BROKER_NOT_AVAILABLE', 'the broker is closed');
-    book.catchUp();
-    return [...book.rules.values()];
+    registry.catchUp();
+    return [...registry.rules.values()];
   };
-  const ruleOf = (id: number): Rule => {
+  const ruleOf = (id: number): InstalledRule => {
     const rule = rules().find((candidate) => candidate.id === id);
     if (rule !== undefined) return rule;
     throw new KafkaError('RESOURCE_NOT_FOUND', `there is no fault ${id}; it may have been removed`);
   };
-  const add = (entry: Entry): Rule => {
-    const rule = book.write({ ...entry, by: nodeId });
+  const add = (entry: RuleJournalEntry): InstalledRule => {
+    const rule = registry.write({ ...entry, by: nodeId });
     if (rule === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', 'the fault could not be stored');
     return rule;
   };
-  const remove = (removed: readonly Rule[]) => {
-    if (removed.length > 0) book.write({ remove: removed.map(({ id }) => id) });
+  const remove = (removed: readonly InstalledRule[]) => {
+    if (removed.length > 0) registry.write({ remove: removed.map(({ id }) => id) });
     return removed.map(({ state }) => state);
   };
   return {
     addFault(rule) {
       checkNode(context, rule.node);
-      checkReach(context, faults, rule);
+      checkRuleScope(context, faults, rule);
       if (rules().length < MAX_RULES) return add({ add: rule }).state;
       throw new KafkaError('INVALID_REQUEST', `there are ${MAX_RULES} faults already; remove some`);
     },
     failRequests({ api, errorName, times }) {
       const apis = ALL_HANDLERS.flatMap(({ name, listeners }) => (listeners.includes('broker') ? name : []));
       checkApiName(api, apis);
-      const error = presentErrorName(errorName);
+      const error = canonicalErrorName(errorName);
       if (!(times >= 1)) throw new KafkaError('INVALID_REQUEST', `times must be 1 or more, received ${times}`);
-      remove([book.ruleOfFail(api) ?? []].flat());
+      remove([registry.failCallRule(api) ?? []].flat());
       const limit = times < Number.MAX_SAFE_INTEGER && { times: Math.ceil(times) };
       add({ add: { api, error, ...limit }, isOfFail: true });
     },
@@ -69,20 +69,17 @@ export function faultOperations(context: Context, faults: Faults): FaultOperatio
     faults: () => rules().map(({ state }) => state),
     async awaitFault({ id, hits, waitMs }) {
       const deadlineMs = clock.monotonicMs() + waitMs;
-      while (ruleOf(id).hits < hits && clock.monotonicMs() < deadlineMs) await sleep(clock, CHECK_MS);
+      while (ruleOf(id).hits < hits && clock.monotonicMs() < deadlineMs) await sleep(clock, POLL_INTERVAL_MS);
       return ruleOf(id).state;
     },
     requests(filter) {
       checkNode(context, filter.node);
       rules();
       if (faults.log === undefined) {
-        const remedy = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
-        throw new KafkaError(
-          'POLICY_VIOLATION',
-          `requests are not recorded on a broker with persistent data; ${remedy}`,
-        );
+        const hint = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
+        throw new KafkaError('POLICY_VIOLATION', `requests are not recorded on a broker with persistent data; ${hint}`);
       }
-      const receivers = [...(faults.isShared ? book.receivers : image.brokers.keys())];
+      const receivers = [...(faults.isShared ? registry.receivers : image.brokers.keys())];
       return { node: nodeId, ...faults.log.find(filter), wasRestarted: faults.wasRestarted, receivers };
     },
   };

@@ -1,16 +1,16 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { isAbout } from '../../protocol/request-parts.ts';
-import { type ClientRequest, fits } from './client-request.ts';
+import { apiHasResource } from '../../protocol/request-parts.ts';
+import { type ClientRequest, matchesRequest } from './client-request.ts';
 import type { RecordedRequest, RequestFilter, RequestReport } from './types.ts';
 
 /** The memory for all requests: about 50,000 with one partition each. */
 const MAX_BYTES = 16 * 1024 * 1024;
 /** Estimated V8 object sizes, excluding strings. */
 const REQUEST_BYTES = 220;
-const PART_BYTES = 80;
+const RESOURCE_BYTES = 80;
 
 interface Entry {
-  readonly number: number;
+  readonly sequence: number;
   readonly timestamp: number;
   readonly request: ClientRequest;
   readonly faults: readonly number[];
@@ -20,13 +20,13 @@ interface Entry {
 class ApiLog {
   readonly entries: Entry[] = [];
   sizeBytes = 0;
-  isCut = false;
+  isTruncated = false;
 }
 
-function sizeOf({ clientId, parts }: ClientRequest): number {
+function sizeOf({ clientId, resources }: ClientRequest): number {
   let sizeBytes = REQUEST_BYTES + clientId.length;
-  for (const { group, transactionalId, topic } of parts)
-    sizeBytes += PART_BYTES + (group?.length ?? 0) + (transactionalId?.length ?? 0) + (topic?.length ?? 0);
+  for (const { group, transactionalId, topic } of resources)
+    sizeBytes += RESOURCE_BYTES + (group?.length ?? 0) + (transactionalId?.length ?? 0) + (topic?.length ?? 0);
   return sizeBytes;
 }
 
@@ -47,18 +47,18 @@ export class RequestLog {
   add(request: ClientRequest, timestamp: number, faults: readonly number[]): void {
     const log = getOrInsert(this.#byApi, request.api, () => new ApiLog());
     const sizeBytes = sizeOf(request);
-    log.entries.push({ number: this.#count++, timestamp, request, faults });
+    log.entries.push({ sequence: this.#count++, timestamp, request, faults });
     log.sizeBytes += sizeBytes;
     this.#sizeBytes += sizeBytes;
-    while (this.#sizeBytes > MAX_BYTES) this.#cutLargest();
+    while (this.#sizeBytes > MAX_BYTES) this.#truncateLargest();
   }
 
-  #cutLargest(): void {
+  #truncateLargest(): void {
     const log = [...this.#byApi.values()].reduce((a, b) => (b.sizeBytes > a.sizeBytes ? b : a));
     const dropped = log.entries.splice(0, Math.ceil(log.entries.length / 4));
     const sizeBytes = dropped.reduce((sum, { request }) => sum + sizeOf(request), 0);
     log.sizeBytes -= sizeBytes;
-    log.isCut = true;
+    log.isTruncated = true;
     this.#sizeBytes -= sizeBytes;
   }
 
@@ -68,19 +68,19 @@ export class RequestLog {
   }
 
   find(filter: RequestFilter): Pick<RequestReport, 'requests' | 'cutApis'> {
-    const logs = [...this.#byApi].filter(([api]) => mayHave(api, filter));
+    const logs = [...this.#byApi].filter(([api]) => mayMatch(api, filter));
     const entries = logs
-      .flatMap(([, log]) => log.entries.filter(({ request }) => fits(filter, request, this.#nodeId)))
-      .sort((a, b) => a.number - b.number);
+      .flatMap(([, log]) => log.entries.filter(({ request }) => matchesRequest(filter, request, this.#nodeId)))
+      .sort((a, b) => a.sequence - b.sequence);
     return {
-      requests: entries.slice(-(filter.last ?? entries.length)).map((entry) => this.#recorded(entry)),
-      cutApis: logs.flatMap(([api, { isCut }]) => (isCut ? api : [])),
+      requests: entries.slice(-(filter.last ?? entries.length)).map((entry) => this.#toRecordedRequest(entry)),
+      cutApis: logs.flatMap(([api, { isTruncated }]) => (isTruncated ? api : [])),
     };
   }
 
-  #recorded({ timestamp, request: { parts, ...sender }, faults }: Entry): RecordedRequest {
-    const groups = [...new Set(parts.flatMap(({ group }) => group ?? []))];
-    const transactionalId = parts[0]?.transactionalId;
+  #toRecordedRequest({ timestamp, request: { resources, ...sender }, faults }: Entry): RecordedRequest {
+    const groups = [...new Set(resources.flatMap(({ group }) => group ?? []))];
+    const transactionalId = resources[0]?.transactionalId;
     return {
       timestamp,
       node: this.#nodeId,
@@ -88,8 +88,8 @@ export class RequestLog {
       group: groups[0] ?? null,
       groups,
       ...(transactionalId !== undefined && { transactionalId }),
-      topics: [...new Set(parts.flatMap(({ topic }) => topic ?? []))],
-      partitions: parts.flatMap(({ topic, partition, committedOffset }) =>
+      topics: [...new Set(resources.flatMap(({ topic }) => topic ?? []))],
+      partitions: resources.flatMap(({ topic, partition, committedOffset }) =>
         topic === undefined || partition === undefined
           ? []
           : { topic, partition, ...(committedOffset !== undefined && { committedOffset }) },
@@ -100,11 +100,11 @@ export class RequestLog {
 }
 
 /** False when no request of an API can match a filter. */
-function mayHave(api: string, { api: chosen = api, topic, group, transactionalId }: RequestFilter): boolean {
+function mayMatch(api: string, { api: filterApi = api, topic, group, transactionalId }: RequestFilter): boolean {
   return (
-    chosen === api &&
-    (topic === undefined || isAbout(api, 'topics')) &&
-    (group === undefined || isAbout(api, 'groups')) &&
-    (transactionalId === undefined || isAbout(api, 'transactions'))
+    filterApi === api &&
+    (topic === undefined || apiHasResource(api, 'topics')) &&
+    (group === undefined || apiHasResource(api, 'groups')) &&
+    (transactionalId === undefined || apiHasResource(api, 'transactions'))
   );
 }

@@ -1,12 +1,12 @@
 import type { Journal } from './journal.ts';
-import { Rule } from './rule.ts';
+import { InstalledRule } from './rule.ts';
 import type { FaultRule, SavedRule } from './types.ts';
 
 /**
  * A change to the fault rules or their counters; `by` is the id of the node that wrote it. The launcher of a cluster
  * writes `add`, too.
  */
-export type Entry =
+export type RuleJournalEntry =
   | (Partial<SavedRule> & { readonly add: FaultRule; readonly by?: number })
   | { readonly remove: readonly number[]; readonly by?: number }
   /** A request matched the rule with this id. */
@@ -16,8 +16,8 @@ export type Entry =
   | { readonly clear: true; readonly by?: number };
 
 export interface RuleEvents {
-  added(rule: Rule): void;
-  removed(rule: Rule): void;
+  added(rule: InstalledRule): void;
+  removed(rule: InstalledRule): void;
   cleared(): void;
 }
 
@@ -25,20 +25,20 @@ export interface RuleEvents {
  * The rules and their counts. Only entries of the journal change them, so the brokers of a cluster that share one journal agree
  * on every id and every hit.
  */
-export class RuleBook {
+export class RuleRegistry {
   /** By id, oldest first. */
-  readonly rules = new Map<number, Rule>();
+  readonly rules = new Map<number, InstalledRule>();
   /** The brokers that have recorded requests since the last clearing. */
   readonly receivers = new Set<number>();
   /** Undefined while the entries from before this process are read. */
   readonly #events: RuleEvents | undefined;
-  readonly #journal: Journal<Entry>;
+  readonly #journal: Journal<RuleJournalEntry>;
   readonly #nodeId: number;
   #lastId = 0;
   /** The rule that the last entry of this broker has added or hit. */
-  #outcome: Rule | undefined;
+  #lastAffectedRule: InstalledRule | undefined;
 
-  constructor(journal: Journal<Entry>, nodeId: number, events: RuleEvents) {
+  constructor(journal: Journal<RuleJournalEntry>, nodeId: number, events: RuleEvents) {
     this.#journal = journal;
     this.#nodeId = nodeId;
     this.catchUp();
@@ -48,35 +48,35 @@ export class RuleBook {
   /** Applies the entries that other brokers have written. */
   catchUp(): void {
     this.#journal.readNew((entry) => {
-      const outcome = this.#apply(entry);
-      if (entry.by === this.#nodeId) this.#outcome = outcome;
+      const affectedRule = this.#apply(entry);
+      if (entry.by === this.#nodeId) this.#lastAffectedRule = affectedRule;
     });
   }
 
   /** The rule that the library's `fail` has added for an API. */
-  ruleOfFail(api: string): Rule | undefined {
+  failCallRule(api: string): InstalledRule | undefined {
     for (const rule of this.rules.values()) if (rule.origin.isOfFail && rule.fields.api === api) return rule;
     return undefined;
   }
 
   /** Writes an entry and applies it. Returns the rule that it has added or hit. Throws the system's error for a failed write. */
-  write(entry: Entry): Rule | undefined {
-    this.#outcome = undefined;
+  write(entry: RuleJournalEntry): InstalledRule | undefined {
+    this.#lastAffectedRule = undefined;
     this.#journal.append(entry);
     this.catchUp();
-    return this.#outcome;
+    return this.#lastAffectedRule;
   }
 
-  #apply(entry: Entry): Rule | undefined {
+  #apply(entry: RuleJournalEntry): InstalledRule | undefined {
     if ('choose' in entry) {
       const rule = this.rules.get(entry.choose);
-      return rule?.choose() === true ? rule : undefined;
+      return rule?.recordMatch() === true ? rule : undefined;
     }
     if ('add' in entry) {
       const { chosenCount = 0, by: _, ...added } = entry;
-      const rule = new Rule({ id: this.#lastId + 1, ...added });
+      const rule = new InstalledRule({ id: this.#lastId + 1, ...added });
       this.#lastId = Math.max(this.#lastId, rule.id);
-      for (let count = chosenCount; count > 0; count--) rule.choose();
+      for (let count = chosenCount; count > 0; count--) rule.recordMatch();
       this.rules.set(rule.id, rule);
       this.#events?.added(rule);
       return rule;

@@ -1,10 +1,10 @@
 import { type Random, seededRandom } from '../../base/random.ts';
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { waitText } from '../../base/text/durations.ts';
 import { actionsOf, type FaultAction } from '../../protocol/fault-actions.ts';
 import type { FaultRule, FaultState, RequestChoice, SavedRule } from './types.ts';
 
-const MAX_SHOWN_NAME = 300;
+const MAX_DISPLAYED_NAME_LENGTH = 300;
 
 /** The action fields of a rule: those that neither select requests nor decide when it hits. */
 type ActionField = Exclude<keyof FaultRule, keyof RequestChoice | 'skip' | 'times' | 'chance' | 'seed' | 'when'>;
@@ -26,7 +26,7 @@ const ACTION_TEXTS: Record<ActionField, ActionText> = {
  * An installed fault rule and its counters. The same sequence of {@link recordMatch} calls gives the same hits on every
  * broker.
  */
-export class Rule {
+export class InstalledRule {
   readonly id: number;
   readonly fields: FaultRule;
   /** Undefined when the rule only counts. */
@@ -34,13 +34,13 @@ export class Rule {
   /** The rule as it was added. */
   readonly origin: Omit<SavedRule, 'chosenCount'>;
   /** One callback for each request that this rule is delaying on this broker. */
-  readonly releases = new Set<() => void>();
+  readonly releaseCallbacks = new Set<() => void>();
   readonly #random: Random;
-  #chosenCount = 0;
+  #matchCount = 0;
   hits = 0;
   isRemoved = false;
 
-  constructor(origin: Rule['origin']) {
+  constructor(origin: InstalledRule['origin']) {
     this.origin = origin;
     this.id = origin.id;
     this.fields = origin.add;
@@ -53,7 +53,7 @@ export class Rule {
   }
 
   /** True when the client does not get the real response. */
-  get replacesAnswer(): boolean {
+  get replacesResponse(): boolean {
     return this.action !== undefined && this.action !== 'delayMs';
   }
 
@@ -62,15 +62,15 @@ export class Rule {
   }
 
   /** Counts a request that matches the rule. Returns true for a hit, i.e. when the fault is to be applied. */
-  choose(): boolean {
+  recordMatch(): boolean {
     const { skip = 0, chance = 1 } = this.fields;
-    const isHit = this.isActive && this.#chosenCount++ >= skip && this.#random.float() < chance;
+    const isHit = this.isActive && this.#matchCount++ >= skip && this.#random.float() < chance;
     if (isHit) this.hits++;
     return isHit;
   }
 
   get saved(): SavedRule {
-    return { ...this.origin, chosenCount: this.#chosenCount };
+    return { ...this.origin, chosenCount: this.#matchCount };
   }
 
   get state(): FaultState {
@@ -79,17 +79,17 @@ export class Rule {
   }
 }
 
-function describe({ fields: rule, action }: Rule): string {
+function describe({ fields: rule, action }: InstalledRule): string {
   const { api, topic, partition, group, transactionalId, clientId, user, node, skip = 0, times, chance, seed } = rule;
-  const named = (words: string, name: string | undefined): string | false =>
-    name !== undefined && `${words} ${JSON.stringify(name.slice(0, MAX_SHOWN_NAME))}`;
+  const clause = (prefix: string, name: string | undefined): string | false =>
+    name !== undefined && `${prefix} ${JSON.stringify(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}`;
   const requests = [
     api === undefined ? 'requests' : `${api} requests`,
-    named(partition === undefined ? 'for the topic' : `for partition ${partition} of the topic`, topic),
-    named('of the group', group),
-    named('with the transactional id', transactionalId),
-    named('from the client', clientId),
-    named('of the user', user),
+    clause(partition === undefined ? 'for the topic' : `for partition ${partition} of the topic`, topic),
+    clause('of the group', group),
+    clause('with the transactional id', transactionalId),
+    clause('from the client', clientId),
+    clause('of the user', user),
     node !== undefined && `at node ${node}`,
   ]
     .filter(Boolean)
@@ -99,7 +99,7 @@ function describe({ fields: rule, action }: Rule): string {
     rule.when === 'after' && 'after processing them',
     skip > 0 && `skipping ${skip}`,
     chance !== undefined && `with a chance of ${chance} (seed ${seed})`,
-    times !== undefined && counted(times, 'time'),
+    times !== undefined && pluralize(times, 'time'),
   ]
     .filter(Boolean)
     .join(', ');

@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Lazy } from '../../base/lazy.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { coordinatorError } from '../../coordinator/errors.ts';
-import type { Done } from '../../coordinator/types.ts';
+import type { CommitCallback } from '../../coordinator/types.ts';
 import { type AnyGroup, findGroup, forceExpiry, forceRebalance, type Member, membersOf } from '../../groups/forced.ts';
 import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
 import type { GroupShard } from '../../groups/shard.ts';
@@ -16,10 +16,10 @@ import type { Transactions } from '../transactions/transactions.ts';
 
 const POLL_MS = 2;
 const SETTLE_TIMEOUT_MS = 10_000;
-const LISTED_MEMBERS = 20;
+const MAX_LISTED_MEMBERS = 20;
 
 /** The fields that the member must have. */
-type Choice = { readonly [Field in keyof Member]?: string | undefined };
+type MemberSelector = { readonly [Field in keyof Member]?: string | undefined };
 
 interface PartitionId {
   readonly topic: string;
@@ -31,7 +31,7 @@ export interface CoordinatorOperations {
   groupType(groupId: string): string;
   /** Returns the members. */
   rebalance(groupId: string): Promise<Member[]>;
-  expireMember(input: { readonly groupId: string; readonly choice: Choice }): Promise<Member>;
+  expireMember(input: { readonly groupId: string; readonly choice: MemberSelector }): Promise<Member>;
   /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
@@ -57,9 +57,9 @@ export function coordinatorOperations(
         forceRebalance(shard, group, done);
         return members;
       }),
-    expireMember: ({ groupId, choice }) =>
+    expireMember: ({ groupId, choice: selector }) =>
       changeGroup(groups, groupId, (shard, group, done) => {
-        const member = chooseMember(groupId, membersOf(group), choice);
+        const member = selectMember(groupId, membersOf(group), selector);
         forceExpiry(shard, group, member.memberId, done);
         return member;
       }),
@@ -78,7 +78,7 @@ export function coordinatorOperations(
         }),
       );
       const isComplete = (): boolean => shard().describe(transactionalId)?.state !== 'PrepareAbort';
-      await settled(
+      await waitUntilSettled(
         clock,
         isComplete,
         `the transaction of ${safeLine(transactionalId)} is aborted, but its markers are not written`,
@@ -94,7 +94,7 @@ export function coordinatorOperations(
       const isWritten = ({ leader, ranges }: (typeof expired)[number]): boolean =>
         leader.share === undefined ||
         ranges.every(({ state, nextState }) => nextState === undefined && state !== 'archiving');
-      await settled(
+      await waitUntilSettled(
         clock,
         () => expired.every(isWritten),
         `the locks of ${safeLine(groupId)} have expired, but the share state is not persisted`,
@@ -112,51 +112,55 @@ export function coordinatorOperations(
 async function changeGroup<T>(
   { runtime }: GroupCoordinator,
   groupId: string,
-  change: (shard: GroupShard, group: AnyGroup, done: Done) => T,
+  change: (shard: GroupShard, group: AnyGroup, done: CommitCallback) => T,
 ): Promise<T> {
   const group = findGroup(runtime.stateFor(groupId), groupId);
   if (group.isEmpty) throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${safeLine(groupId)} has no members`);
   return new Promise<T>((resolve, reject) => {
     let result: T;
-    runtime.onKey<KafkaError | undefined>(
+    runtime.runForKey<KafkaError | undefined>(
       groupId,
       (error) => (error === undefined ? resolve(result) : reject(error)),
       (errorCode, message) => new KafkaError(errorNameOf(errorCode), message ?? undefined),
-      (shard, answer) => {
-        result = change(shard, group, (error) => answer(error && coordinatorError(error)));
+      (shard, respond) => {
+        result = change(shard, group, (error) => respond(error && coordinatorError(error)));
       },
     );
   });
 }
 
-function chooseMember(groupId: string, members: readonly Member[], choice: Choice): Member {
-  const fields = (['memberId', 'clientId', 'groupInstanceId'] as const).filter((field) => choice[field] !== undefined);
-  const matching = members.filter((member) => fields.every((field) => member[field] === choice[field]));
+function selectMember(groupId: string, members: readonly Member[], selector: MemberSelector): Member {
+  const fields = (['memberId', 'clientId', 'groupInstanceId'] as const).filter(
+    (field) => selector[field] !== undefined,
+  );
+  const matching = members.filter((member) => fields.every((field) => member[field] === selector[field]));
   const [first] = matching;
   if (first !== undefined && matching.length === 1) return first;
-  const chosen = fields
-    .map((field, i) => `${i === 0 ? ' with' : ' and'} the ${field} ${safeLine(choice[field] ?? '')}`)
+  const criteria = fields
+    .map((field, i) => `${i === 0 ? ' with' : ' and'} the ${field} ${safeLine(selector[field] ?? '')}`)
     .join('');
   if (first === undefined) {
     throw new KafkaError(
       'UNKNOWN_MEMBER_ID',
-      `the group ${safeLine(groupId)} has no member${chosen}; it has${listed(members)}`,
+      `the group ${safeLine(groupId)} has no member${criteria}; it has${formatMembers(members)}`,
     );
   }
-  const problem = `the group ${safeLine(groupId)} has ${matching.length} members${chosen}; choose one of`;
-  throw new KafkaError('INVALID_REQUEST', problem + listed(matching));
+  const problem = `the group ${safeLine(groupId)} has ${matching.length} members${criteria}; choose one of`;
+  throw new KafkaError('INVALID_REQUEST', problem + formatMembers(matching));
 }
 
-function listed(members: readonly Member[]): string {
-  const lines = members.slice(0, LISTED_MEMBERS).map(({ memberId, clientId, groupInstanceId }) => {
+function formatMembers(members: readonly Member[]): string {
+  const lines = members.slice(0, MAX_LISTED_MEMBERS).map(({ memberId, clientId, groupInstanceId }) => {
     const instance = groupInstanceId === null ? '' : `, groupInstanceId ${safeLine(groupInstanceId)}`;
     return `\n  clientId ${safeLine(clientId)}, memberId ${safeLine(memberId)}${instance}`;
   });
-  return lines.join('') + (members.length > LISTED_MEMBERS ? `\n  and ${members.length - LISTED_MEMBERS} more` : '');
+  return (
+    lines.join('') + (members.length > MAX_LISTED_MEMBERS ? `\n  and ${members.length - MAX_LISTED_MEMBERS} more` : '')
+  );
 }
 
 /** Waits for in-flight writes. Throws REQUEST_TIMED_OUT. */
-async function settled(clock: Clock, isSettled: () => boolean, problem: string): Promise<void> {
+async function waitUntilSettled(clock: Clock, isSettled: () => boolean, problem: string): Promise<void> {
   const deadlineMs = clock.monotonicMs() + SETTLE_TIMEOUT_MS;
   while (!isSettled()) {
     if (clock.monotonicMs() > deadlineMs)

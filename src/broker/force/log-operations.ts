@@ -39,13 +39,13 @@ export interface CleanedPartition {
   readonly logStartOffset: number;
 }
 
-interface Cleaning {
+interface CleanupInput {
   readonly topic: string;
   /** The cleanup runs as if this much time had elapsed. */
   readonly afterMs: number;
 }
 
-interface Following {
+interface TargetOffsets {
   readonly topic: string;
   /**
    * An offset for each partition. A replica in the ISR returns OFFSET_NOT_AVAILABLE while its high watermark is lower.
@@ -63,11 +63,11 @@ export interface LogStart {
 export interface LogOperations {
   viewTopic(topic: string): TopicView;
   /** Compacts all replicas on this broker. Returns the partitions that it leads. */
-  compact(input: Cleaning & Following): CleanedPartition[];
+  compact(input: CleanupInput & TargetOffsets): CleanedPartition[];
   /** Applies the retention to the partitions that this broker leads, and returns them. */
-  applyRetention(input: Cleaning): CleanedPartition[];
+  applyRetention(input: CleanupInput): CleanedPartition[];
   /** Moves the log start of all replicas on this broker to that of their leaders. */
-  followLogStart(input: Following): void;
+  followLogStart(input: TargetOffsets): void;
   /**
    * Deletes the records before the given offsets in all replicas on this broker, whatever the cleanup.policy, and
    * checkpoints the log start offsets. A replica in the ISR returns OFFSET_NOT_AVAILABLE while its high watermark is
@@ -87,13 +87,15 @@ export function logOperations(
   const { nodeId, image, loader, clock } = context;
   const replicasOf = (topic: string): Partition[] =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, index) => replicaManager.get(topic, index) ?? []);
-  const lacksRecords = (replica: Partition): KafkaError =>
+  const laggingReplicaError = (replica: Partition): KafkaError =>
     new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${nodeId} does not have all committed records of ${replica}`);
-  const caughtUpReplicas = ({ topic, offsets }: Following): Partition[] => {
+  const caughtUpReplicas = ({ topic, offsets }: TargetOffsets): Partition[] => {
     const replicas = replicasOf(topic);
-    const late = replicas.find((it) => it.isr.includes(nodeId) && it.log.highWatermark < (offsets[it.partition] ?? 0));
-    if (late === undefined) return replicas;
-    throw lacksRecords(late);
+    const lagging = replicas.find(
+      (it) => it.isr.includes(nodeId) && it.log.highWatermark < (offsets[it.partition] ?? 0),
+    );
+    if (lagging === undefined) return replicas;
+    throw laggingReplicaError(lagging);
   };
   return {
     viewTopic: (topic) => ({
@@ -117,9 +119,9 @@ export function logOperations(
       });
     },
     applyRetention({ topic, afterMs }) {
-      const led = replicasOf(topic).filter(({ isLeader }) => isLeader);
-      led.forEach(checkRetention);
-      return led.map((replica) => {
+      const leaders = replicasOf(topic).filter(({ isLeader }) => isLeader);
+      leaders.forEach(checkRetention);
+      return leaders.map((replica) => {
         const { log, partition } = replica;
         const offset = Math.min(firstRetainedOffset(log.cleanable(), clock.nowMs() + afterMs), log.highWatermark);
         const removedRecords = countRecords(log.cleanable(), offset);
@@ -139,14 +141,14 @@ export function logOperations(
       logManager.checkpoint();
     },
     startLogsAt(starts) {
-      let late: Partition | undefined;
+      let lagging: Partition | undefined;
       for (const { topicId, partition, offset } of starts) {
         const replica = replicaManager.get(image.topicById(topicId)?.name ?? '', partition);
         if (replica === undefined) continue;
         moveLogStart(replica, offset);
-        if (replica.log.logStartOffset < offset && replica.isr.includes(nodeId)) late = replica;
+        if (replica.log.logStartOffset < offset && replica.isr.includes(nodeId)) lagging = replica;
       }
-      if (late !== undefined) throw lacksRecords(late);
+      if (lagging !== undefined) throw laggingReplicaError(lagging);
       // Kafka checkpoints log start offsets once a minute, so a crash would bring the records back.
       logManager.checkpoint();
     },
@@ -161,16 +163,16 @@ export function servedHighWatermark(partition: Partition | undefined): number | 
   return highWatermark >= epochStartOffset || isr.length < minInsyncReplicas ? highWatermark : undefined;
 }
 
-function checkPolicy({ topic, log }: Partition, policy: 'compact' | 'delete', lack: string): void {
+function checkPolicy({ topic, log }: Partition, policy: 'compact' | 'delete', problem: string): void {
   const { cleanupPolicy } = log.config;
   if (cleanupPolicy.includes(policy)) return;
   const found = cleanupPolicy.join() || 'empty';
-  throw new KafkaError('INVALID_CONFIG', `the topic ${topic} ${lack}: its cleanup.policy is ${found}`);
+  throw new KafkaError('INVALID_CONFIG', `the topic ${topic} ${problem}: its cleanup.policy is ${found}`);
 }
 
-function checkCompaction(partition: Partition, { futures }: LogManager): void {
+function checkCompaction(partition: Partition, { futureLogs }: LogManager): void {
   checkPolicy(partition, 'compact', 'is not compacted');
-  if (futures.get(partition.log) === undefined) return;
+  if (futureLogs.get(partition.log) === undefined) return;
   throw new KafkaError('REASSIGNMENT_IN_PROGRESS', `${partition} is moving to another log directory`);
 }
 
@@ -185,5 +187,5 @@ function checkRetention(partition: Partition): void {
 /** Moves the log start as DeleteRecords does, and deletes the segments before it. */
 function moveLogStart(partition: Partition, offset: number): void {
   const { log } = partition;
-  if (log.deleteRecordsBefore(Math.min(offset, log.highWatermark))) partition.moved();
+  if (log.deleteRecordsBefore(Math.min(offset, log.highWatermark))) partition.onOffsetsChanged();
 }

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import { findGroup } from '../../groups/forced.ts';
-import type { GroupCoordinator, MemberBeat } from '../../groups/group-coordinator.ts';
+import type { GroupCoordinator, HeartbeatInfo } from '../../groups/group-coordinator.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
 
 /**
@@ -14,10 +14,10 @@ import type { CoordinatorOperations } from './coordinator-operations.ts';
  * - `unasked`: not probed yet; a probe can start with its next heartbeat.
  * - `unaskable`: this group cannot be probed.
  */
-export type PollSign = 'polled' | 'unpolled' | 'unasked' | 'unaskable';
+export type PollStatus = 'polled' | 'unpolled' | 'unasked' | 'unaskable';
 
 /** Common clients send heartbeats more often than this. */
-const SILENCE_MS = 15_000;
+const MAX_HEARTBEAT_GAP_MS = 15_000;
 
 interface Probe {
   readonly memberIds: readonly string[];
@@ -43,7 +43,7 @@ export class PollProbes {
    * @param armMs the window in which a heartbeat starts a probe. The member sees the rebalance in that heartbeat's
    *   response, so the probe completes while the caller waits.
    */
-  sign(groupId: string, memberIds: readonly string[], armMs: number): PollSign {
+  status(groupId: string, memberIds: readonly string[], armMs: number): PollStatus {
     const { type, state, members } = findGroup(this.#coordinator.runtime.stateFor(groupId), groupId);
     const probe = this.#probes.get(groupId);
     if (probe !== undefined && probe.stage !== 'armed' && memberIds.some((id) => probe.memberIds.includes(id))) {
@@ -51,30 +51,30 @@ export class PollProbes {
       if (type === 'classic' && state === 'Stable') probe.stage = 'answered';
       return probe.stage === 'answered' ? 'polled' : 'unpolled';
     }
-    if (!this.#isHeard(groupId, memberIds)) return 'unpolled';
+    if (!this.#hasRecentHeartbeat(groupId, memberIds)) return 'unpolled';
     // Other members must not be disturbed. With the consumer protocol, only a single member is sure to get partitions again.
-    const isAskable = type === 'classic' || (type === 'consumer' && members.size === 1);
-    if (!isAskable || members.size !== memberIds.length) return 'unaskable';
+    const canProbe = type === 'classic' || (type === 'consumer' && members.size === 1);
+    if (!canProbe || members.size !== memberIds.length) return 'unaskable';
     const armedUntilMs = Math.max(probe?.armedUntilMs ?? 0, this.#clock.monotonicMs() + armMs);
     this.#probes.set(groupId, { memberIds, armedUntilMs, stage: 'armed' });
-    this.#coordinator.beforeHeartbeat = (beat) => this.#beforeHeartbeat(beat);
+    this.#coordinator.beforeHeartbeat = (heartbeat) => this.#beforeHeartbeat(heartbeat);
     return 'unasked';
   }
 
-  forget(groupId: string): void {
+  remove(groupId: string): void {
     this.#probes.delete(groupId);
   }
 
-  #isHeard(groupId: string, memberIds: readonly string[]): boolean {
-    const sinceMs = this.#clock.nowMs() - SILENCE_MS;
-    const { lives } = this.#coordinator.events.accounts.of(groupId);
-    return lives.some(
-      ({ memberId, end, closedMs, heardMs }) =>
-        memberIds.includes(memberId) && end === null && closedMs === null && heardMs > sinceMs,
+  #hasRecentHeartbeat(groupId: string, memberIds: readonly string[]): boolean {
+    const sinceMs = this.#clock.nowMs() - MAX_HEARTBEAT_GAP_MS;
+    const { lives: sessions } = this.#coordinator.events.histories.historyOf(groupId);
+    return sessions.some(
+      ({ memberId, end, closedMs, heardMs: lastHeartbeatMs }) =>
+        memberIds.includes(memberId) && end === null && closedMs === null && lastHeartbeatMs > sinceMs,
     );
   }
 
-  #beforeHeartbeat({ groupId, memberId, memberEpoch, topicPartitions }: MemberBeat): void {
+  #beforeHeartbeat({ groupId, memberId, memberEpoch, topicPartitions }: HeartbeatInfo): void {
     const probe = this.#probes.get(groupId);
     if (probe === undefined || !probe.memberIds.includes(memberId)) return;
     if (probe.stage === 'asked' && topicPartitions?.some(({ partitions }) => partitions.length > 0))
@@ -82,10 +82,10 @@ export class PollProbes {
     if (probe.stage !== 'armed' || this.#clock.monotonicMs() >= probe.armedUntilMs) return;
     probe.stage = 'asked';
     // A rebalance of the consumer protocol leaves a single member as it is. After an expiry it comes back with the same id.
-    const asking =
+    const trigger =
       memberEpoch === undefined
         ? this.#operations.rebalance(groupId)
         : this.#operations.expireMember({ groupId, choice: { memberId } });
-    asking.catch(() => this.forget(groupId));
+    trigger.catch(() => this.remove(groupId));
   }
 }

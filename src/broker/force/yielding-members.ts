@@ -7,25 +7,25 @@
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { findGroup, membersOf } from '../../groups/forced.ts';
-import type { GroupCoordinator, Join } from '../../groups/group-coordinator.ts';
+import type { GroupCoordinator, JoinInfo } from '../../groups/group-coordinator.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
-import { PollProbes, type PollSign } from './poll-probes.ts';
+import { PollProbes, type PollStatus } from './poll-probes.ts';
 
-export interface SomeMembers {
+export interface GroupMemberIds {
   readonly groupId: string;
   readonly memberIds: readonly string[];
 }
 
 /** The requested members that may be leaked consumers. */
-export interface Doubt {
+export interface SuspectMembers {
   readonly memberIds: readonly string[];
   /** Whether an application polls them. */
-  readonly sign: PollSign;
+  readonly sign: PollStatus;
   /** True when their clients were starting before the test in which they joined. */
   readonly wereStarting: boolean;
 }
 
-export interface Yielding extends SomeMembers {
+export interface StaleMembersInput extends GroupMemberIds {
   /** The members whose clients were starting when the snapshot was taken. */
   readonly startingIds: readonly string[];
   /**
@@ -41,28 +41,28 @@ export interface Yielding extends SomeMembers {
   readonly logs: readonly { readonly topic: string; readonly partition: number; readonly end: number }[];
 }
 
-interface Noted {
+interface TrackedGroup {
   memberIds: readonly string[];
-  expelledIds: readonly string[];
+  evictedIds: readonly string[];
   readonly startingIds: readonly string[];
   /** The members that an application polls. They stay stale unless they have committed newer records. */
-  trustedIds: readonly string[];
+  polledIds: readonly string[];
   readonly topics: readonly string[];
   /** By `topic-partition`. */
-  readonly ends: Map<string, number>;
+  readonly endOffsets: Map<string, number>;
 }
 
-const MAX_NOTED_MEMBERS = 1000;
+const MAX_TRACKED_MEMBERS = 1000;
 
-export class YieldingMembers {
+export class StaleMembers {
   /** The time of the last snapshot restore. A client that has connected since then may be starting. */
-  returnedMs = 0;
+  restoredAtMs = 0;
   readonly #probes: PollProbes;
   readonly #coordinator: GroupCoordinator;
   readonly #expireMember: CoordinatorOperations['expireMember'];
-  readonly #groups = new Map<string, Noted>();
+  readonly #groups = new Map<string, TrackedGroup>();
   /** The connections of evicted classic-protocol members, which get a new id when they rejoin. */
-  readonly #expelledClients = new WeakSet<object>();
+  readonly #evictedClients = new WeakSet<object>();
 
   constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
     this.#probes = new PollProbes(clock, coordinator, operations);
@@ -71,58 +71,62 @@ export class YieldingMembers {
   }
 
   /** Throws KafkaError when this broker does not coordinate the group. */
-  note({ groupId, memberIds, startingIds, areExpelled, topics, logs }: Yielding): void {
-    const yielding = this.of(groupId);
-    const { expelledIds = [], trustedIds = [], startingIds: earlierIds = [] } = this.#groups.get(groupId) ?? {};
-    this.#probes.forget(groupId);
+  track({ groupId, memberIds, startingIds, areExpelled: areEvicted, topics, logs }: StaleMembersInput): void {
+    const staleIds = this.staleIdsOf(groupId);
+    const { evictedIds = [], polledIds = [], startingIds: earlierIds = [] } = this.#groups.get(groupId) ?? {};
+    this.#probes.remove(groupId);
     this.#groups.set(groupId, {
-      memberIds: [...yielding, ...memberIds].slice(-MAX_NOTED_MEMBERS),
-      startingIds: [...earlierIds, ...startingIds].slice(-MAX_NOTED_MEMBERS),
-      trustedIds: trustedIds.filter((id) => !areExpelled || !memberIds.includes(id)),
-      expelledIds: [...expelledIds, ...(areExpelled ? memberIds : [])].slice(-MAX_NOTED_MEMBERS),
+      memberIds: [...staleIds, ...memberIds].slice(-MAX_TRACKED_MEMBERS),
+      startingIds: [...earlierIds, ...startingIds].slice(-MAX_TRACKED_MEMBERS),
+      polledIds: polledIds.filter((id) => !areEvicted || !memberIds.includes(id)),
+      evictedIds: [...evictedIds, ...(areEvicted ? memberIds : [])].slice(-MAX_TRACKED_MEMBERS),
       topics,
-      ends: new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end])),
+      endOffsets: new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end])),
     });
     this.#coordinator.beforeJoin = (join) => this.#beforeJoin(join);
   }
 
   /** The ids of the stale members, including expired ones. */
-  of(groupId: string): readonly string[] {
-    const noted = this.#groups.get(groupId);
-    if (noted === undefined) return [];
-    const present = this.#memberIds(groupId);
-    const hasWorked = this.#commits(groupId).some(([name, offset]) => offset > (noted.ends.get(name) ?? 0));
+  staleIdsOf(groupId: string): readonly string[] {
+    const tracked = this.#groups.get(groupId);
+    if (tracked === undefined) return [];
+    const currentIds = this.#memberIds(groupId);
+    const hasProgressed = this.#commits(groupId).some(([name, offset]) => offset > (tracked.endOffsets.get(name) ?? 0));
     // The commit is certainly theirs only if the group has no other members.
-    if (hasWorked && present.every((id) => noted.memberIds.includes(id))) {
-      this.trust({ groupId, memberIds: present });
-      noted.memberIds = noted.memberIds.filter((id) => !present.includes(id) || noted.expelledIds.includes(id));
+    if (hasProgressed && currentIds.every((id) => tracked.memberIds.includes(id))) {
+      this.markPolled({ groupId, memberIds: currentIds });
+      tracked.memberIds = tracked.memberIds.filter((id) => !currentIds.includes(id) || tracked.evictedIds.includes(id));
     }
-    return noted.memberIds;
+    return tracked.memberIds;
   }
 
   /** The ids of the members that were marked stale and are known to be polled. */
-  trustedIn(groupId: string): readonly string[] {
-    return this.#groups.get(groupId)?.trustedIds ?? [];
+  polledIn(groupId: string): readonly string[] {
+    return this.#groups.get(groupId)?.polledIds ?? [];
   }
 
-  trust({ groupId, memberIds }: SomeMembers): void {
-    const noted = this.#groups.get(groupId);
-    if (noted !== undefined)
-      noted.trustedIds = [...new Set([...noted.trustedIds, ...memberIds])].slice(-MAX_NOTED_MEMBERS);
+  markPolled({ groupId, memberIds }: GroupMemberIds): void {
+    const tracked = this.#groups.get(groupId);
+    if (tracked !== undefined)
+      tracked.polledIds = [...new Set([...tracked.polledIds, ...memberIds])].slice(-MAX_TRACKED_MEMBERS);
   }
 
   /** Throws KafkaError when this broker no longer coordinates the group. */
-  doubt({ groupId, memberIds: askedIds, armMs }: SomeMembers & { readonly armMs: number }): Doubt | undefined {
-    const yielding = this.of(groupId);
-    const { trustedIds = [], startingIds = [] } = this.#groups.get(groupId) ?? {};
-    const memberIds = askedIds.filter((id) => yielding.includes(id) && !trustedIds.includes(id));
+  findSuspects({
+    groupId,
+    memberIds: requestedIds,
+    armMs,
+  }: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined {
+    const staleIds = this.staleIdsOf(groupId);
+    const { polledIds = [], startingIds = [] } = this.#groups.get(groupId) ?? {};
+    const memberIds = requestedIds.filter((id) => staleIds.includes(id) && !polledIds.includes(id));
     if (memberIds.length === 0) return undefined;
-    const present = this.#memberIds(groupId);
+    const currentIds = this.#memberIds(groupId);
     // The caller may have seen the group just before another member has replaced them.
-    const sign = memberIds.every((id) => present.includes(id))
-      ? this.#probes.sign(groupId, memberIds, armMs)
+    const pollStatus = memberIds.every((id) => currentIds.includes(id))
+      ? this.#probes.status(groupId, memberIds, armMs)
       : 'unpolled';
-    return { memberIds, sign, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
+    return { memberIds, sign: pollStatus, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
   }
 
   #memberIds(groupId: string): string[] {
@@ -136,19 +140,19 @@ export class YieldingMembers {
     );
   }
 
-  #beforeJoin({ groupId, memberId, topics, classicClient }: Join): void {
-    const noted = this.#groups.get(groupId);
-    if (noted === undefined) return;
-    const [yielding, present] = [this.of(groupId), this.#memberIds(groupId)];
-    if (present.includes(memberId)) return;
-    if (classicClient !== undefined && noted.expelledIds.includes(classicClient.memberId ?? ''))
-      this.#expelledClients.add(classicClient);
-    if (!(classicClient === undefined ? yielding.includes(memberId) : this.#expelledClients.has(classicClient))) {
-      this.#probes.forget(groupId);
+  #beforeJoin({ groupId, memberId, topics, classicClient }: JoinInfo): void {
+    const tracked = this.#groups.get(groupId);
+    if (tracked === undefined) return;
+    const [staleIds, currentIds] = [this.staleIdsOf(groupId), this.#memberIds(groupId)];
+    if (currentIds.includes(memberId)) return;
+    if (classicClient !== undefined && tracked.evictedIds.includes(classicClient.memberId ?? ''))
+      this.#evictedClients.add(classicClient);
+    if (!(classicClient === undefined ? staleIds.includes(memberId) : this.#evictedClients.has(classicClient))) {
+      this.#probes.remove(groupId);
       // Evict stale members before the join is processed, because their protocols could get it rejected.
-      const displaced = present.filter((id) => yielding.includes(id));
-      const doubted = displaced.filter((id) => !noted.trustedIds.includes(id) && !noted.startingIds.includes(id));
-      noted.expelledIds = [...noted.expelledIds, ...doubted].slice(-MAX_NOTED_MEMBERS);
+      const displaced = currentIds.filter((id) => staleIds.includes(id));
+      const suspectIds = displaced.filter((id) => !tracked.polledIds.includes(id) && !tracked.startingIds.includes(id));
+      tracked.evictedIds = [...tracked.evictedIds, ...suspectIds].slice(-MAX_TRACKED_MEMBERS);
       for (const other of displaced) this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
       return;
     }
@@ -156,17 +160,17 @@ export class YieldingMembers {
     // other members cover its topics.
     const group = this.#coordinator.runtime.stateFor(groupId).groups.get(groupId);
     if (
-      present.some((id) => !yielding.includes(id)) &&
-      (topics ?? noted.topics).every((topic) => group?.isSubscribedTo(topic))
+      currentIds.some((id) => !staleIds.includes(id)) &&
+      (topics ?? tracked.topics).every((topic) => group?.isSubscribedTo(topic))
     )
       throw new KafkaError(
         'COORDINATOR_LOAD_IN_PROGRESS',
         'this member is left over from an earlier test, so it waits for the other members',
       );
     for (const [name, offset] of this.#commits(groupId))
-      noted.ends.set(name, Math.max(offset, noted.ends.get(name) ?? 0));
-    if (memberId === '' || yielding.includes(memberId)) return;
-    noted.memberIds = [...yielding, memberId].slice(-MAX_NOTED_MEMBERS);
-    noted.expelledIds = [...noted.expelledIds, memberId].slice(-MAX_NOTED_MEMBERS);
+      tracked.endOffsets.set(name, Math.max(offset, tracked.endOffsets.get(name) ?? 0));
+    if (memberId === '' || staleIds.includes(memberId)) return;
+    tracked.memberIds = [...staleIds, memberId].slice(-MAX_TRACKED_MEMBERS);
+    tracked.evictedIds = [...tracked.evictedIds, memberId].slice(-MAX_TRACKED_MEMBERS);
   }
 }

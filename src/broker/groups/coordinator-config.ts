@@ -32,10 +32,10 @@ export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Lenienc
       return config.number('message.max.bytes');
     },
     splitsLargeCommits: leniencies.has('large-commit'),
-    hurriesShareAssignments: leniencies.has('share-assignment'),
+    expeditesShareAssignments: leniencies.has('share-assignment'),
     // Kafka has no property for the delay between regex resolutions. It is skipped when the other timings are those of
     // a test broker.
-    hurriesPatterns:
+    resolvesRegexesEagerly:
       leniencies.has('quick-groups') &&
       config.number('group.consumer.heartbeat.interval.ms') <= QUICK_HEARTBEAT_MS &&
       config.number('group.consumer.assignment.interval.ms') === 0,

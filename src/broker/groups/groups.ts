@@ -9,7 +9,7 @@ import type { NodeContext } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import { groupCoordinatorConfig } from './coordinator-config.ts';
 
-export interface GroupsParts {
+export interface GroupsDependencies {
   readonly coordinators: CoordinatorHost;
   readonly persister: Persister;
   readonly endOffsets: EndOffsets;
@@ -22,7 +22,7 @@ export class Groups {
 
   constructor(
     { clock, random, loggers, config, loader, leniencies }: NodeContext,
-    { coordinators, persister, endOffsets }: GroupsParts,
+    { coordinators, persister, endOffsets }: GroupsDependencies,
   ) {
     this.#metadata = new ImageView(loader);
     this.coordinator = new GroupCoordinator({
@@ -45,7 +45,7 @@ export class Groups {
 
   /** Reports changed topics to the groups. The committed offsets of deleted topics are deleted, too. */
   metadataChanged(changes: MetadataChanges): void {
-    this.#metadata.changed(changes);
+    this.#metadata.onChanges(changes);
     if (changes.deletedTopics.size === 0) return;
     this.coordinator.onTopicsDeleted([...changes.deletedTopics.values()].map(({ id, name }) => ({ id, name })));
   }
@@ -73,7 +73,7 @@ class ImageView implements GroupMetadataView {
     return this.#loader.lastAppliedOffset;
   }
 
-  changed({ createdTopics, deletedTopics, partitions }: MetadataChanges): void {
+  onChanges({ createdTopics, deletedTopics, partitions }: MetadataChanges): void {
     if (createdTopics.size > 0) this.#newTopicsVersion = this.version;
     if (createdTopics.size + deletedTopics.size + partitions.size > 0) this.topicChanges++;
   }

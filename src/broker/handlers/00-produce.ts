@@ -27,7 +27,7 @@ import * as recordBatch from '../../records/record-batch.ts';
 import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply } from '../requests/handler.ts';
-import { type Access, checked } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
@@ -35,24 +35,24 @@ import { currentLeaderOf, LeaderHints } from './current-leader.ts';
 
 type TopicData = ProduceRequest['topicData'][number];
 type PartitionData = TopicData['partitionData'][number];
-type PartitionAnswer = NonNullable<
+type PartitionResponse = NonNullable<
   NonNullable<NonNullable<ProduceResponseInput['responses']>[number]['partitionResponses']>
 >[number];
 
 /** A partition whose replicas have not confirmed `requiredOffset` yet. */
-interface Pending {
+interface PendingAck {
   readonly partition: Partition;
   readonly requiredOffset: number;
-  readonly answer: MutableAnswer;
+  readonly response: MutableResponse;
 }
 
 /** A transactional batch. Its response is filled in after the verification. */
 interface UnverifiedBatch extends WriteToVerify {
   batch: Buffer;
-  readonly answer: MutableAnswer;
+  readonly response: MutableResponse;
 }
 
-type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] } & {
+type MutableResponse = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] } & {
   /** The cause of an error, for rejection tracking. Kafka's response does not carry it. */
   reason?: string | null;
 };
@@ -61,7 +61,7 @@ type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K
  * The first write to a log takes over a millisecond, because it creates and syncs files. Any beyond this number are
  * deferred to a later event loop iteration.
  */
-const MAX_FIRST_WRITES_PER_TURN = 64;
+const MAX_FIRST_WRITES_PER_TICK = 64;
 const FIRST_VERSION_WITH_LEADER = 10;
 const FIRST_VERSION_WITH_ABORTABLE = 11;
 const FIRST_VERSION_WITH_IMPLICIT_ADD = 12;
@@ -90,7 +90,7 @@ export const produce = defineHandler({
   versions: { min: 3, max: 13 },
   advertisedVersions: { min: 0, max: 13 },
   listeners: ['broker'],
-  needs: [checked('WRITE', 'TOPIC'), checked('WRITE', 'TRANSACTIONAL_ID')],
+  permissions: [checkedByHandler('WRITE', 'TOPIC'), checkedByHandler('WRITE', 'TRANSACTIONAL_ID')],
   handle(services, request, context, reply) {
     new ProduceCall(services, request, context, reply).run();
   },
@@ -99,14 +99,14 @@ export const produce = defineHandler({
       name,
       topicId,
       partitionResponses: partitionData.map(({ index }) => ({
-        ...failedAnswer(index, error.code),
+        ...partitionResponse(index, error.code),
         errorMessage: error.message,
       })),
     })),
   }),
 });
 
-function failedAnswer(index: number, errorCode: number): MutableAnswer {
+function partitionResponse(index: number, errorCode: number): MutableResponse {
   return { index, errorCode, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
 }
 
@@ -152,14 +152,14 @@ class ProduceCall {
   readonly #request: ProduceRequest;
   readonly #context: RequestContext;
   readonly #reply: Reply<typeof produceResponse.fields>;
-  readonly #answers: { name: string; topicId: string; partitionResponses: MutableAnswer[] }[] = [];
-  readonly #pending: Pending[] = [];
+  readonly #responses: { name: string; topicId: string; partitionResponses: MutableResponse[] }[] = [];
+  readonly #pending: PendingAck[] = [];
   readonly #leaders = new LeaderHints();
   /** The partitions so far, unless there is only one. Each may have one batch: 50,000 would block other requests. */
   readonly #seenPartitions: PartitionSet | undefined;
   #unverified: UnverifiedBatch[] | undefined;
   #firstWriteCount = 0;
-  #postponed: (() => void)[] | undefined;
+  #deferred: (() => void)[] | undefined;
   #hasError = false;
 
   constructor(
@@ -180,8 +180,8 @@ class ProduceCall {
   run(): void {
     const producer = transactionProducerOf(this.#request, this.#context.access);
     for (const topic of this.#request.topicData) this.#appendTopic(topic);
-    if (this.#postponed !== undefined || (this.#hasError && this.#pending.length > 0)) copyRecords(this.#request);
-    if (producer === undefined || this.#unverified === undefined) this.#appended();
+    if (this.#deferred !== undefined || (this.#hasError && this.#pending.length > 0)) copyRecords(this.#request);
+    if (producer === undefined || this.#unverified === undefined) this.#afterAppend();
     else this.#verifyAndAppend(producer, this.#unverified);
   }
 
@@ -192,7 +192,7 @@ class ProduceCall {
       producerId,
       producerEpoch,
       addsPartitions: apiVersion >= FIRST_VERSION_WITH_IMPLICIT_ADD,
-      knowsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
+      supportsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
       sizeBytes: requestSizeBytes,
     };
     this.#context.connection.transactionalId = sender.transactionalId;
@@ -200,36 +200,36 @@ class ProduceCall {
     this.#services.transactions.verifier.verify(sender, writes, () => {
       isWaiting = false;
       for (const write of writes) {
-        if (write.errorCode !== 0) this.#refuseUnverified(write, sender.addsPartitions);
-        else this.#writeSoon(write.partition, write.batch, write.answer, { verificationGuard: write.guard });
+        if (write.errorCode !== 0) this.#rejectUnverified(write, sender.addsPartitions);
+        else this.#writeOrDefer(write.partition, write.batch, write.response, { verificationGuard: write.guard });
       }
-      this.#appended();
+      this.#afterAppend();
     });
     if (isWaiting) for (const write of writes) write.batch = Buffer.from(write.batch);
   }
 
-  #refuseUnverified({ partition, answer, errorCode: code }: UnverifiedBatch, addsPartitions: boolean): void {
+  #rejectUnverified({ partition, response, errorCode: code }: UnverifiedBatch, addsPartitions: boolean): void {
     const name = errorNameOf(code);
     const isTemporary =
       TEMPORARY_VERIFICATION_ERRORS.has(code) || (name === 'CONCURRENT_TRANSACTIONS' && !addsPartitions);
-    this.#setError(answer, partition, isTemporary ? 'NOT_ENOUGH_REPLICAS' : name);
-    if (name === 'INVALID_TXN_STATE') answer.errorMessage = 'Partition was not added to the transaction';
+    this.#setError(response, partition, isTemporary ? 'NOT_ENOUGH_REPLICAS' : name);
+    if (name === 'INVALID_TXN_STATE') response.errorMessage = 'Partition was not added to the transaction';
     else if (isTemporary) {
-      answer.errorMessage = `Unable to verify the partition has been added to the transaction. Underlying error: ${name}`;
+      response.errorMessage = `Unable to verify the partition has been added to the transaction. Underlying error: ${name}`;
     }
   }
 
-  #appended(): void {
-    const postponed = this.#postponed;
-    if (postponed?.length) this.#services.clock.schedule(0, () => this.#writePostponed(postponed));
+  #afterAppend(): void {
+    const deferred = this.#deferred;
+    if (deferred?.length) this.#services.clock.schedule(0, () => this.#writeDeferred(deferred));
     else if (this.#pending.length === 0) this.#finish();
     else this.#awaitReplicas();
   }
 
-  #writePostponed(writes: (() => void)[]): void {
+  #writeDeferred(writes: (() => void)[]): void {
     try {
-      for (const write of writes.splice(0, MAX_FIRST_WRITES_PER_TURN)) write();
-      this.#appended();
+      for (const write of writes.splice(0, MAX_FIRST_WRITES_PER_TICK)) write();
+      this.#afterAppend();
     } catch (error) {
       this.#reply.fail(error);
     }
@@ -239,20 +239,20 @@ class ProduceCall {
     const usesId = this.#context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS && topic.topicId !== ZERO_UUID;
     const name = usesId ? this.#services.image.topicById(topic.topicId)?.name : topic.name;
     const partitionResponses = topic.partitionData.map((data) => this.#appendPartition(name, data));
-    this.#answers.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
+    this.#responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
   }
 
-  #appendPartition(topic: string | undefined, data: PartitionData): MutableAnswer {
+  #appendPartition(topic: string | undefined, data: PartitionData): MutableResponse {
     try {
       if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID');
       this.#context.access.require('WRITE', 'TOPIC', topic);
       return this.#append(topic, data);
     } catch (error) {
-      return this.#failed(topic ?? '', data.index, error);
+      return this.#errorResponse(topic ?? '', data.index, error);
     }
   }
 
-  #append(topic: string, data: PartitionData): MutableAnswer {
+  #append(topic: string, data: PartitionData): MutableResponse {
     const { replicaManager } = this.#services;
     const { acks } = this.#request;
     if (!replicaManager.exists(topic, data.index)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
@@ -264,85 +264,90 @@ class ProduceCall {
       throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     }
     const partition = replicaManager.getOrThrow(topic, data.index);
-    const answer = failedAnswer(data.index, ErrorCode.NONE);
+    const response = partitionResponse(data.index, ErrorCode.NONE);
     if (isInTransaction(batch)) {
       const firstSequence = recordBatch.baseSequence(batch, 0);
       this.#unverified ??= [];
-      this.#unverified.push({ partition, firstSequence, guard: undefined, errorCode: 0, batch, answer });
-    } else this.#writeSoon(partition, batch, answer, {});
-    return answer;
+      this.#unverified.push({ partition, firstSequence, guard: undefined, errorCode: 0, batch, response });
+    } else this.#writeOrDefer(partition, batch, response, {});
+    return response;
   }
 
-  #writeSoon(partition: Partition, batch: Buffer, answer: MutableAnswer, options: AppendOptions): void {
-    if (partition.log.logEndOffset > 0 || ++this.#firstWriteCount <= MAX_FIRST_WRITES_PER_TURN) {
-      this.#write(partition, batch, answer, options);
+  #writeOrDefer(partition: Partition, batch: Buffer, response: MutableResponse, options: AppendOptions): void {
+    if (partition.log.logEndOffset > 0 || ++this.#firstWriteCount <= MAX_FIRST_WRITES_PER_TICK) {
+      this.#write(partition, batch, response, options);
       return;
     }
-    this.#postponed ??= [];
-    this.#postponed.push(this.#write.bind(this, partition, Buffer.from(batch), answer, options));
+    this.#deferred ??= [];
+    this.#deferred.push(this.#write.bind(this, partition, Buffer.from(batch), response, options));
   }
 
   /** Appends a batch and fills in its response. */
-  #write(partition: Partition, batch: Buffer, answer: MutableAnswer, options: AppendOptions): void {
+  #write(partition: Partition, batch: Buffer, response: MutableResponse, options: AppendOptions): void {
     const { acks } = this.#request;
     let result: AppendResult;
     try {
       result = partition.append([batch], acks, options);
     } catch (error) {
-      Object.assign(answer, this.#failed(partition.topic, partition.partition, error));
-      if (ERRORS_WITHOUT_LOG_START.has(answer.errorCode ?? 0)) return;
-      answer.logStartOffset = partition.log.logStartOffset;
+      Object.assign(response, this.#errorResponse(partition.topic, partition.partition, error));
+      if (ERRORS_WITHOUT_LOG_START.has(response.errorCode ?? 0)) return;
+      response.logStartOffset = partition.log.logStartOffset;
       partition.traffic.failedAppends++;
       return;
     }
     if (!result.isDuplicate) {
-      this.#services.replicaManager.writers.note(partition, result.baseOffset, result.lastOffset + 1, this.#context);
+      this.#services.replicaManager.producerHistory.record(
+        partition,
+        result.baseOffset,
+        result.lastOffset + 1,
+        this.#context,
+      );
     }
-    answer.baseOffset = result.baseOffset;
-    answer.logAppendTimeMs = result.logAppendTimeMs;
-    answer.logStartOffset = result.logStartOffset;
-    if (acks === -1) this.#checkReplicas(partition, result.lastOffset + 1, answer);
+    response.baseOffset = result.baseOffset;
+    response.logAppendTimeMs = result.logAppendTimeMs;
+    response.logStartOffset = result.logStartOffset;
+    if (acks === -1) this.#checkReplicas(partition, result.lastOffset + 1, response);
   }
 
-  #checkReplicas(partition: Partition, requiredOffset: number, answer: MutableAnswer): void {
+  #checkReplicas(partition: Partition, requiredOffset: number, response: MutableResponse): void {
     const outcome = partition.acknowledgement(requiredOffset);
     if (outcome === 'NONE') return;
-    if (outcome === undefined) this.#pending.push({ partition, requiredOffset, answer });
-    else this.#setError(answer, partition, outcome);
+    if (outcome === undefined) this.#pending.push({ partition, requiredOffset, response });
+    else this.#setError(response, partition, outcome);
   }
 
-  #setError(answer: MutableAnswer, partition: Partition, name: Parameters<typeof errorCode>[0]): void {
+  #setError(response: MutableResponse, partition: Partition, name: Parameters<typeof errorCode>[0]): void {
     this.#hasError = true;
-    answer.errorCode = errorCode(name);
-    if (name === 'NOT_LEADER_OR_FOLLOWER') this.#addLeader(answer, partition.topic, partition.partition);
+    response.errorCode = errorCode(name);
+    if (name === 'NOT_LEADER_OR_FOLLOWER') this.#addLeader(response, partition.topic, partition.partition);
   }
 
-  #addLeader(answer: MutableAnswer, topic: string, partition: number): void {
+  #addLeader(response: MutableResponse, topic: string, partition: number): void {
     if (this.#context.apiVersion < FIRST_VERSION_WITH_LEADER) return;
     const leader = currentLeaderOf(this.#services, this.#context, topic, partition);
-    answer.currentLeader = { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch };
+    response.currentLeader = { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch };
     this.#leaders.add(leader);
   }
 
-  #failed(topic: string, index: number, error: unknown): MutableAnswer {
+  #errorResponse(topic: string, index: number, error: unknown): MutableResponse {
     this.#hasError = true;
     const code = errorCodeOf(error);
-    const answer = failedAnswer(index, code);
-    if (error instanceof KafkaError) answer.reason = error.detail;
-    if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addLeader(answer, topic, index);
+    const response = partitionResponse(index, code);
+    if (error instanceof KafkaError) response.reason = error.detail;
+    if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addLeader(response, topic, index);
     if (!(error instanceof KafkaError)) this.#services.logger.error(`appending to ${topic}-${index} failed`, error);
     else if (code === ErrorCode.KAFKA_STORAGE_ERROR) {
       this.#services.replicaManager.diskErrors.report(`records for ${topic}-${index} were rejected`, error);
     }
     if (error instanceof RecordValidationError) {
-      answer.recordErrors = error.recordErrors.map(({ batchIndex, message }) => ({
+      response.recordErrors = error.recordErrors.map(({ batchIndex, message }) => ({
         batchIndex,
         batchIndexErrorMessage: message,
       }));
-      answer.errorMessage = error.message;
-      answer.reason = error.recordErrors[0]?.message ?? error.message;
+      response.errorMessage = error.message;
+      response.reason = error.recordErrors[0]?.message ?? error.message;
     }
-    return answer;
+    return response;
   }
 
   #awaitReplicas(): void {
@@ -353,9 +358,9 @@ class ProduceCall {
         isReady: () =>
           pending.every(({ partition, requiredOffset }) => partition.acknowledgement(requiredOffset) !== undefined),
         complete: () => {
-          for (const { partition, requiredOffset, answer } of pending) {
+          for (const { partition, requiredOffset, response } of pending) {
             const outcome = partition.acknowledgement(requiredOffset) ?? 'REQUEST_TIMED_OUT';
-            if (outcome !== 'NONE') this.#setError(answer, partition, outcome);
+            if (outcome !== 'NONE') this.#setError(response, partition, outcome);
           }
           this.#finish();
         },
@@ -368,11 +373,11 @@ class ProduceCall {
 
   #finish(): void {
     if (this.#request.acks !== 0) {
-      this.#reply({ responses: this.#answers, nodeEndpoints: this.#leaders.endpoints });
+      this.#reply({ responses: this.#responses, nodeEndpoints: this.#leaders.endpoints });
     } else if (this.#hasError) {
-      this.#reply.disconnect('a Produce request with acks=0 failed', { responses: this.#answers });
+      this.#reply.disconnect('a Produce request with acks=0 failed', { responses: this.#responses });
     } else {
-      this.#reply.nothing();
+      this.#reply.noResponse();
     }
   }
 }

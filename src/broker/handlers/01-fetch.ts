@@ -7,7 +7,7 @@
 
 import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { FetchCall } from './fetch-call.ts';
 import { raftContext } from './raft-context.ts';
 
@@ -18,7 +18,7 @@ export const fetch = defineHandler({
   response: fetchResponse,
   versions: { min: 4, max: 18 },
   listeners: ['broker', 'controller'],
-  needs: [checked('READ', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  permissions: [checkedByHandler('READ', 'TOPIC'), checkedByHandler('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, context, reply) {
     if (context.listener.type === 'controller') {
       context.access.require('CLUSTER_ACTION', 'CLUSTER');

@@ -17,7 +17,7 @@ import {
 } from '../../protocol/messages/02-list-offsets.ts';
 import type { FetchIsolation } from '../partitions/partition.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
@@ -43,10 +43,12 @@ export const listOffsets = defineHandler({
   response: listOffsetsResponse,
   versions: { min: 1, max: 11 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const duplicates = duplicatePartitions(request);
-    const [allowed, refused] = split(request.topics, ({ name }) => context.access.may('DESCRIBE', 'TOPIC', name));
+    const [allowed, denied] = partitionBy(request.topics, ({ name }) =>
+      context.access.authorize('DESCRIBE', 'TOPIC', name),
+    );
     const found = allowed.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((requested) => {
@@ -59,7 +61,7 @@ export const listOffsets = defineHandler({
         }
       }),
     }));
-    reply({ topics: [...found, ...failedTopics(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
+    reply({ topics: [...found, ...failedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
   },
   errorResponse: (error, request) => ({ topics: failedTopics(request.topics, error.code) }),
 });
@@ -110,7 +112,7 @@ function findOffset(
   const found = partition.offsetForTimestamp(timestamp, isolation, currentLeaderEpoch, mustLead);
   if (found === undefined) return { partitionIndex };
   if (timestamp === LATEST_TIMESTAMP && classifyClient(context.clientId) !== 'internal')
-    partition.deliveries.toldEnd(context.clientId, found.offset);
+    partition.deliveries.recordEndOffsetLookup(context.clientId, found.offset);
   return {
     partitionIndex,
     timestamp: found.timestamp,

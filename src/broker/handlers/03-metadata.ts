@@ -23,14 +23,14 @@ import {
   metadataResponse,
 } from '../../protocol/messages/03-metadata.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, OPERATIONS_NOT_ASKED, split } from '../requests/needs.ts';
+import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler, partitionBy } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteProblems } from './metadata-problems.ts';
+import { recordAddressProblems } from './metadata-problems.ts';
 import { isValidTopicName } from './topic-names.ts';
 
-type TopicAnswer = NonNullable<MetadataResponseInput['topics']>[number];
-type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
+type TopicResponse = NonNullable<MetadataResponseInput['topics']>[number];
+type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
 /** The number of partitions that a response lists in about one millisecond. */
 const PARTITIONS_PER_MS = 500;
@@ -46,11 +46,11 @@ export const metadata = defineHandler({
   response: metadataResponse,
   versions: { min: 0, max: 13 },
   listeners: ['broker'],
-  needs: [
-    checked('DESCRIBE', 'TOPIC'),
-    checked('CREATE', 'TOPIC'),
-    checked('CREATE', 'CLUSTER'),
-    checked('DESCRIBE', 'CLUSTER'),
+  permissions: [
+    checkedByHandler('DESCRIBE', 'TOPIC'),
+    checkedByHandler('CREATE', 'TOPIC'),
+    checkedByHandler('CREATE', 'CLUSTER'),
+    checkedByHandler('DESCRIBE', 'CLUSTER'),
   ],
   expectedMs({ image }, request, { apiVersion }) {
     const requested = requestedTopics(request, apiVersion);
@@ -64,28 +64,28 @@ export const metadata = defineHandler({
   handle(services, request, context, reply) {
     validate(request, context.apiVersion);
     const call = new MetadataCall(services, request, context);
-    const answer = (): void => {
+    const respond = (): void => {
       const response = call.response();
-      noteProblems(services, context, response);
+      recordAddressProblems(services, context, response);
       if (!request.allowAutoTopicCreation && request.topics !== null)
-        services.monitoring.missedSubscriptions.note(context.connection, context.clientId, response, services.clock);
+        services.monitoring.missedSubscriptions.record(context.connection, context.clientId, response, services.clock);
       reply(response);
     };
-    const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;
+    const isWithinQuota = () => context.meter?.tryRecordMutation(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
     const { autoTopics, image, leniencies } = services;
-    const { leniencyNotes } = services.monitoring;
+    const { leniencyTracker } = services.monitoring;
     if (toCreate.length === 0) {
-      leniencyNotes.askedFor(request.topics ?? []);
-      answer();
+      leniencyTracker.onTopicsRequested(request.topics ?? []);
+      respond();
     } else if (leniencies.has('new-topic')) {
       autoTopics.create(toCreate, context.link, () => {
         const created = toCreate.filter((name) => image.topic(name) !== undefined);
-        leniencyNotes.createdTopics(context, created);
-        answer();
+        leniencyTracker.onTopicsCreated(context, created);
+        respond();
       });
     } else {
-      answer();
+      respond();
       autoTopics.createMissing(toCreate);
     }
   },
@@ -140,8 +140,8 @@ class MetadataCall {
     const missing = [...names].filter(
       (name) => image.topic(name) === undefined && access.has('DESCRIBE', 'TOPIC', name),
     );
-    const [allowed, refused] = split(missing, (name) => access.mayCreate(name));
-    if (refused.length > 0) this.#uncreatable = new Set(refused);
+    const [allowed, denied] = partitionBy(missing, (name) => access.authorizeCreate(name));
+    if (denied.length > 0) this.#uncreatable = new Set(denied);
     return allowed.filter(isValidTopicName);
   }
 
@@ -155,11 +155,11 @@ class MetadataCall {
       topics: this.#topics(),
       clusterAuthorizedOperations: this.#request.includeClusterAuthorizedOperations
         ? this.#context.access.operationsOnCluster()
-        : OPERATIONS_NOT_ASKED,
+        : AUTHORIZED_OPERATIONS_OMITTED,
     };
   }
 
-  #topics(): TopicAnswer[] {
+  #topics(): TopicResponse[] {
     const { image } = this.#services;
     const requested = requestedTopics(this.#request, this.#context.apiVersion);
     if (requested === null) {
@@ -171,32 +171,32 @@ class MetadataCall {
     return this.#byNames(new Set(requested.map(({ name }) => name ?? '')));
   }
 
-  #byIds(ids: ReadonlySet<string>): TopicAnswer[] {
+  #byIds(ids: ReadonlySet<string>): TopicResponse[] {
     return [...ids].map((topicId) => {
       const topic = this.#services.image.topicById(topicId);
-      if (topic !== undefined && this.#context.access.may('DESCRIBE', 'TOPIC', topic.name))
+      if (topic !== undefined && this.#context.access.authorize('DESCRIBE', 'TOPIC', topic.name))
         return this.#describeTopic(topic);
       const errorCode = topic === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       return { errorCode, name: null, topicId };
     });
   }
 
-  #byNames(names: ReadonlySet<string>): TopicAnswer[] {
-    const answers: TopicAnswer[] = [];
-    const missing: TopicAnswer[] = [];
-    const refused: TopicAnswer[] = [];
+  #byNames(names: ReadonlySet<string>): TopicResponse[] {
+    const described: TopicResponse[] = [];
+    const missing: TopicResponse[] = [];
+    const denied: TopicResponse[] = [];
     const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     for (const name of names) {
       const topic = this.#services.image.topic(name);
-      if (!this.#context.access.may('DESCRIBE', 'TOPIC', name)) refused.push({ errorCode, name });
+      if (!this.#context.access.authorize('DESCRIBE', 'TOPIC', name)) denied.push({ errorCode, name });
       else if (this.#uncreatable.has(name)) missing.push({ errorCode, name, isInternal: INTERNAL_TOPICS.has(name) });
       else if (topic === undefined || topic.partitions.length === 0) missing.push(this.#missingTopic(name));
-      else answers.push(this.#describeTopic(topic));
+      else described.push(this.#describeTopic(topic));
     }
-    return answers.concat(missing, refused);
+    return described.concat(missing, denied);
   }
 
-  #missingTopic(name: string): TopicAnswer {
+  #missingTopic(name: string): TopicResponse {
     // Clients keep retrying an unknown topic, but fail fast on an invalid one.
     const isUnstorable = this.#request.allowAutoTopicCreation && this.#services.autoTopics.isUnstorable(name);
     return {
@@ -211,11 +211,11 @@ class MetadataCall {
   }
 
   #operationsOn(topic: string): number {
-    const isAsked = this.#request.includeTopicAuthorizedOperations;
-    return isAsked ? this.#context.access.operationsOn('TOPIC', topic) : OPERATIONS_NOT_ASKED;
+    const isRequested = this.#request.includeTopicAuthorizedOperations;
+    return isRequested ? this.#context.access.operationsOn('TOPIC', topic) : AUTHORIZED_OPERATIONS_OMITTED;
   }
 
-  #describeTopic(topic: TopicImage): TopicAnswer {
+  #describeTopic(topic: TopicImage): TopicResponse {
     return {
       name: topic.name,
       topicId: topic.id,
@@ -225,7 +225,7 @@ class MetadataCall {
     };
   }
 
-  #partition(index: number, partition: PartitionRegistration): PartitionAnswer {
+  #partition(index: number, partition: PartitionRegistration): PartitionResponse {
     const { cluster } = this.#services;
     const context = this.#context;
     const showsAliveOnly = context.apiVersion < FIRST_VERSION_WITH_OFFLINE_REPLICAS;

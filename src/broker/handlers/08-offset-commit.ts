@@ -8,21 +8,21 @@
 
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/needs.ts';
 
 export const offsetCommit = defineHandler({
   request: offsetCommitRequest,
   response: offsetCommitResponse,
   versions: { min: 2, max: 10 },
   listeners: ['broker'],
-  needs: [onGroup('READ'), checked('READ', 'TOPIC')],
+  permissions: [onGroup('READ'), checkedByHandler('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     if (request.generationIdOrMemberEpoch < 0) {
       context.connection.committedGroupId = request.groupId;
-      services.groups.events.accounts.committedWithoutJoining(request.groupId, context.connection);
+      services.groups.events.histories.recordStandaloneCommitter(request.groupId, context.connection);
     }
     services.groups.commitOffsets(request, context, reply, () =>
-      services.monitoring.leniencyNotes.committedInParts(context, request.groupId),
+      services.monitoring.leniencyTracker.onCommitSplit(context, request.groupId),
     );
   },
   errorResponse: (error, request) => ({

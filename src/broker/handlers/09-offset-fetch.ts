@@ -7,14 +7,14 @@
 
 import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 
 export const offsetFetch = defineHandler({
   request: offsetFetchRequest,
   response: offsetFetchResponse,
   versions: { min: 1, max: 10 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.fetchOffsets(request, context, reply),
   errorResponse(error, request) {
     const errorCode = error.code;

@@ -20,10 +20,10 @@ import {
   findCoordinatorResponse,
 } from '../../protocol/messages/10-find-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteAddress } from './metadata-problems.ts';
+import { checkAdvertisedAddress } from './metadata-problems.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
@@ -43,19 +43,22 @@ export const findCoordinator = defineHandler({
   response: findCoordinatorResponse,
   versions: { min: 0, max: 6 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  permissions: [
+    checkedByHandler('DESCRIBE', 'GROUP'),
+    checkedByHandler('DESCRIBE', 'TRANSACTIONAL_ID'),
+    checkedByHandler('CLUSTER_ACTION', 'CLUSTER'),
+  ],
   handle(services, request, context, reply) {
     const respond = (): void => reply(responseTo(services, request, context));
     const topic = TOPIC_BY_KEY_TYPE[request.keyType];
     const keys = context.apiVersion >= FIRST_VERSION_WITH_SEVERAL_KEYS ? request.coordinatorKeys : [request.key];
     // A client without any permission must not create the coordinator's topic.
-    if (topic === undefined || keys.every((key) => refusalOf(topic, key, context) !== undefined)) {
+    if (topic === undefined || keys.every((key) => keyErrorOf(topic, key, context) !== undefined)) {
       respond();
       return;
     }
     // Until the log is open, this broker would respond to the client's next request with NOT_COORDINATOR.
-    const respondAfterLogs = (): void =>
-      services.replicaManager.afterLogsOf(topic, LOGS_WAIT_MS, context.link, respond);
+    const respondAfterLogs = (): void => services.replicaManager.awaitLogs(topic, LOGS_WAIT_MS, context.link, respond);
     if (services.image.topic(topic) !== undefined) respondAfterLogs();
     else if (services.leniencies.has('new-coordinator'))
       services.autoTopics.create([topic], context.link, respondAfterLogs);
@@ -96,24 +99,24 @@ function coordinatorOf(
   if (topic === undefined) {
     throw new KafkaError('INVALID_REQUEST', `Unknown coordinator type received: ${request.keyType}`);
   }
-  const refusal = refusalOf(topic, key, context);
-  if (refusal !== undefined) return noCoordinator(refusal);
+  const keyError = keyErrorOf(topic, key, context);
+  if (keyError !== undefined) return noCoordinator(keyError);
   const partition = coordinatorPartition(key, services.kraft.coordinatorPartitions.countOf(topic) ?? 1);
   const leader = services.image.topic(topic)?.partitions[partition]?.leader ?? -1;
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const isOneKey = request.coordinatorKeys.length <= 1;
   if (leader === services.nodeId && isOneKey && !isOttlaClient(context.clientId))
-    noteAddress(services, context, node, false);
+    checkAdvertisedAddress(services, context, node, false);
   return { errorCode: ErrorCode.NONE, nodeId: node.nodeId, host: node.host, port: node.port };
 }
 
-function refusalOf(topic: string, key: string, { access, apiVersion }: RequestContext): number | undefined {
+function keyErrorOf(topic: string, key: string, { access, apiVersion }: RequestContext): number | undefined {
   if (topic === OFFSETS_TOPIC) {
-    return access.may('DESCRIBE', 'GROUP', key) ? undefined : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+    return access.authorize('DESCRIBE', 'GROUP', key) ? undefined : ErrorCode.GROUP_AUTHORIZATION_FAILED;
   }
   if (topic === TRANSACTIONS_TOPIC) {
-    return access.may('DESCRIBE', 'TRANSACTIONAL_ID', key)
+    return access.authorize('DESCRIBE', 'TRANSACTIONAL_ID', key)
       ? undefined
       : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   }

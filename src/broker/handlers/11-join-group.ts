@@ -7,7 +7,7 @@
 
 import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/needs.ts';
 
 const FIRST_VERSION_WITH_NULLABLE_PROTOCOL_NAME = 7;
 
@@ -18,18 +18,18 @@ export const joinGroup = defineHandler({
   listeners: ['broker'],
   // The join of a classic member can refresh the regex subscriptions of a consumer group, which match only authorized
   // topics.
-  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId } = request;
-    const { accounts } = services.groups.events;
+    const { histories } = services.groups.events;
     context.connection.groupId = groupId;
     services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
     services.groups.joinGroup(request, context, (response) => {
       if (response.memberId) context.connection.memberId = response.memberId;
-      accounts.heard(groupId, response.memberId ?? '', context.connection, false);
+      histories.recordHeartbeat(groupId, response.memberId ?? '', context.connection, false);
       reply(response);
     });
-    accounts.rejoins(groupId, request.memberId, context.connection);
+    histories.recordJoinRequest(groupId, request.memberId, context.connection);
   },
   errorResponse: (error, _request, { apiVersion }) => ({
     errorCode: error.code,

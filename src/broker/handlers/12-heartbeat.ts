@@ -13,13 +13,18 @@ export const heartbeat = defineHandler({
   response: heartbeatResponse,
   versions: { min: 0, max: 4 },
   listeners: ['broker'],
-  needs: [onGroup('READ')],
+  permissions: [onGroup('READ')],
   handle(services, request, context, reply) {
     const { groupId } = request;
     context.connection.groupId = groupId;
     services.groups.beforeHeartbeat?.(request);
     services.groups.heartbeat(request, context, (response) => {
-      services.groups.events.accounts.heard(groupId, request.memberId, context.connection, !response.errorCode);
+      services.groups.events.histories.recordHeartbeat(
+        groupId,
+        request.memberId,
+        context.connection,
+        !response.errorCode,
+      );
       reply(response);
     });
   },

@@ -14,7 +14,7 @@ export const leaveGroup = defineHandler({
   response: leaveGroupResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [onGroup('READ')],
+  permissions: [onGroup('READ')],
   handle: (services, request, context, reply) => services.groups.leaveGroup(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -7,14 +7,14 @@
 
 import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 
 export const syncGroup = defineHandler({
   request: syncGroupRequest,
   response: syncGroupResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [checked('READ', 'GROUP')],
+  permissions: [checkedByHandler('READ', 'GROUP')],
   handle: (services, request, context, reply) => services.groups.syncGroup(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

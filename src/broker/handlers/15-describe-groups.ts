@@ -7,18 +7,18 @@
 
 import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
-import { describeVisible } from './group-permissions.ts';
+import { checkedByHandler } from '../requests/needs.ts';
+import { describeAuthorizedGroups } from './group-permissions.ts';
 
 export const describeGroups = defineHandler({
   request: describeGroupsRequest,
   response: describeGroupsResponse,
   versions: { min: 0, max: 6 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {
     const describe = (groupIds: readonly string[]) => services.groups.describeGroups(groupIds, context.apiVersion);
-    reply(describeVisible(context.access, { ...request, groupIds: request.groups }, describe));
+    reply(describeAuthorizedGroups(context.access, { ...request, groupIds: request.groups }, describe));
   },
   errorResponse: (error, request) => ({
     groups: request.groups.map((groupId) => ({ groupId, errorCode: error.code })),

@@ -6,14 +6,14 @@
 
 import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 
 export const listGroups = defineHandler({
   request: listGroupsRequest,
   response: listGroupsResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'CLUSTER'), checked('DESCRIBE', 'GROUP')],
+  permissions: [checkedByHandler('DESCRIBE', 'CLUSTER'), checkedByHandler('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {
     const { access } = context;
     services.groups.listGroups(request, context, (response) => {

@@ -15,20 +15,20 @@ export const saslHandshake = defineHandler({
   response: saslHandshakeResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
-  needs: [],
+  permissions: [],
   handle({ listeners }, { mechanism }, { connection, clientId, apiVersion }, reply) {
-    const { login } = connection;
-    if (login === undefined) {
+    const { saslSession } = connection;
+    if (saslSession === undefined) {
       const describe = () =>
         'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client';
-      if (clientId !== PROBE_ID) listeners.problems.note('needless-login', connection, clientId, describe);
+      if (clientId !== PROBE_ID) listeners.problems.record('needless-login', connection, clientId, describe);
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
-    login.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);
-    reply({ errorCode: 0, mechanisms: login.mechanismNames });
+    saslSession.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);
+    reply({ errorCode: 0, mechanisms: saslSession.mechanismNames });
   },
   errorResponse: (error, _, { connection }) => ({
     errorCode: error.code,
-    mechanisms: error.name === 'UNSUPPORTED_SASL_MECHANISM' ? (connection.login?.mechanismNames ?? []) : [],
+    mechanisms: error.name === 'UNSUPPORTED_SASL_MECHANISM' ? (connection.saslSession?.mechanismNames ?? []) : [],
   }),
 });

@@ -27,11 +27,11 @@ export const apiVersions = defineHandler({
   response: apiVersionsResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker', 'controller'],
-  needs: [],
+  permissions: [],
   handle(services, request, context, reply) {
     validate(services, request, context);
     const { apiVersion, connection, listener } = context;
-    connection.login?.versionsSent();
+    connection.saslSession?.onApiVersionsSent();
     if (apiVersion >= FIRST_VERSION_WITH_CLIENT_SOFTWARE) {
       connection.clientSoftwareName = request.clientSoftwareName;
       connection.clientSoftwareVersion = request.clientSoftwareVersion;
@@ -66,7 +66,7 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
   }
   const { clusterId, nodeId } = request;
   // Before authentication, Kafka does not reveal whether the ids are right.
-  if (context.connection.login?.state === 'versions' || (clusterId === null && nodeId === -1)) return;
+  if (context.connection.saslSession?.state === 'versions' || (clusterId === null && nodeId === -1)) return;
   if (clusterId === null || nodeId === -1) throw new KafkaError('INVALID_REQUEST');
   if (clusterId === services.clusterId && nodeId === services.nodeId) return;
   const isSameCluster = clusterId === services.clusterId;
@@ -75,13 +75,13 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     const found = isSameCluster ? `node ${services.nodeId}` : `cluster ${services.clusterId}`;
     return `expects ${expected} at this address, but reached ${found}; two brokers share an address, or a port is forwarded to the wrong one`;
   };
-  const problem = services.listeners.problems.note(
+  const problem = services.listeners.problems.record(
     'other-broker-expected',
     context.connection,
     context.clientId,
     describe,
   );
-  if (problem.count === 1) services.logger.warn(problem.sentence);
+  if (problem.count === 1) services.logger.warn(problem.message);
   throw new KafkaError('REBOOTSTRAP_REQUIRED');
 }
 

@@ -2,7 +2,7 @@
 
 import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { mutationQuota } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 6;
@@ -12,13 +12,17 @@ export const createTopics = defineHandler({
   response: createTopicsResponse,
   versions: { min: 2, max: 7 },
   listeners: ['broker', 'controller'],
-  needs: [checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC'), checked('DESCRIBE_CONFIGS', 'TOPIC')],
+  permissions: [
+    checkedByHandler('CREATE', 'CLUSTER'),
+    checkedByHandler('CREATE', 'TOPIC'),
+    checkedByHandler('DESCRIBE_CONFIGS', 'TOPIC'),
+  ],
   forwarded: true,
   handle(services, request, context, reply) {
     const { isForwarded, access } = context;
     const permissions = {
-      mayCreate: (topic: string) => access.mayCreate(topic),
-      maySeeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
+      mayCreate: (topic: string) => access.authorizeCreate(topic),
+      mayDescribeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
     };
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.createTopics({ ...request, permissions, chargeQuota }, { isForwarded }, reply);

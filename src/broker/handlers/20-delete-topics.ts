@@ -2,7 +2,7 @@
 
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../protocol/messages/20-delete-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { mutationQuota } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 5;
@@ -12,14 +12,18 @@ export const deleteTopics = defineHandler({
   response: deleteTopicsResponse,
   versions: { min: 1, max: 6 },
   listeners: ['broker', 'controller'],
-  needs: [checked('DELETE', 'CLUSTER'), checked('DELETE', 'TOPIC'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [
+    checkedByHandler('DELETE', 'CLUSTER'),
+    checkedByHandler('DELETE', 'TOPIC'),
+    checkedByHandler('DESCRIBE', 'TOPIC'),
+  ],
   forwarded: true,
   handle(services, request, context, reply) {
     const { apiVersion, access } = context;
     const mayDeleteAll = access.has('DELETE', 'CLUSTER');
     const permissions = {
-      maySee: (topic: string) => mayDeleteAll || access.may('DESCRIBE', 'TOPIC', topic),
-      mayDelete: (topic: string) => mayDeleteAll || access.may('DELETE', 'TOPIC', topic),
+      mayDescribe: (topic: string) => mayDeleteAll || access.authorize('DESCRIBE', 'TOPIC', topic),
+      mayDelete: (topic: string) => mayDeleteAll || access.authorize('DELETE', 'TOPIC', topic),
     };
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.deleteTopics({ ...request, permissions, chargeQuota }, apiVersion, reply);

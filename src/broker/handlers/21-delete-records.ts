@@ -13,23 +13,23 @@ import {
 } from '../../protocol/messages/21-delete-records.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checked } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number];
 
 const NO_LOW_WATERMARK = -1;
 
-interface Answer {
+interface PartitionResult {
   readonly partitionIndex: number;
   lowWatermark: number;
   errorCode: number;
 }
 
-interface Pending {
+interface PendingDeletion {
   readonly partition: Partition;
   readonly target: number;
-  readonly answer: Answer;
+  readonly result: PartitionResult;
 }
 
 export const deleteRecords = defineHandler({
@@ -37,9 +37,9 @@ export const deleteRecords = defineHandler({
   response: deleteRecordsResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker'],
-  needs: [checked('DELETE', 'TOPIC')],
+  permissions: [checkedByHandler('DELETE', 'TOPIC')],
   handle(services, request, context, reply) {
-    const pending: Pending[] = [];
+    const pending: PendingDeletion[] = [];
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((requested) => deleteInPartition(services, context.access, name, requested, pending)),
@@ -50,7 +50,7 @@ export const deleteRecords = defineHandler({
       {
         isReady: () => pending.every(({ partition, target }) => hasReached(partition, target)),
         complete: () => {
-          for (const { partition, target, answer } of pending) setResult(partition, target, answer);
+          for (const { partition, target, result } of pending) setResult(partition, target, result);
           reply({ topics });
         },
       },
@@ -76,31 +76,31 @@ function deleteInPartition(
   access: Access,
   topic: string,
   { partitionIndex, offset }: PartitionRequest,
-  pending: Pending[],
-): Answer {
-  const answer: Answer = { partitionIndex, lowWatermark: NO_LOW_WATERMARK, errorCode: 0 };
+  pending: PendingDeletion[],
+): PartitionResult {
+  const result: PartitionResult = { partitionIndex, lowWatermark: NO_LOW_WATERMARK, errorCode: 0 };
   try {
     access.require('DELETE', 'TOPIC', topic);
     if (!services.replicaManager.exists(topic, partitionIndex)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
     if (INTERNAL_TOPICS.has(topic)) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
-    pending.push({ partition, target: partition.deleteRecords(offset), answer });
+    pending.push({ partition, target: partition.deleteRecords(offset), result });
   } catch (error) {
     if (!(error instanceof KafkaError)) services.logger.error(`deleting records of ${topic} failed`, error);
-    answer.errorCode = errorCodeOf(error);
+    result.errorCode = errorCodeOf(error);
   }
-  return answer;
+  return result;
 }
 
 function hasReached(partition: Partition, target: number): boolean {
   return !partition.isLeader || partition.lowWatermark >= target;
 }
 
-function setResult(partition: Partition, target: number, answer: Answer): void {
+function setResult(partition: Partition, target: number, result: PartitionResult): void {
   if (!partition.isLeader) {
-    answer.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    result.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return;
   }
-  answer.lowWatermark = partition.lowWatermark;
-  if (partition.lowWatermark < target) answer.errorCode = ErrorCode.REQUEST_TIMED_OUT;
+  result.lowWatermark = partition.lowWatermark;
+  if (partition.lowWatermark < target) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
 }

@@ -8,9 +8,9 @@
 import { saturated } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
-import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onTransactionalId } from '../requests/needs.ts';
+import { checkedByHandler, onTransactionalId } from '../requests/needs.ts';
 
 const NONE = -1;
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 4;
@@ -21,7 +21,11 @@ export const initProducerId = defineHandler({
   // Version 6 is unstable.
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [onTransactionalId('WRITE'), checked('IDEMPOTENT_WRITE', 'CLUSTER'), checked('WRITE', 'TOPIC')],
+  permissions: [
+    onTransactionalId('WRITE'),
+    checkedByHandler('IDEMPOTENT_WRITE', 'CLUSTER'),
+    checkedByHandler('WRITE', 'TOPIC'),
+  ],
   handle(services, request, context, reply) {
     const { transactionalId, producerId, producerEpoch } = request;
     const { access } = context;
@@ -39,9 +43,9 @@ export const initProducerId = defineHandler({
       return;
     }
     const sender = { transactionalId, producerId: saturated(producerId), producerEpoch };
-    const knowsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
-    services.transactions.coordinator.initProducer(sender, request.transactionTimeoutMs, (answer) =>
-      reply({ ...answer, errorCode: fencedAs(answer.errorCode, knowsFenced) }),
+    const supportsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
+    services.transactions.coordinator.initProducer(sender, request.transactionTimeoutMs, (result) =>
+      reply({ ...result, errorCode: downgradeFencedError(result.errorCode, supportsFenced) }),
     );
   },
   errorResponse: (error) => ({ errorCode: error.code, producerId: NONE, producerEpoch: NONE }),

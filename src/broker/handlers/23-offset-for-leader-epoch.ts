@@ -7,17 +7,20 @@ import {
   offsetForLeaderEpochResponse,
 } from '../../protocol/messages/23-offset-for-leader-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 
 export const offsetForLeaderEpoch = defineHandler({
   request: offsetForLeaderEpochRequest,
   response: offsetForLeaderEpochResponse,
   versions: { min: 2, max: 4 },
   listeners: ['broker'],
-  needs: [checked('CLUSTER_ACTION', 'CLUSTER'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('CLUSTER_ACTION', 'CLUSTER'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, { access }, reply) {
     const isBroker = access.has('CLUSTER_ACTION', 'CLUSTER');
-    const [allowed, refused] = split(request.topics, ({ topic }) => isBroker || access.may('DESCRIBE', 'TOPIC', topic));
+    const [allowed, denied] = partitionBy(
+      request.topics,
+      ({ topic }) => isBroker || access.authorize('DESCRIBE', 'TOPIC', topic),
+    );
     const found = allowed.map(({ topic, partitions }) => ({
       topic,
       partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
@@ -29,7 +32,7 @@ export const offsetForLeaderEpoch = defineHandler({
         }
       }),
     }));
-    reply({ topics: [...found, ...failedTopics(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
+    reply({ topics: [...found, ...failedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
   },
   errorResponse: (error, request) => ({ topics: failedTopics(request.topics, error.code) }),
 });

@@ -15,10 +15,10 @@ import {
   addPartitionsToTxnResponse,
 } from '../../protocol/messages/24-add-partitions-to-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
-import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import type { PartitionErrors } from '../../transactions/types.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checked } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
@@ -36,12 +36,16 @@ export const addPartitionsToTxn = defineHandler({
   response: addPartitionsToTxnResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [checked('WRITE', 'TRANSACTIONAL_ID'), checked('WRITE', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  permissions: [
+    checkedByHandler('WRITE', 'TRANSACTIONAL_ID'),
+    checkedByHandler('WRITE', 'TOPIC'),
+    checkedByHandler('CLUSTER_ACTION', 'CLUSTER'),
+  ],
   handle(services, request, { apiVersion, access }, reply) {
     if (apiVersion < FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS) {
-      const knowsFenced = apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
+      const supportsFenced = apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
       addForClient(services, access, request, (errorOf) =>
-        reply({ resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorOf, knowsFenced) }),
+        reply({ resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorOf, supportsFenced) }),
       );
       return;
     }
@@ -69,7 +73,8 @@ function addForClient(
 ): void {
   const topics = request.v3AndBelowTopics;
   access.require('WRITE', 'TRANSACTIONAL_ID', request.v3AndBelowTransactionalId);
-  const isForbidden = (topic: string): boolean => INTERNAL_TOPICS.has(topic) || !access.may('WRITE', 'TOPIC', topic);
+  const isForbidden = (topic: string): boolean =>
+    INTERNAL_TOPICS.has(topic) || !access.authorize('WRITE', 'TOPIC', topic);
   if (topics.some(({ name, partitions }) => partitions.length > 0 && isForbidden(name))) {
     done((topic, partition) => {
       if (isForbidden(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -88,12 +93,12 @@ function addForClient(
   services.transactions.coordinator.addOrVerify(transaction, 0, done);
 }
 
-function resultsOf(topics: readonly TopicPartitions[], errorOf: PartitionErrors, knowsFenced = true) {
+function resultsOf(topics: readonly TopicPartitions[], errorOf: PartitionErrors, supportsFenced = true) {
   return new PartitionSet(topics).toTopics().map(({ name, partitions }) => ({
     name,
     resultsByPartition: partitions.map((partitionIndex) => ({
       partitionIndex,
-      partitionErrorCode: fencedAs(errorOf(name, partitionIndex), knowsFenced),
+      partitionErrorCode: downgradeFencedError(errorOf(name, partitionIndex), supportsFenced),
     })),
   }));
 }

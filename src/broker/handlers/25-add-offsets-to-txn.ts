@@ -6,7 +6,7 @@
 
 import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../protocol/messages/25-add-offsets-to-txn.ts';
-import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onGroup, onTransactionalId } from '../requests/needs.ts';
 
@@ -17,11 +17,11 @@ export const addOffsetsToTxn = defineHandler({
   response: addOffsetsToTxnResponse,
   versions: { min: 0, max: 4 },
   listeners: ['broker'],
-  needs: [onTransactionalId('WRITE'), onGroup('READ')],
+  permissions: [onTransactionalId('WRITE'), onGroup('READ')],
   handle({ groups, transactions }, request, { apiVersion }, reply) {
     const topics = [{ name: OFFSETS_TOPIC, partitions: [groups.runtime.partitionFor(request.groupId)] }];
     transactions.coordinator.addPartitions(request, topics, 0, ({ errorCode }) =>
-      reply({ errorCode: fencedAs(errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
+      reply({ errorCode: downgradeFencedError(errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
     );
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -7,7 +7,7 @@
 import { saturated } from '../../base/java/exact-int64.ts';
 import { endTxnRequest, endTxnResponse } from '../../protocol/messages/26-end-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
-import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onTransactionalId } from '../requests/needs.ts';
 
@@ -19,12 +19,15 @@ export const endTxn = defineHandler({
   response: endTxnResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  needs: [onTransactionalId('WRITE')],
+  permissions: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {
     const transactionVersion = apiVersion >= FIRST_VERSION_WITH_EPOCH_BUMP ? FIRST_LEVEL_WITH_EPOCH_BUMP : 0;
     const sender = { ...request, producerId: saturated(request.producerId) };
-    transactions.coordinator.end(sender, request.committed, transactionVersion, (answer) =>
-      reply({ ...answer, errorCode: fencedAs(answer.errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
+    transactions.coordinator.end(sender, request.committed, transactionVersion, (result) =>
+      reply({
+        ...result,
+        errorCode: downgradeFencedError(result.errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED),
+      }),
     );
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -9,9 +9,9 @@ import { saturated } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
-import type { MarkerReport } from '../../transactions/types.ts';
+import type { MarkerCallback } from '../../transactions/types.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { BatchErrors } from '../transactions/batch-queue.ts';
 
 /** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */
@@ -22,7 +22,7 @@ export const writeTxnMarkers = defineHandler({
   response: writeTxnMarkersResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker'],
-  needs: [checked('ALTER', 'CLUSTER'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  permissions: [checkedByHandler('ALTER', 'CLUSTER'), checkedByHandler('CLUSTER_ACTION', 'CLUSTER')],
   handle({ transactions }, request, { access }, reply) {
     // ALTER lets an administrator abort a hanging transaction (KIP-1037).
     if (!access.has('ALTER', 'CLUSTER')) access.require('CLUSTER_ACTION', 'CLUSTER');
@@ -56,7 +56,7 @@ export const writeTxnMarkers = defineHandler({
         coordinatorEpoch,
         transactionVersion,
       };
-      const report: MarkerReport = (topic, index, errorCode) => {
+      const report: MarkerCallback = (topic, index, errorCode) => {
         errors.set(marker.producerId, topic, index, errorCode);
         settle();
       };

@@ -12,7 +12,7 @@ import { errorNameOf } from '../../protocol/error-codes.ts';
 import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../protocol/messages/28-txn-offset-commit.ts';
 import { NO_SEQUENCE } from '../../records/record-batch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup, onTransactionalId } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, onTransactionalId } from '../requests/needs.ts';
 import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
 
 const FIRST_VERSION_WITH_ABORTABLE = 4;
@@ -23,7 +23,7 @@ export const txnOffsetCommit = defineHandler({
   response: txnOffsetCommitResponse,
   versions: { min: 0, max: 6 },
   listeners: ['broker'],
-  needs: [onTransactionalId('WRITE'), onGroup('READ'), checked('READ', 'TOPIC')],
+  permissions: [onTransactionalId('WRITE'), onGroup('READ'), checkedByHandler('READ', 'TOPIC')],
   handle({ groups, replicaManager, transactions }, request, context, reply) {
     const { apiVersion, requestSizeBytes } = context;
     const { transactionalId, producerId, producerEpoch } = request;
@@ -34,7 +34,7 @@ export const txnOffsetCommit = defineHandler({
       producerId,
       producerEpoch,
       addsPartitions: apiVersion >= FIRST_VERSION_WITH_IMPLICIT_ADD,
-      knowsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
+      supportsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
       sizeBytes: requestSizeBytes,
     };
     const verify: VerifyProducer = (index, done) => {

@@ -12,7 +12,7 @@ export const describeAcls = defineHandler({
   response: describeAclsResponse,
   versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('DESCRIBE')],
+  permissions: [onCluster('DESCRIBE')],
   handle({ security, image }, request, _context, reply) {
     if (hasUnknownElements(request)) {
       reply.disconnect('DescribeAcls contains UNKNOWN elements');

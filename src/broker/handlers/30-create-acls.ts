@@ -11,7 +11,7 @@ export const createAcls = defineHandler({
   response: createAclsResponse,
   versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle({ security, kraft }, request, _context, reply) {
     if (request.creations.some(hasUnknownElements)) {

@@ -6,7 +6,7 @@
  */
 
 import { invalidRequest, KafkaError } from '../../base/kafka-error.ts';
-import { HTTP_SIGN } from '../../base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../base/own-clients.ts';
 import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
 import { errorFields } from '../../groups/answers.ts';
 import {
@@ -33,7 +33,7 @@ import {
   describeConfigsResponse,
 } from '../../protocol/messages/32-describe-configs.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { configDenial, isConfigResourceType } from './alter-configs.ts';
 
@@ -48,8 +48,8 @@ const KIND_BY_TYPE: ReadonlyMap<number, ConfigKind> = new Map([
 ]);
 
 /** A synthetic config from which ottla's tools learn that this broker also serves HTTP. */
-const SIGN: DescribedConfig = {
-  ...{ name: HTTP_SIGN, value: 'true', readOnly: true, isSensitive: false },
+const HTTP_MARKER_ENTRY: DescribedConfig = {
+  ...{ name: SERVES_HTTP_CONFIG, value: 'true', readOnly: true, isSensitive: false },
   ...{ configSource: 0, configType: 0, synonyms: [], documentation: null },
 };
 
@@ -60,10 +60,10 @@ export const describeConfigs = defineHandler({
   response: describeConfigsResponse,
   versions: { min: 1, max: 4 },
   listeners: ['broker', 'controller'],
-  needs: [
-    checked('DESCRIBE_CONFIGS', 'TOPIC'),
-    checked('DESCRIBE_CONFIGS', 'GROUP'),
-    checked('DESCRIBE_CONFIGS', 'CLUSTER'),
+  permissions: [
+    checkedByHandler('DESCRIBE_CONFIGS', 'TOPIC'),
+    checkedByHandler('DESCRIBE_CONFIGS', 'GROUP'),
+    checkedByHandler('DESCRIBE_CONFIGS', 'CLUSTER'),
   ],
   handle(services, request, { access }, reply) {
     if (request.resources.some(({ resourceType }) => !isConfigResourceType(resourceType))) {
@@ -71,7 +71,7 @@ export const describeConfigs = defineHandler({
     }
     let configCount = 0;
     const denialOf = (resource: Resource) => configDenial(access, 'DESCRIBE_CONFIGS', resource);
-    const [allowed, refused] = split(request.resources, (resource) => denialOf(resource) === undefined);
+    const [allowed, denied] = partitionBy(request.resources, (resource) => denialOf(resource) === undefined);
     const results = allowed.map((resource) => {
       const { resourceType, resourceName } = resource;
       if (configCount > MAX_CONFIGS)
@@ -92,11 +92,11 @@ export const describeConfigs = defineHandler({
         return { resourceType, resourceName, errorCode: code, errorMessage: message ?? '', configs: [] };
       }
     });
-    const refusals = refused.map((resource) => {
+    const deniedResults = denied.map((resource) => {
       const { resourceType, resourceName } = resource;
       return { resourceType, resourceName, ...errorFields(handlerError(denialOf(resource)).code), configs: [] };
     });
-    reply({ results: [...results, ...refusals] });
+    reply({ results: [...results, ...deniedResults] });
   },
   errorResponse: (error, request) => ({
     results: request.resources.map(({ resourceType, resourceName }) => ({
@@ -126,7 +126,8 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
       if (resourceName === '') throw invalidRequest('Client metrics subscription name must not be empty');
       return describeClientMetricsConfigs(ownConfigs, names, includeSynonyms);
     case RESOURCE_BROKER:
-      if (names?.has(HTTP_SIGN)) return services.listeners.httpAcceptor === undefined ? [] : [SIGN];
+      if (names?.has(SERVES_HTTP_CONFIG))
+        return services.listeners.httpAcceptor === undefined ? [] : [HTTP_MARKER_ENTRY];
       if (resourceName === '') return describeDefaultBrokerConfigs(config, names, includeSynonyms);
       checkBrokerId(resourceName, services.nodeId, ' or empty string,');
       return describeBrokerConfigs(config, names, includeSynonyms);

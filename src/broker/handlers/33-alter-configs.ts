@@ -4,21 +4,25 @@ import type { Callback } from '../../base/callback.ts';
 import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import { alterConfigsRequest, alterConfigsResponse } from '../../protocol/messages/33-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
-import { alterConfigs as alterAll, originOf, refuseAlterations } from './alter-configs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
+import { alterConfigs as alterAll, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
 
 export const alterConfigs = defineHandler({
   request: alterConfigsRequest,
   response: alterConfigsResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [checked('ALTER_CONFIGS', 'TOPIC'), checked('ALTER_CONFIGS', 'GROUP'), checked('ALTER_CONFIGS', 'CLUSTER')],
+  permissions: [
+    checkedByHandler('ALTER_CONFIGS', 'TOPIC'),
+    checkedByHandler('ALTER_CONFIGS', 'GROUP'),
+    checkedByHandler('ALTER_CONFIGS', 'CLUSTER'),
+  ],
   forwarded: true,
   forwardsItself: true,
   handle(services, request, context, reply) {
     const alter = (resources: typeof request.resources, done: Callback<readonly AlterResult[]>): void => {
       const body = { ...request, resources };
-      services.kraft.forwarder.passOn({
+      services.kraft.forwarder.forwardRequest({
         request: alterConfigsRequest,
         response: alterConfigsResponse,
         body,
@@ -30,5 +34,5 @@ export const alterConfigs = defineHandler({
     };
     alterAll(services, request, context, true, alter, reply);
   },
-  errorResponse: refuseAlterations,
+  errorResponse: alterConfigsErrorResponse,
 });

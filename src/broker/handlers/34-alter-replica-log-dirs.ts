@@ -21,7 +21,7 @@ export const alterReplicaLogDirs = defineHandler({
   response: alterReplicaLogDirsResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   handle(services, request, _context, reply) {
     reply(responseTo(request, (...replica) => move(services, ...replica)));
   },

@@ -23,7 +23,7 @@ export const describeLogDirs = defineHandler({
   response: describeLogDirsResponse,
   versions: { min: 1, max: 5 },
   listeners: ['broker'],
-  needs: [onCluster('DESCRIBE')],
+  permissions: [onCluster('DESCRIBE')],
   expectedMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),
   handle(services, request, _context, reply) {
     const logs = requestedLogs(services, request);
@@ -90,6 +90,6 @@ function describeReplica(
   }
   const partition = replicaManager.get(topic, partitionIndex);
   if (partition === undefined || replicaManager.replication.moves.targetOf(partition) !== directory) return undefined;
-  const { sizeBytes = 0, offsetLag = log.logEndOffset } = logManager.futures.get(log)?.copy ?? {};
+  const { sizeBytes = 0, offsetLag = log.logEndOffset } = logManager.futureLogs.get(log)?.copy ?? {};
   return { partitionIndex, partitionSize: sizeBytes, offsetLag, isFutureKey: true };
 }

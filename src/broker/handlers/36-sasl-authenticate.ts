@@ -8,12 +8,12 @@ export const saslAuthenticate = defineHandler({
   response: saslAuthenticateResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [],
-  handle(_, { authBytes }, { connection: { login } }, reply) {
-    if (login?.state !== 'token') {
+  permissions: [],
+  handle(_, { authBytes }, { connection: { saslSession } }, reply) {
+    if (saslSession?.state !== 'token') {
       throw new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication');
     }
-    login.authenticate(authBytes, reply);
+    saslSession.authenticate(authBytes, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
 });

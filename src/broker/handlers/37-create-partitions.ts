@@ -2,7 +2,7 @@
 
 import { createPartitionsRequest, createPartitionsResponse } from '../../protocol/messages/37-create-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { mutationQuota } from '../requests/throttling.ts';
 
 const FIRST_VERSION_WITH_QUOTA_ERROR = 3;
@@ -12,10 +12,10 @@ export const createPartitions = defineHandler({
   response: createPartitionsResponse,
   versions: { min: 0, max: 3 },
   listeners: ['broker', 'controller'],
-  needs: [checked('ALTER', 'TOPIC')],
+  permissions: [checkedByHandler('ALTER', 'TOPIC')],
   forwarded: true,
   handle(services, request, context, reply) {
-    const mayAlter = (topic: string): boolean => context.access.may('ALTER', 'TOPIC', topic);
+    const mayAlter = (topic: string): boolean => context.access.authorize('ALTER', 'TOPIC', topic);
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
     services.kraft.controller.createPartitions({ ...request, mayAlter, chargeQuota }, reply);
   },

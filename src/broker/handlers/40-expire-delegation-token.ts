@@ -14,7 +14,7 @@ export const expireDelegationToken = defineHandler({
   versions: { min: 1, max: 2 },
   listeners: ['broker', 'controller'],
   // ACLs do not count here: only the owner and the renewers of the token may do it.
-  needs: [],
+  permissions: [],
   forwarded: true,
   forwardsItself: true,
   handle(services, request, context, reply) {
@@ -22,7 +22,7 @@ export const expireDelegationToken = defineHandler({
       reply({ errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1 });
       return;
     }
-    services.kraft.forwarder.passOn({
+    services.kraft.forwarder.forwardRequest({
       request: expireDelegationTokenRequest,
       response: expireDelegationTokenResponse,
       body: request,

@@ -6,12 +6,12 @@ import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
 } from '../../protocol/messages/41-describe-delegation-token.ts';
-import { recordedPrincipal, tokenHmac, tokenParties } from '../../security/delegation-tokens.ts';
+import { parseTokenPrincipal, tokenHmac, tokenPrincipalFields } from '../../security/delegation-tokens.ts';
 import { principalText } from '../../security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
-import { isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
+import { isTokenRequestAllowed, withRequesterIfSupported } from './token-requests.ts';
 
 /** The time to sign and encode one token. */
 const TOKEN_MS = 0.01;
@@ -21,7 +21,7 @@ export const describeDelegationToken = defineHandler({
   response: describeDelegationTokenResponse,
   versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
-  needs: [checked('DESCRIBE', 'DELEGATION_TOKEN'), checked('DESCRIBE_TOKENS', 'USER')],
+  permissions: [checkedByHandler('DESCRIBE', 'DELEGATION_TOKEN'), checkedByHandler('DESCRIBE_TOKENS', 'USER')],
   expectedMs: ({ image }) => image.security.delegationTokens.size * TOKEN_MS,
   handle(services, { owners }, context, reply) {
     // Kafka's controllers advertise this API, but ControllerApis has no case for it.
@@ -33,7 +33,7 @@ export const describeDelegationToken = defineHandler({
     const tokens = [...services.image.security.delegationTokens.values()]
       .filter((token) => owners === null || usersOf(token).some((user) => requested.has(user)))
       .filter((token) => isVisible(token, context));
-    reply({ tokens: tokens.map((token) => withRequesterIfKnown(describeToken(token, secretKey), context)) });
+    reply({ tokens: tokens.map((token) => withRequesterIfSupported(describeToken(token, secretKey), context)) });
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });
@@ -52,14 +52,14 @@ function isVisible(token: DelegationToken, { principal, access }: RequestContext
 
 function describeToken(token: DelegationToken, secretKey: string) {
   return {
-    ...tokenParties(recordedPrincipal(token.owner), recordedPrincipal(token.requester)),
+    ...tokenPrincipalFields(parseTokenPrincipal(token.owner), parseTokenPrincipal(token.requester)),
     issueTimestamp: token.issueTimestamp,
     expiryTimestamp: token.expirationTimestamp,
     maxTimestamp: token.maxTimestamp,
     tokenId: token.tokenId,
     hmac: tokenHmac(secretKey, token.tokenId),
     renewers: token.renewers
-      .map(recordedPrincipal)
+      .map(parseTokenPrincipal)
       .map(({ type, name }) => ({ principalType: type, principalName: name })),
   };
 }

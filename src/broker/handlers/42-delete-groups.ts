@@ -2,20 +2,22 @@
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 
 export const deleteGroups = defineHandler({
   request: deleteGroupsRequest,
   response: deleteGroupsResponse,
   versions: { min: 0, max: 3 },
   listeners: ['broker'],
-  needs: [checked('DELETE', 'GROUP')],
+  permissions: [checkedByHandler('DELETE', 'GROUP')],
   handle(services, request, context, reply) {
     const requested = [...new Set(request.groupsNames)];
-    const [groupsNames, refused] = split(requested, (groupId) => context.access.may('DELETE', 'GROUP', groupId));
-    const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+    const [groupsNames, denied] = partitionBy(requested, (groupId) =>
+      context.access.authorize('DELETE', 'GROUP', groupId),
+    );
+    const deniedResults = denied.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
     services.groups.deleteGroups({ ...request, groupsNames }, context, ({ results = [] }) =>
-      reply({ results: [...results, ...refusals] }),
+      reply({ results: [...results, ...deniedResults] }),
     );
   },
   errorResponse: (error, request) => ({

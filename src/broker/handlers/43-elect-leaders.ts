@@ -11,7 +11,7 @@ export const electLeaders = defineHandler({
   response: electLeadersResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.electLeaders(request, reply);

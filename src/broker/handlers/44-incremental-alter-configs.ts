@@ -7,26 +7,26 @@ import {
   incrementalAlterConfigsResponse,
 } from '../../protocol/messages/44-incremental-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
-import { alterConfigs, originOf, refuseAlterations } from './alter-configs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
+import { alterConfigs, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
 
 export const incrementalAlterConfigs = defineHandler({
   request: incrementalAlterConfigsRequest,
   response: incrementalAlterConfigsResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
-  needs: [
-    checked('ALTER_CONFIGS', 'TOPIC'),
-    checked('ALTER_CONFIGS', 'GROUP'),
-    checked('ALTER_CONFIGS', 'CLUSTER'),
-    checked('CLUSTER_ACTION', 'CLUSTER'),
+  permissions: [
+    checkedByHandler('ALTER_CONFIGS', 'TOPIC'),
+    checkedByHandler('ALTER_CONFIGS', 'GROUP'),
+    checkedByHandler('ALTER_CONFIGS', 'CLUSTER'),
+    checkedByHandler('CLUSTER_ACTION', 'CLUSTER'),
   ],
   forwarded: true,
   forwardsItself: true,
   handle(services, request, context, reply) {
     const alter = (resources: typeof request.resources, done: Callback<readonly AlterResult[]>): void => {
       const body = { ...request, resources };
-      services.kraft.forwarder.passOn({
+      services.kraft.forwarder.forwardRequest({
         request: incrementalAlterConfigsRequest,
         response: incrementalAlterConfigsResponse,
         body,
@@ -38,5 +38,5 @@ export const incrementalAlterConfigs = defineHandler({
     };
     alterConfigs(services, request, context, false, alter, reply);
   },
-  errorResponse: refuseAlterations,
+  errorResponse: alterConfigsErrorResponse,
 });

@@ -12,7 +12,7 @@ export const alterPartitionReassignments = defineHandler({
   response: alterPartitionReassignmentsResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.alterPartitionReassignments(request, reply);

@@ -12,7 +12,7 @@ export const listPartitionReassignments = defineHandler({
   response: listPartitionReassignmentsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('DESCRIBE')],
+  permissions: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.listPartitionReassignments(request, reply);

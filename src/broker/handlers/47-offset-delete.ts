@@ -5,14 +5,14 @@
 
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messages/47-offset-delete.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/needs.ts';
 
 export const offsetDelete = defineHandler({
   request: offsetDeleteRequest,
   response: offsetDeleteResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
+  permissions: [onGroup('DELETE'), checkedByHandler('READ', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.deleteOffsets(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -27,7 +27,7 @@ export const describeClientQuotas = defineHandler({
   response: describeClientQuotasResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [onCluster('DESCRIBE_CONFIGS')],
+  permissions: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, _context, reply) {
     checkComponents(request.components);
     const matching = [...services.image.security.clientQuotas()].filter((quota) => matches(quota, request));

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const HOST_NAME = /^[\w.-]{1,253}$/;
@@ -15,27 +15,27 @@ export const alterClientQuotas = defineHandler({
   response: alterClientQuotasResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER_CONFIGS')],
+  permissions: [onCluster('ALTER_CONFIGS')],
   forwarded: true,
   handle(services, request, _context, reply) {
     const addresses = request.entries.flatMap(({ entity }) => entity).filter(({ entityType }) => entityType === 'ip');
     const names = new Set(addresses.map(({ entityName }) => entityName ?? ''));
     const hosts = [...names].filter((name) => HOST_NAME.test(name) && isIP(name) === 0);
-    lookUp(services, hosts, (knownHosts) =>
-      services.kraft.controller.alterClientQuotas({ ...request, knownHosts }, reply),
+    resolveHosts(services, hosts, (resolvableHosts) =>
+      services.kraft.controller.alterClientQuotas({ ...request, resolvableHosts }, reply),
     );
   },
   errorResponse: (error, request) => ({
     entries: request.entries.map(({ entity }) => ({
       errorCode: error.code,
-      errorMessage: messageWithoutNeed(error),
+      errorMessage: redactedErrorMessage(error),
       entity,
     })),
   }),
 });
 
 // Looks up one name at a time, because a lookup takes one of the threads that also sync the disk.
-function lookUp({ clock, security }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
+function resolveHosts({ clock, security }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
   const known = new Set<string>();
   let isDone = false;
   const finish = (): void => {

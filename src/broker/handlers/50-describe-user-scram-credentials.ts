@@ -8,14 +8,14 @@ import {
   describeUserScramCredentialsResponse,
 } from '../../protocol/messages/50-describe-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 
 export const describeUserScramCredentials = defineHandler({
   request: describeUserScramCredentialsRequest,
   response: describeUserScramCredentialsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
-  needs: [checked('DESCRIBE', 'CLUSTER')],
+  permissions: [checkedByHandler('DESCRIBE', 'CLUSTER')],
   handle(services, request, context, reply) {
     // Kafka's controllers advertise this API, but ControllerApis has no case for it.
     if (context.listener.type === 'controller' && !services.leniencies.has('users-on-controllers')) {

@@ -10,7 +10,7 @@ export const vote = defineHandler({
   response: voteResponse,
   versions: { min: 0, max: 2 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     reply(services.kraft.raft.handleVote(request, raftContext(context)));
   },

@@ -10,7 +10,7 @@ export const endQuorumEpoch = defineHandler({
   response: endQuorumEpochResponse,
   versions: { min: 0, max: 1 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     reply(services.kraft.raft.handleEndQuorumEpoch(request, raftContext(context)));
   },

@@ -2,7 +2,7 @@
 
 import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/messages/55-describe-quorum.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const describeQuorum = defineHandler({
@@ -10,10 +10,10 @@ export const describeQuorum = defineHandler({
   response: describeQuorumResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('DESCRIBE')],
+  permissions: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, context, reply) {
     reply(services.kraft.raft.handleDescribeQuorum(request, raftContext(context)));
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: redactedErrorMessage(error) }),
 });

@@ -9,7 +9,7 @@ export const alterPartition = defineHandler({
   response: alterPartitionResponse,
   versions: { min: 2, max: 3 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, context, reply) {
     services.kraft.controller.alterPartition(request, context.apiVersion, reply);

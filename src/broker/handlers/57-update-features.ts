@@ -9,7 +9,7 @@ export const updateFeatures = defineHandler({
   response: updateFeaturesResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, { apiVersion }, reply) {
     services.kraft.controller.updateFeatures(request, apiVersion, reply);

@@ -18,7 +18,7 @@ export const envelope = defineHandler({
   response: envelopeResponse,
   versions: { min: 0, max: 0 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, { requestData, requestPrincipal, clientHostAddress }, context, reply) {
     const principal = decodePrincipal(requestPrincipal === null ? null : Buffer.from(requestPrincipal));
@@ -26,9 +26,9 @@ export const envelope = defineHandler({
     if (clientAddress === undefined) throw new KafkaError('INVALID_REQUEST', 'the client has no IP address');
     services.dispatch.handleForwarded(Buffer.from(requestData), { principal, clientAddress }, context, {
       send: (chunks) => reply({ responseData: Buffer.concat(chunks).subarray(SIZE_BYTES) }),
-      nothing: () => reply({ responseData: null }),
+      noResponse: () => reply({ responseData: null }),
       disconnect: (reason) => reply.disconnect(reason),
-      takesError: (error) => {
+      interceptError: (error) => {
         if (!(error instanceof KafkaError) || error.errorName !== 'NOT_CONTROLLER') return false;
         reply.fail(error);
         return true;

@@ -10,7 +10,7 @@ import {
   describeClusterResponse,
 } from '../../protocol/messages/60-describe-cluster.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, OPERATIONS_NOT_ASKED } from '../requests/needs.ts';
+import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
@@ -23,7 +23,7 @@ export const describeCluster = defineHandler({
   response: describeClusterResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
-  needs: [checked('DESCRIBE', 'CLUSTER'), checked('ALTER', 'CLUSTER')],
+  permissions: [checkedByHandler('DESCRIBE', 'CLUSTER'), checkedByHandler('ALTER', 'CLUSTER')],
   handle(services, request, context, reply) {
     const { cluster, clusterId } = services;
     const endpointType = context.listener.type === 'broker' ? BROKERS : CONTROLLERS;
@@ -42,7 +42,7 @@ export const describeCluster = defineHandler({
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
         ? context.access.operationsOnCluster()
-        : OPERATIONS_NOT_ASKED,
+        : AUTHORIZED_OPERATIONS_OMITTED,
     });
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),

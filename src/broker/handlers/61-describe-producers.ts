@@ -6,7 +6,7 @@ import { checkTopicName } from '../../metadata/topic-name.ts';
 import { errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
-import { type Access, checked } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 export const describeProducers = defineHandler({
@@ -14,14 +14,14 @@ export const describeProducers = defineHandler({
   response: describeProducersResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [checked('READ', 'TOPIC')],
+  permissions: [checkedByHandler('READ', 'TOPIC')],
   handle(services, request, { access }, reply) {
     const producersOf = oncePerKey(activeProducers);
     reply({
       topics: request.topics.map(({ name, partitionIndexes }) => {
-        const refused = checkTopic(services, access, name);
+        const topicError = checkTopic(services, access, name);
         const partitions = partitionIndexes.map((partitionIndex) => {
-          if (refused !== undefined) return { partitionIndex, ...refused };
+          if (topicError !== undefined) return { partitionIndex, ...topicError };
           try {
             const { log } = services.replicaManager.getOrThrow(name, partitionIndex);
             return { partitionIndex, activeProducers: producersOf(log) };
@@ -57,7 +57,7 @@ function checkTopic(
     const { code, message } = handlerError(error);
     return { errorCode: code, errorMessage: message };
   }
-  const mayRead = access.may('READ', 'TOPIC', topic);
+  const mayRead = access.authorize('READ', 'TOPIC', topic);
   if (mayRead && services.image.topic(topic) !== undefined) return undefined;
   const { code, message } = errorInfo(mayRead ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'TOPIC_AUTHORIZATION_FAILED');
   return { errorCode: code, errorMessage: message };

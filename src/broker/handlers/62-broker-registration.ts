@@ -12,7 +12,7 @@ export const brokerRegistration = defineHandler({
   response: brokerRegistrationResponse,
   versions: { min: 0, max: 4 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.kraft.controller.registerBroker(request, reply);

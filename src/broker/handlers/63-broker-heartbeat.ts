@@ -9,7 +9,7 @@ export const brokerHeartbeat = defineHandler({
   response: brokerHeartbeatResponse,
   versions: { min: 0, max: 2 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.kraft.controller.heartbeat(request, reply);

@@ -9,7 +9,7 @@ export const unregisterBroker = defineHandler({
   response: unregisterBrokerResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.unregisterBroker(request.brokerId, reply);

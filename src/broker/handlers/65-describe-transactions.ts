@@ -9,14 +9,14 @@ import {
   describeTransactionsResponse,
 } from '../../protocol/messages/65-describe-transactions.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 
 export const describeTransactions = defineHandler({
   request: describeTransactionsRequest,
   response: describeTransactionsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'TRANSACTIONAL_ID'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle({ transactions }, request, { access }, reply) {
     const describe = oncePerKey((transactionalId: string) => {
       try {

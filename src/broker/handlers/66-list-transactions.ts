@@ -10,7 +10,7 @@ import type { ListTransactionsRequest } from '../../protocol/messages/66-list-tr
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import { TRANSACTION_STATES } from '../../transactions/record-schemas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** Matching a pattern pauses after this time, so that other requests are served. */
@@ -21,7 +21,7 @@ export const listTransactions = defineHandler({
   response: listTransactionsResponse,
   versions: { min: 0, max: 2 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID')],
+  permissions: [checkedByHandler('DESCRIBE', 'TRANSACTIONAL_ID')],
   handle(services, request, { link, access }, reply) {
     const { clock, transactions } = services;
     if (transactions.coordinator.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');

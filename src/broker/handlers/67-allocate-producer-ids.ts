@@ -12,7 +12,7 @@ export const allocateProducerIds = defineHandler({
   response: allocateProducerIdsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.allocateProducerIds(request, reply);

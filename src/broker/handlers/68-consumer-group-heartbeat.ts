@@ -12,10 +12,10 @@ import {
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/needs.ts';
 import { requireConsumerGroups } from './group-features.ts';
-import { requireVisibleTopics } from './group-permissions.ts';
-import { noteHeartbeat } from './heartbeats.ts';
+import { requireDescribeOnTopics } from './group-permissions.ts';
+import { recordHeartbeat } from './heartbeats.ts';
 
 export const consumerGroupHeartbeat = defineHandler({
   request: consumerGroupHeartbeatRequest,
@@ -23,15 +23,15 @@ export const consumerGroupHeartbeat = defineHandler({
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
   checkFeature: requireConsumerGroups,
-  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
   expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
-    requireVisibleTopics(context.access, request.subscribedTopicNames);
+    requireDescribeOnTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     else services.groups.beforeHeartbeat?.(request);
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
-      noteHeartbeat(services, context, request, response);
+      recordHeartbeat(services, context, request, response);
       reply(response);
     });
   },

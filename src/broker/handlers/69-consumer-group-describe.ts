@@ -10,25 +10,25 @@ import {
   consumerGroupDescribeResponse,
 } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { requireConsumerGroups } from './group-features.ts';
-import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
+import { describeAuthorizedGroups, UNAUTHORIZED_TOPICS_MESSAGE } from './group-permissions.ts';
 
 export const consumerGroupDescribe = defineHandler({
   request: consumerGroupDescribeRequest,
   response: consumerGroupDescribeResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireConsumerGroups(services);
     const describe = (groupIds: readonly string[]) => services.groups.consumerGroupDescribe(groupIds);
-    const response = describeVisible(context.access, request, describe, {
+    const response = describeAuthorizedGroups(context.access, request, describe, {
       topicsOf: ({ members = [] }) =>
         members
           .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
           .flatMap((assignment) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
-      message: HIDDEN_ASSIGNMENT,
+      message: UNAUTHORIZED_TOPICS_MESSAGE,
     });
     reply(response);
   },

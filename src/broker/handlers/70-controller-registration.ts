@@ -5,17 +5,17 @@ import {
   controllerRegistrationResponse,
 } from '../../protocol/messages/70-controller-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
 
 export const controllerRegistration = defineHandler({
   request: controllerRegistrationRequest,
   response: controllerRegistrationResponse,
   versions: { min: 0, max: 0 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.kraft.controller.registerController(request, reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: redactedErrorMessage(error) }),
 });

@@ -10,7 +10,7 @@ export const getTelemetrySubscriptions = defineHandler({
   response: getTelemetrySubscriptionsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [],
+  permissions: [],
   handle({ monitoring }, request, context, reply) {
     reply(monitoring.telemetry.subscribe(request.clientInstanceId, context));
   },

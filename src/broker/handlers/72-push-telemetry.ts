@@ -7,7 +7,7 @@ export const pushTelemetry = defineHandler({
   response: pushTelemetryResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [],
+  permissions: [],
   handle({ monitoring }, request, context, reply) {
     monitoring.telemetry.push(request, context);
     reply({});

@@ -12,7 +12,7 @@ export const assignReplicasToDirs = defineHandler({
   response: assignReplicasToDirsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.kraft.controller.assignReplicasToDirs(request, reply);

@@ -27,7 +27,7 @@ export const listConfigResources = defineHandler({
   response: listConfigResourcesResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [onCluster('DESCRIBE_CONFIGS')],
+  permissions: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, { apiVersion }, reply) {
     const types = requestedTypes(request.resourceTypes, apiVersion);
     const configResources = [...types].flatMap((resourceType) =>

@@ -15,31 +15,31 @@ import {
   describeTopicPartitionsResponse,
 } from '../../protocol/messages/75-describe-topic-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { isValidTopicName } from './topic-names.ts';
 
-type TopicAnswer = NonNullable<DescribeTopicPartitionsResponseInput['topics']>[number];
+type TopicResponse = NonNullable<DescribeTopicPartitionsResponseInput['topics']>[number];
 
 export const describeTopicPartitions = defineHandler({
   request: describeTopicPartitionsRequest,
   response: describeTopicPartitionsResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { access } = context;
     const isForAll = request.topics.length === 0;
-    const [visible, hidden] = split(topicNames(services, request), (name) =>
-      isForAll ? access.has('DESCRIBE', 'TOPIC', name) : access.may('DESCRIBE', 'TOPIC', name),
+    const [visible, denied] = partitionBy(topicNames(services, request), (name) =>
+      isForAll ? access.has('DESCRIBE', 'TOPIC', name) : access.authorize('DESCRIBE', 'TOPIC', name),
     );
     const page = describePage(services, request, context, visible);
-    const refusals = (isForAll ? [] : hidden).map((name) => ({
+    const deniedResults = (isForAll ? [] : denied).map((name) => ({
       name,
       errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     }));
-    reply({ ...page, topics: [...page.topics, ...refusals] });
+    reply({ ...page, topics: [...page.topics, ...deniedResults] });
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name }) => ({ errorCode: error.code, name })),
@@ -55,7 +55,7 @@ function describePage(
 ) {
   const limit = services.config.number('max.request.partition.size.limit');
   let partitionsLeft = Math.max(1, Math.min(limit, request.responsePartitionLimit));
-  const topics: TopicAnswer[] = [];
+  const topics: TopicResponse[] = [];
   for (const name of names) {
     if (partitionsLeft === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
     const topic = services.image.topic(name);
@@ -89,7 +89,7 @@ function topicNames(services: BrokerServices, request: DescribeTopicPartitionsRe
   return [...names].sort();
 }
 
-function missingTopic({ access }: RequestContext, name: string): TopicAnswer {
+function missingTopic({ access }: RequestContext, name: string): TopicResponse {
   return {
     errorCode: isValidTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
     name,
@@ -104,7 +104,7 @@ function knownTopic(
   topic: TopicImage,
   start: number,
   end: number,
-): TopicAnswer {
+): TopicResponse {
   const { cluster } = services;
   return {
     name: topic.name,

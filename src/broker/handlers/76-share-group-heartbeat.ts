@@ -10,10 +10,10 @@ import {
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
-import { requireVisibleTopics } from './group-permissions.ts';
-import { noteHeartbeat } from './heartbeats.ts';
+import { requireDescribeOnTopics } from './group-permissions.ts';
+import { recordHeartbeat } from './heartbeats.ts';
 
 const MAX_MEMBER_ID_LENGTH = 36;
 
@@ -23,16 +23,16 @@ export const shareGroupHeartbeat = defineHandler({
   versions: { min: 1, max: 1 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
-  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
   expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');
-    requireVisibleTopics(context.access, request.subscribedTopicNames);
+    requireDescribeOnTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     services.groups.share.heartbeat(request, context, (response) => {
-      noteHeartbeat(services, context, request, response);
+      recordHeartbeat(services, context, request, response);
       reply(response);
     });
   },

@@ -8,23 +8,23 @@ import {
   shareGroupDescribeResponse,
 } from '../../protocol/messages/77-share-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
-import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
+import { describeAuthorizedGroups, UNAUTHORIZED_TOPICS_MESSAGE } from './group-permissions.ts';
 
 export const shareGroupDescribe = defineHandler({
   request: shareGroupDescribeRequest,
   response: shareGroupDescribeResponse,
   versions: { min: 1, max: 1 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
     const describe = (groupIds: readonly string[]) => services.groups.share.describe(groupIds);
-    const response = describeVisible(context.access, request, describe, {
+    const response = describeAuthorizedGroups(context.access, request, describe, {
       topicsOf: ({ members = [] }) =>
         members.flatMap(({ assignment }) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
-      message: HIDDEN_ASSIGNMENT,
+      message: UNAUTHORIZED_TOPICS_MESSAGE,
     });
     reply(response);
   },

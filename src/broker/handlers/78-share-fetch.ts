@@ -7,7 +7,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share-session.ts';
 import { acknowledgeAll, shareMemberOf } from './share-acknowledgements.ts';
 import { ShareFetchCall } from './share-fetch-call.ts';
@@ -17,7 +17,7 @@ export const shareFetch = defineHandler({
   response: shareFetchResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker'],
-  needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
+  permissions: [checkedByHandler('READ', 'GROUP'), checkedByHandler('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     const { share, replicaManager, image } = services;
     const { shareSessionEpoch: epoch, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request;

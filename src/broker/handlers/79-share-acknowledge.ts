@@ -3,7 +3,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
 import { acknowledgeAll, leaderAfterError, shareMemberOf } from './share-acknowledgements.ts';
@@ -13,7 +13,7 @@ export const shareAcknowledge = defineHandler({
   response: shareAcknowledgeResponse,
   versions: { min: 1, max: 2 },
   listeners: ['broker'],
-  needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
+  permissions: [checkedByHandler('READ', 'GROUP'), checkedByHandler('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     const member = shareMemberOf(services, context, request);
     const epoch = request.shareSessionEpoch;

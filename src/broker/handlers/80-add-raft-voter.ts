@@ -2,7 +2,7 @@
 
 import { addRaftVoterRequest, addRaftVoterResponse } from '../../protocol/messages/80-add-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const addRaftVoter = defineHandler({
@@ -10,10 +10,10 @@ export const addRaftVoter = defineHandler({
   response: addRaftVoterResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, context, reply) {
     services.kraft.raft.handleAddRaftVoter(request, raftContext(context), reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: redactedErrorMessage(error) }),
 });

@@ -2,7 +2,7 @@
 
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../protocol/messages/81-remove-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const removeRaftVoter = defineHandler({
@@ -10,10 +10,10 @@ export const removeRaftVoter = defineHandler({
   response: removeRaftVoterResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, context, reply) {
     services.kraft.raft.handleRemoveRaftVoter(request, raftContext(context), reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: redactedErrorMessage(error) }),
 });

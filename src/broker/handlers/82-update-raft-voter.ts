@@ -10,7 +10,7 @@ export const updateRaftVoter = defineHandler({
   response: updateRaftVoterResponse,
   versions: { min: 0, max: 0 },
   listeners: ['controller'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     reply(services.kraft.raft.handleUpdateRaftVoter(request, raftContext(context)));
   },

@@ -9,16 +9,16 @@ import {
 } from '../../protocol/messages/83-initialize-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
-import { answerEachPartition, failEachPartition } from './share-state-request.ts';
+import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const initializeShareGroupState = defineHandler({
   request: initializeShareGroupStateRequest,
   response: initializeShareGroupStateResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, { stateEpoch, startOffset }, done) =>
+    handleEachPartition(request, reply, (key, { stateEpoch, startOffset }, done) =>
       share.coordinator.initialize(key, stateEpoch, startOffset, done),
     );
   },

@@ -11,16 +11,16 @@ import {
 import { combineWrites } from '../../share/state/state-batches.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
-import { answerEachPartition, failEachPartition } from './share-state-request.ts';
+import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const writeShareGroupState = defineHandler({
   request: writeShareGroupStateRequest,
   response: writeShareGroupStateResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, last, done, earlier) => {
+    handleEachPartition(request, reply, (key, last, done, earlier) => {
       const ofSameState = earlier.filter(({ stateEpoch }) => stateEpoch === last.stateEpoch);
       share.coordinator.write(key, combineWrites(ofSameState, last), done);
     });

@@ -9,16 +9,16 @@ import {
 } from '../../protocol/messages/86-delete-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
-import { answerEachPartition, failEachPartition } from './share-state-request.ts';
+import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const deleteShareGroupState = defineHandler({
   request: deleteShareGroupStateRequest,
   response: deleteShareGroupStateResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, _entry, done) => share.coordinator.delete(key, done));
+    handleEachPartition(request, reply, (key, _entry, done) => share.coordinator.delete(key, done));
   },
   errorResponse: failEachPartition,
 });

@@ -9,16 +9,16 @@ import {
 } from '../../protocol/messages/87-read-share-group-state-summary.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
-import { answerEachPartition, failEachPartition } from './share-state-request.ts';
+import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const readShareGroupStateSummary = defineHandler({
   request: readShareGroupStateSummaryRequest,
   response: readShareGroupStateSummaryResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [onCluster('CLUSTER_ACTION')],
+  permissions: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, _entry, done) => share.coordinator.readSummary(key, done));
+    handleEachPartition(request, reply, (key, _entry, done) => share.coordinator.readSummary(key, done));
   },
   errorResponse: failEachPartition,
 });

@@ -16,11 +16,11 @@ import {
 } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checked, onGroup } from '../requests/needs.ts';
+import { type Access, checkedByHandler, onGroup } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { requireStreamsGroups } from './group-features.ts';
-import { requireVisibleTopics, topicsOfTopology } from './group-permissions.ts';
-import { noteHeartbeat } from './heartbeats.ts';
+import { requireDescribeOnTopics, topicsOfTopology } from './group-permissions.ts';
+import { recordHeartbeat } from './heartbeats.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 export const streamsGroupHeartbeat = defineHandler({
@@ -29,7 +29,12 @@ export const streamsGroupHeartbeat = defineHandler({
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
   checkFeature: requireStreamsGroups,
-  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC'), checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC')],
+  permissions: [
+    onGroup('READ'),
+    checkedByHandler('DESCRIBE', 'TOPIC'),
+    checkedByHandler('CREATE', 'CLUSTER'),
+    checkedByHandler('CREATE', 'TOPIC'),
+  ],
   expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
     const topics = topicsOfTopology(request.topology?.subtopologies ?? []);
@@ -38,11 +43,11 @@ export const streamsGroupHeartbeat = defineHandler({
       reply({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY, errorMessage });
       return;
     }
-    requireVisibleTopics(context.access, topics);
+    requireDescribeOnTopics(context.access, topics);
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.(request);
     services.groups.streams.heartbeat(request, context, (result) => {
-      noteHeartbeat(services, context, request, result);
+      recordHeartbeat(services, context, request, result);
       reply(createMissingTopics(services, context.access, result));
     });
   },
@@ -62,7 +67,7 @@ function topicNameError(topics: readonly string[]): string | null {
 function createMissingTopics(services: BrokerServices, access: Access, result: HeartbeatResult): HeartbeatResult {
   const { missingTopics = [], heartbeatIntervalMs = 0 } = result;
   if (missingTopics.length === 0) return result;
-  const forbidden = missingTopics.map(({ name }) => name).filter((name) => !access.mayCreate(name));
+  const forbidden = missingTopics.map(({ name }) => name).filter((name) => !access.authorizeCreate(name));
   if (forbidden.length > 0) return withReason(result, `Unauthorized to CREATE on topics ${forbidden.join(', ')}`);
   const topics = missingTopics.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
     name,
@@ -70,10 +75,10 @@ function createMissingTopics(services: BrokerServices, access: Access, result: H
     replicationFactor: replicationFactor || undefined,
     configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
   }));
-  const refusals = services.autoTopics.createDefined(topics, 2 * heartbeatIntervalMs);
-  if (refusals.length === 0) return result;
+  const failures = services.autoTopics.createDefined(topics, 2 * heartbeatIntervalMs);
+  if (failures.length === 0) return result;
   const reasons = summarize(
-    refusals.map(({ name, reason }) => `${name} (${reason})`),
+    failures.map(({ name, reason }) => `${name} (${reason})`),
     'more',
   );
   return withReason(result, `Creation failed: ${reasons}`);

@@ -10,21 +10,21 @@ import {
   streamsGroupDescribeResponse,
 } from '../../protocol/messages/89-streams-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/needs.ts';
 import { requireStreamsGroups } from './group-features.ts';
-import { describeVisible, topicsOfTopology } from './group-permissions.ts';
+import { describeAuthorizedGroups, topicsOfTopology } from './group-permissions.ts';
 
 export const streamsGroupDescribe = defineHandler({
   request: streamsGroupDescribeRequest,
   response: streamsGroupDescribeResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireStreamsGroups(services);
     const describe = (groupIds: readonly string[]) =>
       services.groups.streams.describe(groupIds, request.includeTopologyDescription);
-    const response = describeVisible(context.access, request, describe, {
+    const response = describeAuthorizedGroups(context.access, request, describe, {
       topicsOf: ({ topology }) => topicsOfTopology(topology?.subtopologies ?? []),
       message: 'The described group uses topics that the client is not authorized to describe.',
     });

@@ -9,7 +9,7 @@ import {
   describeShareGroupOffsetsResponse,
 } from '../../protocol/messages/90-describe-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, split } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const describeShareGroupOffsets = defineHandler({
@@ -17,13 +17,15 @@ export const describeShareGroupOffsets = defineHandler({
   response: describeShareGroupOffsetsResponse,
   versions: { min: 0, max: 1 },
   listeners: ['broker'],
-  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
+  permissions: [checkedByHandler('DESCRIBE', 'GROUP'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
     const { access } = context;
-    const [allowed, refused] = split(request.groups, ({ groupId }) => access.may('DESCRIBE', 'GROUP', groupId));
+    const [allowed, denied] = partitionBy(request.groups, ({ groupId }) =>
+      access.authorize('DESCRIBE', 'GROUP', groupId),
+    );
     const byTopic = allowed.map(({ topics }) =>
-      split(topics ?? [], ({ topicName }) => access.may('DESCRIBE', 'TOPIC', topicName)),
+      partitionBy(topics ?? [], ({ topicName }) => access.authorize('DESCRIBE', 'TOPIC', topicName)),
     );
     const groups = allowed.map((group, i) => ({ ...group, topics: group.topics && (byTopic[i]?.[0] ?? []) }));
     services.groups.share.describeOffsets({ ...request, groups }, context, (response) => {
@@ -31,10 +33,10 @@ export const describeShareGroupOffsets = defineHandler({
         const visible = (group.topics ?? []).filter(({ topicName }) => access.has('DESCRIBE', 'TOPIC', topicName));
         return group.errorCode
           ? group
-          : { ...group, topics: [...visible, ...(byTopic[i]?.[1] ?? []).map(hiddenTopic)] };
+          : { ...group, topics: [...visible, ...(byTopic[i]?.[1] ?? []).map(deniedTopic)] };
       });
-      const refusals = refused.map(({ groupId }) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
-      reply({ groups: [...refusals, ...described] });
+      const deniedResults = denied.map(({ groupId }) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+      reply({ groups: [...deniedResults, ...described] });
     });
   },
   errorResponse: (error, request) => ({
@@ -42,7 +44,7 @@ export const describeShareGroupOffsets = defineHandler({
   }),
 });
 
-function hiddenTopic({
+function deniedTopic({
   topicName,
   partitions,
 }: {

@@ -10,7 +10,7 @@ import {
   alterShareGroupOffsetsResponse,
 } from '../../protocol/messages/91-alter-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup, split } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, partitionBy } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const alterShareGroupOffsets = defineHandler({
@@ -19,17 +19,19 @@ export const alterShareGroupOffsets = defineHandler({
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
-  needs: [onGroup('READ'), checked('READ', 'TOPIC')],
+  permissions: [onGroup('READ'), checkedByHandler('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
+    const [topics, denied] = partitionBy(request.topics, ({ topicName }) =>
+      context.access.authorize('READ', 'TOPIC', topicName),
+    );
     const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    const refusals = refused.map(({ topicName, partitions }) => ({
+    const deniedResults = denied.map(({ topicName, partitions }) => ({
       topicName,
       topicId: services.image.topic(topicName)?.id,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),
     }));
     services.groups.share.alterOffsets({ ...request, topics }, context, (response) =>
-      reply(response.errorCode ? response : { responses: [...refusals, ...(response.responses ?? [])] }),
+      reply(response.errorCode ? response : { responses: [...deniedResults, ...(response.responses ?? [])] }),
     );
   },
   errorResponse: (error) => errorFields(error.code),

@@ -10,7 +10,7 @@ import {
   deleteShareGroupOffsetsResponse,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checked, onGroup, split } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, partitionBy } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const deleteShareGroupOffsets = defineHandler({
@@ -19,13 +19,15 @@ export const deleteShareGroupOffsets = defineHandler({
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
-  needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
+  permissions: [onGroup('DELETE'), checkedByHandler('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
+    const [topics, denied] = partitionBy(request.topics, ({ topicName }) =>
+      context.access.authorize('READ', 'TOPIC', topicName),
+    );
     const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    const refusals = refused.map(({ topicName }) => ({ topicName, ...error }));
+    const deniedResults = denied.map(({ topicName }) => ({ topicName, ...error }));
     services.groups.share.deleteOffsets({ ...request, topics }, context, (response) =>
-      reply(response.errorCode ? response : { responses: [...refusals, ...(response.responses ?? [])] }),
+      reply(response.errorCode ? response : { responses: [...deniedResults, ...(response.responses ?? [])] }),
     );
   },
   errorResponse: (error) => errorFields(error.code),

@@ -20,7 +20,7 @@ export const streamsGroupTopologyDescriptionUpdate = defineHandler({
   versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireStreamsGroups,
-  needs: [onGroup('READ')],
+  permissions: [onGroup('READ')],
   handle(services, request, context, reply) {
     services.groups.streams.updateDescription(request, context, reply);
   },

@@ -12,7 +12,7 @@ export const unregisterController = defineHandler({
   response: unregisterControllerResponse,
   versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
-  needs: [onCluster('ALTER')],
+  permissions: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.kraft.controller.unregisterController(request.controllerId, reply);

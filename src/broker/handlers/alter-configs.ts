@@ -47,41 +47,43 @@ export function alterConfigs<R extends AlteredResource>(
   const isForThisNode = context.listener.type === 'broker' && !context.isForwarded;
   const counts = new Map<string, number>();
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
-  const answered = new Map<R, AlterResult>();
+  const localResults = new Map<R, AlterResult>();
   for (const resource of resources) {
     const { resourceType, resourceName, configs } = resource;
     const isLogger = resourceType === RESOURCE_BROKER_LOGGER;
     const nodeId = isForThisNode || isLogger ? services.nodeId : undefined;
-    const isOwn = resourceName === String(services.nodeId);
+    const namesThisNode = resourceName === String(services.nodeId);
     try {
       if (counts.get(keyOf(resource)) !== 1) {
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
       }
-      if (isForThisNode) admitOnBroker(context.access, resource, isLegacy);
-      else admitOnController(context.access, resource, isLegacy);
+      if (isForThisNode) authorizeOnBroker(context.access, resource, isLegacy);
+      else authorizeOnController(context.access, resource, isLegacy);
       checkAlteredResource(resource, {
         image,
         config,
         nodeId,
         isLegacy,
         loggerNames,
-        ...(isOwn ? { checkKeyStores } : {}),
+        ...(namesThisNode ? { checkKeyStores } : {}),
       });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
         services.monitoring.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);
       }
-      answered.set(resource, { resourceType, resourceName, errorMessage: null });
+      localResults.set(resource, { resourceType, resourceName, errorMessage: null });
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       const { code, message } = handlerError(error);
-      answered.set(resource, { resourceType, resourceName, errorCode: code, errorMessage: message });
+      localResults.set(resource, { resourceType, resourceName, errorCode: code, errorMessage: message });
     }
   }
-  const passed = resources.filter((resource) => !answered.has(resource));
+  const passed = resources.filter((resource) => !localResults.has(resource));
   const finish = (results: readonly AlterResult[]): void => {
-    const answers = new Map(passed.map((resource, i) => [resource, results[i]]));
-    const responses = resources.flatMap((resource) => answered.get(resource) ?? answers.get(resource) ?? []);
+    const controllerResults = new Map(passed.map((resource, i) => [resource, results[i]]));
+    const responses = resources.flatMap(
+      (resource) => localResults.get(resource) ?? controllerResults.get(resource) ?? [],
+    );
     reply({ responses });
   };
   if (passed.length === 0) {
@@ -92,7 +94,7 @@ export function alterConfigs<R extends AlteredResource>(
 }
 
 // A broker checks the form of a resource before the permission. Its own rejections have no message.
-function admitOnBroker(access: Access, resource: AlteredResource, isLegacy: boolean): void {
+function authorizeOnBroker(access: Access, resource: AlteredResource, isLegacy: boolean): void {
   const { resourceType } = resource;
   checkConfigNames(resource);
   if (resourceType === RESOURCE_BROKER_LOGGER && isLegacy) return;
@@ -102,7 +104,7 @@ function admitOnBroker(access: Access, resource: AlteredResource, isLegacy: bool
   throw isLocal ? new KafkaError(denial.errorName) : denial;
 }
 
-function admitOnController(access: Access, resource: AlteredResource, isLegacy: boolean): void {
+function authorizeOnController(access: Access, resource: AlteredResource, isLegacy: boolean): void {
   const { resourceType } = resource;
   if (!isConfigResourceType(resourceType)) {
     throw new KafkaError('UNSUPPORTED_VERSION', `Unknown resource type ${resourceType}.`);
@@ -115,7 +117,7 @@ function admitOnController(access: Access, resource: AlteredResource, isLegacy: 
 }
 
 /** The kinds of ACL that protect the configs of each type of resource. */
-const PROTECTED_AS: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map([
+const ACL_RESOURCE_TYPES: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map([
   [RESOURCE_TOPIC, 'TOPIC'],
   [RESOURCE_GROUP, 'GROUP'],
   [RESOURCE_BROKER, 'CLUSTER'],
@@ -124,7 +126,7 @@ const PROTECTED_AS: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map
 ]);
 
 export function isConfigResourceType(resourceType: number): boolean {
-  return PROTECTED_AS.has(resourceType);
+  return ACL_RESOURCE_TYPES.has(resourceType);
 }
 
 /** The error when the client may not read or change the configs of a resource. An unknown type is rejected later. */
@@ -133,8 +135,8 @@ export function configDenial(
   operation: Operation,
   { resourceType, resourceName }: Pick<AlteredResource, 'resourceType' | 'resourceName'>,
 ): KafkaError | undefined {
-  const type = PROTECTED_AS.get(resourceType);
-  if (type === undefined || access.may(operation, type, type === 'CLUSTER' ? CLUSTER_NAME : resourceName))
+  const type = ACL_RESOURCE_TYPES.get(resourceType);
+  if (type === undefined || access.authorize(operation, type, type === 'CLUSTER' ? CLUSTER_NAME : resourceName))
     return undefined;
   const errorName = `${type}_AUTHORIZATION_FAILED` as const;
   return new KafkaError(errorName, errorInfo(errorName).message ?? undefined);
@@ -146,7 +148,7 @@ export function originOf({ listener, isForwarded }: RequestContext): RequestOrig
 }
 
 /** The response when the whole request failed: every resource gets the error. */
-export function refuseAlterations(
+export function alterConfigsErrorResponse(
   { code, message }: HandlerError,
   { resources }: { readonly resources: readonly AlteredResource[] },
 ): { responses: AlterResult[] } {

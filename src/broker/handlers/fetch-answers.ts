@@ -1,30 +1,30 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import type { FetchResponseInput } from '../../protocol/messages/01-fetch.ts';
-import type { Readings } from '../listeners/readings.ts';
+import type { FetchHistories } from '../listeners/readings.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { FetchPartition } from '../requests/fetch-partitions.ts';
-import type { FetchPartitionAnswer } from '../requests/fetch-session.ts';
+import type { FetchPartitionResult } from '../requests/fetch-session.ts';
 
 type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
 type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
 /** The result of a fetch for one partition. */
-export interface Answer extends FetchPartitionAnswer {
+export interface FetchResult extends FetchPartitionResult {
   readonly chunks: readonly Buffer[];
   /** The offset after the last whole batch; missing with an error. */
   readonly nextOffset?: number;
   readonly response: PartitionResponse;
 }
 
-export function recordsSizeOf(answers: readonly Answer[]): number {
-  return answers.reduce((sum, answer) => sum + answer.recordsSizeBytes, 0);
+export function recordsSizeOf(results: readonly FetchResult[]): number {
+  return results.reduce((sum, result) => sum + result.recordsSizeBytes, 0);
 }
 
-export function refusal(
+export function errorResult(
   requested: FetchPartition,
   errorCode: number,
   currentLeader?: { leaderId: number; leaderEpoch: number },
-): Answer {
+): FetchResult {
   return {
     request: requested,
     errorCode,
@@ -46,20 +46,20 @@ export function refusal(
 }
 
 // The list of aborted transactions is empty, not null, for a partition that does not exist, as in Kafka.
-export function missingPartition(requested: FetchPartition, errorCode: number): Answer {
-  const answer = refusal(requested, errorCode);
-  return { ...answer, response: { ...answer.response, abortedTransactions: [] } };
+export function missingPartitionResult(requested: FetchPartition, errorCode: number): FetchResult {
+  const result = errorResult(requested, errorCode);
+  return { ...result, response: { ...result.response, abortedTransactions: [] } };
 }
 
 /** A result without records: the consumer must fetch from the preferred replica. */
-export function redirection(
+export function preferredReplicaResult(
   requested: FetchPartition,
   partition: Partition,
   preferredReadReplica: number,
-  readings: Readings | undefined,
-): Answer {
+  fetchHistories: FetchHistories | undefined,
+): FetchResult {
   // Only the leader knows whether the consumer has started at the end.
-  if (readings !== undefined) partition.deliveries.asked(readings.recipient, requested.fetchOffset);
+  if (fetchHistories !== undefined) partition.deliveries.recordFetch(fetchHistories.recipient, requested.fetchOffset);
   const { highWatermark, lastStableOffset, logStartOffset } = partition.log;
   return {
     request: requested,
@@ -82,10 +82,10 @@ export function redirection(
   };
 }
 
-export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
+export function groupByTopic(results: readonly FetchResult[]): TopicResponse[] {
   const topics: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
   let last: (typeof topics)[number] | undefined;
-  for (const { request, response } of answers) {
+  for (const { request, response } of results) {
     const topic = request.topicName ?? '';
     if (last === undefined || last.topic !== topic || last.topicId !== request.topicId) {
       last = { topic, topicId: request.topicId, partitions: [] };
@@ -97,6 +97,6 @@ export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
 }
 
 /** Kafka reports a consumer's unknown topic ids before authorization errors. */
-export function unknownIdsFirst(a: Answer, b: Answer): number {
+export function unknownIdsFirst(a: FetchResult, b: FetchResult): number {
   return Number(b.request.topicName === undefined) - Number(a.request.topicName === undefined);
 }

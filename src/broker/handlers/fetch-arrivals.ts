@@ -1,8 +1,8 @@
-import type { LogPlace } from '../../log/partition-log-types.ts';
+import type { LogPosition } from '../../log/partition-log-types.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
 import type { FetchPartition } from '../requests/fetch-partitions.ts';
 
-export interface FetchArrivalsOptions {
+export interface DelayedFetchOptions {
   readonly isolation: FetchIsolation;
   readonly minBytes: number;
   readonly mustLead: boolean;
@@ -10,15 +10,15 @@ export interface FetchArrivalsOptions {
   /** True while replication of the partition is throttled. */
   isThrottled(partition: Partition): boolean;
   /** True when this replica no longer exists: its topic was deleted, and perhaps created again. */
-  isGone(partition: Partition): boolean;
+  isDeleted(partition: Partition): boolean;
 }
 
 /** The data of one partition that arrived after the fetch offset. */
-interface Arrival {
+interface PartitionStatus {
   readonly partition: Partition;
   readonly requested: FetchPartition;
   /** The position of the fetch offset in the log. */
-  start: LogPlace | undefined;
+  start: LogPosition | undefined;
   sizeBytes: number;
 }
 
@@ -27,39 +27,39 @@ interface Arrival {
  * append checks all of them. Therefore nothing is read: the size is the distance between two positions in a segment, as
  * in Kafka's DelayedFetch.
  */
-export class FetchArrivals {
-  readonly #options: FetchArrivalsOptions;
-  readonly #arrivals = new Map<object, Arrival>();
+export class DelayedFetch {
+  readonly #options: DelayedFetchOptions;
+  readonly #statuses = new Map<object, PartitionStatus>();
   #totalBytes = 0;
   /** True after a throttle, whose end causes no event: every check then covers all partitions. */
   #hasThrottled = false;
 
-  constructor(options: FetchArrivalsOptions) {
+  constructor(options: DelayedFetchOptions) {
     this.#options = options;
   }
 
   /** The partitions whose changes the purgatory must report. */
   get keys(): object[] {
-    return [...this.#arrivals.keys()];
+    return [...this.#statuses.keys()];
   }
 
   watch(partition: Partition, requested: FetchPartition): void {
-    this.#arrivals.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
+    this.#statuses.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
   }
 
   /** True when the fetch can complete. `touched` is the partition that changed; undefined checks all. */
-  isEnough(touched?: object): boolean {
-    const changed = touched === undefined || this.#hasThrottled ? undefined : this.#arrivals.get(touched);
+  canComplete(touched?: object): boolean {
+    const changed = touched === undefined || this.#hasThrottled ? undefined : this.#statuses.get(touched);
     if (changed !== undefined) return this.#update(changed);
-    for (const arrival of this.#arrivals.values()) if (this.#update(arrival)) return true;
+    for (const status of this.#statuses.values()) if (this.#update(status)) return true;
     return false;
   }
 
   /** Updates the size of one partition. Returns true when the fetch can complete. */
-  #update(arrival: Arrival): boolean {
-    const { partition, requested } = arrival;
+  #update(status: PartitionStatus): boolean {
+    const { partition, requested } = status;
     const { isolation, minBytes, mustLead, isFollower } = this.#options;
-    if (this.#options.isGone(partition)) return true;
+    if (this.#options.isDeleted(partition)) return true;
     try {
       const log = partition.logFor(requested.currentLeaderEpoch, mustLead);
       if (this.#options.isThrottled(partition)) {
@@ -75,13 +75,13 @@ export class FetchArrivals {
       if (requested.fetchOffset > endOffset || requested.fetchOffset < log.logStartOffset) return true;
       if (minBytes <= 1) return requested.fetchOffset < endOffset;
       if (partition.divergingEpoch(requested.fetchOffset, requested.lastFetchedEpoch) !== undefined) return true;
-      arrival.start ??= log.placeOf(requested.fetchOffset);
-      const end = log.placeOf(endOffset);
+      status.start ??= log.positionOf(requested.fetchOffset);
+      const end = log.positionOf(endOffset);
       // A read ends at the end of its segment, so waiting longer brings no more data.
-      if (end.segmentBaseOffset !== arrival.start.segmentBaseOffset) return true;
-      const sizeBytes = Math.min(end.position - arrival.start.position, requested.maxBytes);
-      this.#totalBytes += sizeBytes - arrival.sizeBytes;
-      arrival.sizeBytes = sizeBytes;
+      if (end.segmentBaseOffset !== status.start.segmentBaseOffset) return true;
+      const sizeBytes = Math.min(end.position - status.start.position, requested.maxBytes);
+      this.#totalBytes += sizeBytes - status.sizeBytes;
+      status.sizeBytes = sizeBytes;
     } catch {
       return true;
     }

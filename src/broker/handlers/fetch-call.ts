@@ -4,27 +4,27 @@ import { classifyClient } from '../../base/own-clients.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
-import { MAX_REMEMBERED_PARTITIONS, type Readings, readingsOf } from '../listeners/readings.ts';
+import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/readings.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
-import type { RestingPlace } from '../partitions/resting-fetches.ts';
+import type { IdleFetchSet } from '../partitions/resting-fetches.ts';
 import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
-import type { FetchContext, Fetcher, FetchPartitionAnswer } from '../requests/fetch-session.ts';
+import type { FetchContext, Fetcher, FetchPartitionResult } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
 import {
-  type Answer,
+  errorResult,
+  type FetchResult,
   groupByTopic,
-  missingPartition,
+  missingPartitionResult,
+  preferredReplicaResult,
   recordsSizeOf,
-  redirection,
-  refusal,
   unknownIdsFirst,
 } from './fetch-answers.ts';
-import { FetchArrivals } from './fetch-arrivals.ts';
+import { DelayedFetch } from './fetch-arrivals.ts';
 
 const CONSUMER = -1;
 const READ_COMMITTED = 1;
@@ -36,12 +36,12 @@ const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
 /** A larger response may be deferred to a later event loop iteration. */
 const LARGE_BYTES = 64 * 1024;
 /** The maximum response size while other requests are queued for a time slice. */
-export const MAX_BYTES_PER_TURN = 1024 * 1024;
+export const MAX_BYTES_PER_SLICE = 1024 * 1024;
 
 export type FetchServices = Pick<
   BrokerServices,
   'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch' | 'leniencies'
-> & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'turns'> };
+> & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'scheduler'> };
 
 /** Serves one Fetch request: reads, waits if there is too little data, reads again, responds. */
 export class FetchCall {
@@ -49,22 +49,22 @@ export class FetchCall {
   readonly #request: FetchRequest;
   readonly #context: RequestContext;
   readonly #reply: Reply<typeof fetchResponse.fields>;
-  readonly #session: FetchContext<Answer>;
+  readonly #session: FetchContext<FetchResult>;
   readonly #replicaId: number;
   readonly #replicaEpoch: number;
   readonly #isolation: FetchIsolation;
   readonly #mustLead: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
-  readonly #readings: Readings | undefined;
+  readonly #fetchHistories: FetchHistories | undefined;
   readonly #leaders = new LeaderHints();
   /**
    * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
    * validation.
    */
   readonly #existing: FetchPartition[] = [];
-  readonly #refused: Answer[] = [];
+  readonly #erroneous: FetchResult[] = [];
   #isInOrder = true;
-  #waiting: { readonly arrivals: FetchArrivals; watch(key: object): void } | undefined;
+  #waiting: { readonly delayedFetch: DelayedFetch; watch(key: object): void } | undefined;
 
   constructor(
     services: FetchServices,
@@ -85,24 +85,24 @@ export class FetchCall {
         ? 'lastStableOffset'
         : 'highWatermark';
     if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
-    this.#readings = this.#isFollower
+    this.#fetchHistories = this.#isFollower
       ? undefined
-      : readingsOf(context.connection, this.#isolation === 'lastStableOffset');
+      : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
     this.#mustLead =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
-    this.#session = services.fetch.sessions.newContext<Answer>(
+    this.#session = services.fetch.sessions.newContext<FetchResult>(
       request,
       {
         apiVersion: context.apiVersion,
         isFollower: this.#isFollower,
-        viewpoint: this.#viewpoint(),
-        restingPlace: (answer) => this.#restingPlace(answer),
+        fingerprint: this.#fingerprint(),
+        idleSetFor: (result) => this.#idleSetFor(result),
       },
       (id) => services.image.topicById(id)?.name,
     );
   }
 
-  #viewpoint(): Fetcher['viewpoint'] {
+  #fingerprint(): Fetcher['fingerprint'] {
     const { connection, apiVersion, faultOf } = this.#context;
     if (faultOf !== undefined) return undefined;
     const { admissionEpoch } = this.#services.replicaManager;
@@ -120,7 +120,9 @@ export class FetchCall {
 
   // A large response must not delay queued requests.
   get #maxBytes(): number {
-    return this.#services.listeners.turns.areWanted ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN) : this.#limitBytes;
+    return this.#services.listeners.scheduler.hasQueuedTasks
+      ? Math.min(this.#limitBytes, MAX_BYTES_PER_SLICE)
+      : this.#limitBytes;
   }
 
   // This limit does not shrink while requests are queued: a thousand long polls would then complete at once.
@@ -137,29 +139,30 @@ export class FetchCall {
       this.#reply({ errorCode: ErrorCode[this.#session.error] });
       return;
     }
-    const isFalseFollower = this.#isFollower && !this.#context.access.may('CLUSTER_ACTION', 'CLUSTER');
-    const { partitions, awake } = this.#session;
-    for (const requested of awake) {
-      const errorCode = isFalseFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
-      requested.isRefused = errorCode !== ErrorCode.NONE;
-      if (requested.isRefused) this.#refused.push(missingPartition(requested, errorCode));
+    const isUnauthorizedFollower = this.#isFollower && !this.#context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
+    const { partitions, active } = this.#session;
+    for (const requested of active) {
+      const errorCode = isUnauthorizedFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
+      requested.isRejected = errorCode !== ErrorCode.NONE;
+      if (requested.isRejected) this.#erroneous.push(missingPartitionResult(requested, errorCode));
       else this.#existing.push(requested);
     }
-    if (!this.#isFollower && this.#refused.length > 1) this.#refused.sort(unknownIdsFirst);
-    this.#context.connection.fetched = partitions.size <= MAX_REMEMBERED_PARTITIONS ? partitions : [];
-    if (this.#refused.length === partitions.size) {
+    if (!this.#isFollower && this.#erroneous.length > 1) this.#erroneous.sort(unknownIdsFirst);
+    this.#context.connection.fetched = partitions.size <= MAX_TRACKED_PARTITIONS ? partitions : [];
+    if (this.#erroneous.length === partitions.size) {
       this.#respond([]);
       return;
     }
-    if (awake.length < partitions.size) partitions.onWake = (requested) => this.#woke(requested);
-    const { turns } = this.#services.listeners;
-    if (turns.isOver && this.#arrivals(LARGE_BYTES).isEnough()) turns.later(() => this.#serveLater());
+    if (active.length < partitions.size) partitions.onWake = (requested) => this.#onWake(requested);
+    const { scheduler } = this.#services.listeners;
+    if (scheduler.isBudgetExhausted && this.#delayedFetch(LARGE_BYTES).canComplete())
+      scheduler.enqueue(() => this.#serveLater());
     else this.#serve();
   }
 
   #check({ topicName, partition }: FetchPartition): number {
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-    const mayRead = this.#isFollower || this.#context.access.may('READ', 'TOPIC', topicName);
+    const mayRead = this.#isFollower || this.#context.access.authorize('READ', 'TOPIC', topicName);
     if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (!this.#services.replicaManager.exists(topicName, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return this.#context.faultOf?.(topicName, partition) ?? ErrorCode.NONE;
@@ -176,68 +179,68 @@ export class FetchCall {
 
   #serve(): void {
     const countsBytes = this.#request.maxWaitMs > 0 && this.#minBytes > 1;
-    const arrivals = countsBytes ? this.#arrivals(this.#minBytes) : undefined;
+    const delayedFetch = countsBytes ? this.#delayedFetch(this.#minBytes) : undefined;
     // The first pass only checks the partitions when there is too little data. It reads no records then.
-    const onlyChecks = arrivals?.isEnough() === false;
-    const answers = this.#readAll(true, onlyChecks);
-    const isEnough = (arrivals !== undefined && !onlyChecks) || this.#isEnough(answers);
-    if (!isEnough) this.#wait(arrivals ?? this.#arrivals(this.#minBytes));
-    else this.#respond(onlyChecks ? this.#readAll(false) : answers);
+    const onlyChecks = delayedFetch?.canComplete() === false;
+    const results = this.#readAll(true, onlyChecks);
+    const canComplete = (delayedFetch !== undefined && !onlyChecks) || this.#canComplete(results);
+    if (!canComplete) this.#wait(delayedFetch ?? this.#delayedFetch(this.#minBytes));
+    else this.#respond(onlyChecks ? this.#readAll(false) : results);
   }
 
-  #isEnough(answers: readonly Answer[]): boolean {
+  #canComplete(results: readonly FetchResult[]): boolean {
     if (this.#request.maxWaitMs <= 0) return true;
     let sizeBytes = 0;
-    for (const answer of answers) {
-      if (answer.errorCode !== 0 || answer.hasDivergingEpoch || answer.preferredReadReplica >= 0) return true;
-      sizeBytes += answer.recordsSizeBytes;
+    for (const result of results) {
+      if (result.errorCode !== 0 || result.hasDivergingEpoch || result.preferredReadReplica >= 0) return true;
+      sizeBytes += result.recordsSizeBytes;
     }
     return sizeBytes >= this.#minBytes;
   }
 
-  #arrivals(minBytes: number): FetchArrivals {
+  #delayedFetch(minBytes: number): DelayedFetch {
     const { replicaManager } = this.#services;
-    const arrivals = new FetchArrivals({
+    const delayedFetch = new DelayedFetch({
       isolation: this.#isolation,
       minBytes,
       mustLead: this.#mustLead,
       isFollower: this.#isFollower,
       isThrottled: (partition) => this.#isThrottled(partition),
-      isGone: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
+      isDeleted: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
     });
     for (const requested of this.#existing) {
       const found = replicaManager.get(requested.topicName ?? '', requested.partition);
-      if (found !== undefined) arrivals.watch(found, requested);
+      if (found !== undefined) delayedFetch.watch(found, requested);
     }
-    return arrivals;
+    return delayedFetch;
   }
 
-  #wait(arrivals: FetchArrivals): void {
+  #wait(delayedFetch: DelayedFetch): void {
     const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
     this.#context.meter?.pause();
     const watch = replicaManager.purgatory.waitOrComplete(
       {
         isClientFetch: !this.#isFollower,
-        isReady: (touched) => touched === this || arrivals.isEnough(touched),
+        isReady: (touched) => touched === this || delayedFetch.canComplete(touched),
         complete: () => this.#respond(this.#readAll(false)),
       },
-      [this, ...arrivals.keys],
+      [this, ...delayedFetch.keys],
       this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
       this.#context.link,
     );
-    if (watch !== undefined) this.#waiting = { arrivals, watch };
+    if (watch !== undefined) this.#waiting = { delayedFetch, watch };
   }
 
   // An idle partition has changed and joins the waiting fetch. The validation from before it went idle still holds.
-  #woke(requested: FetchPartition): void {
+  #onWake(requested: FetchPartition): void {
     this.#existing.push(requested);
     this.#isInOrder = false;
     if (this.#waiting === undefined) return;
     const { replicaManager } = this.#services;
     const partition = replicaManager.get(requested.topicName ?? '', requested.partition);
     if (partition !== undefined) {
-      this.#waiting.arrivals.watch(partition, requested);
+      this.#waiting.delayedFetch.watch(partition, requested);
       this.#waiting.watch(partition);
     }
     // A replica that is gone ends the wait.
@@ -248,51 +251,56 @@ export class FetchCall {
     return this.#services.replicaManager.getOrThrow(requested.topicName ?? '', requested.partition);
   }
 
-  #readAll(updatesFollower: boolean, onlyChecks = false): Answer[] {
+  #readAll(updatesFollower: boolean, onlyChecks = false): FetchResult[] {
     this.#context.meter?.resume();
     let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
     let minOneMessage = !onlyChecks;
     if (!this.#isInOrder) this.#existing.sort(byRank);
     return this.#existing.map((requested) => {
-      const answer = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);
-      if (answer.recordsSizeBytes > 0) minOneMessage = false;
-      bytesLeft = Math.max(0, bytesLeft - answer.recordsSizeBytes);
-      return answer;
+      const result = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);
+      if (result.recordsSizeBytes > 0) minOneMessage = false;
+      bytesLeft = Math.max(0, bytesLeft - result.recordsSizeBytes);
+      return result;
     });
   }
 
-  #read(requested: FetchPartition, bytesLeft: number, minOneMessage: boolean, updatesFollower: boolean): Answer {
+  #read(requested: FetchPartition, bytesLeft: number, minOneMessage: boolean, updatesFollower: boolean): FetchResult {
     try {
       const partition = this.#partitionOf(requested);
       const usesTopicId = requested.topicName !== undefined && this.#context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
       if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
       partition.logFor(requested.currentLeaderEpoch, this.#mustLead);
       const preferred = this.#preferredReplica(partition, requested.fetchOffset);
-      if (preferred !== undefined) return redirection(requested, partition, preferred, this.#readings);
+      if (preferred !== undefined) return preferredReplicaResult(requested, partition, preferred, this.#fetchHistories);
       const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
       const isThrottled = this.#isThrottled(partition);
       const limit = isThrottled ? 0 : Math.min(maxBytes, bytesLeft);
       const follower = this.#isFollower
         ? partition.followerOrThrow(this.#replicaId, requested.currentLeaderEpoch >= 0)
         : undefined;
-      const { take } = this.#services.listeners.memory.buffers;
+      const { allocate } = this.#services.listeners.memory.buffers;
       const read = partition.read(
         fetchOffset,
         lastFetchedEpoch,
         this.#isolation,
         limit,
         minOneMessage && !isThrottled,
-        take,
+        allocate,
         !this.#services.leniencies.has('whole-batches'),
       );
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }
-      if (updatesFollower && this.#readings !== undefined) {
-        this.#readings.asked(partition.topicId, partition.partition, fetchOffset, this.#context.receivedAtMs);
-        partition.deliveries.asked(this.#readings.recipient, fetchOffset);
+      if (updatesFollower && this.#fetchHistories !== undefined) {
+        this.#fetchHistories.recordFetch(
+          partition.topicId,
+          partition.partition,
+          fetchOffset,
+          this.#context.receivedAtMs,
+        );
+        partition.deliveries.recordFetch(this.#fetchHistories.recipient, fetchOffset);
       }
-      return this.#answer(requested, partition, read);
+      return this.#toResult(requested, partition, read);
     } catch (error) {
       return this.#failure(requested, error);
     }
@@ -321,7 +329,7 @@ export class FetchCall {
     });
   }
 
-  #answer(requested: FetchPartition, partition: Partition, read: PartitionRead): Answer {
+  #toResult(requested: FetchPartition, partition: Partition, read: PartitionRead): FetchResult {
     const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
     const records = read.records;
     const sizeBytes = records?.sizeBytes ?? 0;
@@ -351,25 +359,20 @@ export class FetchCall {
     };
   }
 
-  #restingPlace({ request, highWatermark, logStartOffset }: FetchPartitionAnswer): RestingPlace | undefined {
+  #idleSetFor({ request, highWatermark, logStartOffset }: FetchPartitionResult): IdleFetchSet | undefined {
     const { topicName, fetchOffset, followerLogStartOffset } = request;
     const partition = this.#services.replicaManager.get(topicName ?? '', request.partition);
     // A follower's fetch can advance high watermarks after they were read for its response.
     if (partition?.log.highWatermark !== highWatermark || partition.log.logStartOffset !== logStartOffset)
       return undefined;
     if (this.#isFollower) {
-      return partition.leadership?.restingPlace(
-        this.#replicaId,
-        fetchOffset,
-        followerLogStartOffset,
-        this.#replicaEpoch,
-      );
+      return partition.leadership?.idleSetFor(this.#replicaId, fetchOffset, followerLogStartOffset, this.#replicaEpoch);
     }
     // The preferred replica depends on follower progress, which does not wake idle partitions.
     const maySelect = this.#request.rackId !== '' && this.#services.replicaManager.replication.selector !== undefined;
     if (maySelect && partition.isLeader) return undefined;
-    const hasAll = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= highWatermark;
-    return hasAll ? partition.restingConsumers : undefined;
+    const isCaughtUp = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= highWatermark;
+    return isCaughtUp ? partition.idleConsumerFetches : undefined;
   }
 
   #abortedTransactions(partition: Partition, fetchOffset: number, records: ReadResult | undefined) {
@@ -379,7 +382,7 @@ export class FetchCall {
     return partition.log.abortedTransactions(Math.max(fetchOffset, records.baseOffset), records.nextOffset);
   }
 
-  #failure(requested: FetchPartition, error: unknown): Answer {
+  #failure(requested: FetchPartition, error: unknown): FetchResult {
     const { apiVersion } = this.#context;
     let code = errorCodeOf(error);
     if (!(error instanceof KafkaError)) {
@@ -392,53 +395,54 @@ export class FetchCall {
       code = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     const namesLeader = code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH;
-    if (apiVersion < FIRST_VERSION_WITH_LEADER || !namesLeader) return refusal(requested, code);
+    if (apiVersion < FIRST_VERSION_WITH_LEADER || !namesLeader) return errorResult(requested, code);
     const leader = currentLeaderOf(this.#services, this.#context, requested.topicName ?? '', requested.partition);
     this.#leaders.add(leader);
-    return refusal(requested, code, { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch });
+    return errorResult(requested, code, { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch });
   }
 
-  #countReplicated(answers: readonly Answer[]): void {
+  #countReplicated(results: readonly FetchResult[]): void {
     const { leaderQuota } = this.#services.replicaManager.replication;
-    for (const { request, recordsSizeBytes } of answers) {
+    for (const { request, recordsSizeBytes } of results) {
       if (recordsSizeBytes > 0 && leaderQuota.isThrottled(request.topicName ?? '', request.partition)) {
         leaderQuota.record(recordsSizeBytes);
       }
     }
   }
 
-  #countConsumed(answers: readonly Answer[]): void {
+  #countConsumed(results: readonly FetchResult[]): void {
     const { replicaManager, clock } = this.#services;
-    for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of answers) {
+    for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of results) {
       if (recordsSizeBytes === 0) continue;
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
       const nowMs = clock.monotonicMs();
-      this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, nowMs);
-      if (this.#readings) partition.deliveries.sent(this.#readings.recipient, request.fetchOffset, nextOffset, nowMs);
+      this.#fetchHistories?.find(partition.topicId, partition.partition)?.recordResponse(nextOffset, nowMs);
+      if (this.#fetchHistories)
+        partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset, nowMs);
       // Fetches by ottla's web UI and tools do not count as application traffic.
       if (classifyClient(this.#context.clientId) !== 'internal')
-        partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
+        partition.recordConsumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
     }
   }
 
   // The results are not recorded in the session, so the next response includes them. A new session is not created.
-  #respondThrottled(answers: readonly Answer[]): void {
+  #respondThrottled(results: readonly FetchResult[]): void {
     const { buffers } = this.#services.listeners.memory;
-    for (const { chunks } of answers) for (const chunk of chunks) buffers.giveBack(chunk);
+    for (const { chunks } of results) for (const chunk of chunks) buffers.release(chunk);
     const session = this.#request.sessionEpoch > 0 ? this.#session.respond([]) : undefined;
     this.#reply({ errorCode: ErrorCode[session?.error ?? 'NONE'], sessionId: session?.sessionId ?? 0 });
   }
 
-  #respond(answers: readonly Answer[]): void {
+  #respond(results: readonly FetchResult[]): void {
     const { meter } = this.#context;
-    if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(answers))) {
-      this.#respondThrottled(answers);
+    if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(results))) {
+      this.#respondThrottled(results);
       return;
     }
-    const all = this.#refused.length === 0 ? answers : [...answers, ...this.#refused];
-    const { error, sessionId, answers: toSend } = this.#session.respond(all);
+    const all = this.#erroneous.length === 0 ? results : [...results, ...this.#erroneous];
+    const { error, sessionId, results: toSend } = this.#session.respond(all);
     if (this.#isFollower) this.#countReplicated(toSend);
     else this.#countConsumed(toSend);
     this.#reply({

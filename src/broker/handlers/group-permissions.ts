@@ -1,7 +1,7 @@
 /** The permission checks that the APIs of all kinds of groups have in common. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
-import { type Access, split } from '../requests/needs.ts';
+import { type Access, partitionBy } from '../requests/needs.ts';
 
 interface DescribedGroup {
   readonly groupId?: string | undefined;
@@ -15,32 +15,33 @@ interface TopicRule<G> {
   readonly message: string;
 }
 
-export const HIDDEN_ASSIGNMENT = 'The group has described topic(s) that the client is not authorized to describe.';
+export const UNAUTHORIZED_TOPICS_MESSAGE =
+  'The group has described topic(s) that the client is not authorized to describe.';
 
 /** The response to a request that describes groups. `describe` gets only the groups that the client may see. */
-export function describeVisible<G extends DescribedGroup>(
+export function describeAuthorizedGroups<G extends DescribedGroup>(
   access: Access,
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   describe: (groupIds: readonly string[]) => readonly G[],
   rule?: TopicRule<NoInfer<G>>,
 ) {
-  const [groupIds, refused] = split(request.groupIds, (groupId) => access.may('DESCRIBE', 'GROUP', groupId));
+  const [groupIds, denied] = partitionBy(request.groupIds, (groupId) => access.authorize('DESCRIBE', 'GROUP', groupId));
   const visible = describe(groupIds).map((group) => {
     const { groupId = '', errorCode } = group;
-    if (rule?.topicsOf(group).some((topic = '') => !access.may('DESCRIBE', 'TOPIC', topic))) {
+    if (rule?.topicsOf(group).some((topic = '') => !access.authorize('DESCRIBE', 'TOPIC', topic))) {
       return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: rule.message };
     }
     if (errorCode || !request.includeAuthorizedOperations) return group;
     return { ...group, authorizedOperations: access.operationsOn('GROUP', groupId) };
   });
-  const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
-  return { groups: [...refusals, ...visible] };
+  const deniedResults = denied.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+  return { groups: [...deniedResults, ...visible] };
 }
 
 /** Throws TOPIC_AUTHORIZATION_FAILED unless the client may describe all topics that it subscribes to. */
-export function requireVisibleTopics(access: Access, topics: readonly string[] | null): void {
-  const [, hidden] = split(topics ?? [], (topic) => access.may('DESCRIBE', 'TOPIC', topic));
-  if (hidden.length > 0) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
+export function requireDescribeOnTopics(access: Access, topics: readonly string[] | null): void {
+  const [, deniedTopics] = partitionBy(topics ?? [], (topic) => access.authorize('DESCRIBE', 'TOPIC', topic));
+  if (deniedTopics.length > 0) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
 }
 
 type Names = readonly string[] | undefined;

@@ -2,46 +2,50 @@ import { isOttlaClient } from '../../base/own-clients.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import { MAX_TOPICS_OF_A_CLIENT } from '../requests/rejections/rejection-tracker.ts';
+import { MAX_APPLICATION_TOPICS } from '../requests/rejections/rejection-tracker.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** Records advertised addresses that the client probably cannot reach. */
-export function noteProblems(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
+export function recordAddressProblems(
+  services: BrokerServices,
+  context: RequestContext,
+  response: MetadataResponseInput,
+): void {
   const { topics } = response;
-  if (!topics || topics.length === 0 || topics.length > MAX_TOPICS_OF_A_CLIENT || isOttlaClient(context.clientId))
+  if (!topics || topics.length === 0 || topics.length > MAX_APPLICATION_TOPICS || isOttlaClient(context.clientId))
     return;
-  let isAllHere = true;
-  let isAnyHere = false;
+  let leadsAll = true;
+  let leadsAny = false;
   for (const { errorCode = 0, partitions = [] } of topics) {
-    isAllHere &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
-    isAnyHere ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
+    leadsAll &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
+    leadsAny ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
   }
   // A client that needs a partition of this broker must connect to the address in this response.
-  const told = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
-  if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
+  const advertised = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
+  if (leadsAny && advertised !== undefined) checkAdvertisedAddress(services, context, advertised, leadsAll);
 }
 
 /** @param mustConnect true when the client can do nothing without a connection to this address */
-export function noteAddress(
+export function checkAdvertisedAddress(
   { listeners: { problems } }: BrokerServices,
   { connection, clientId }: RequestContext,
-  told: { readonly host?: string | undefined; readonly port?: number | undefined },
+  advertised: { readonly host?: string | undefined; readonly port?: number | undefined },
   mustConnect: boolean,
 ): void {
-  const { host = '', port = 0 } = told;
-  if (connection.hasWorked || isSameAddress(host, port, connection)) return;
+  const { host = '', port = 0 } = advertised;
+  if (connection.isPastBootstrap || isSameAddress(host, port, connection)) return;
   const { remoteAddress, localAddress, localPort } = connection;
   const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
   // The doctor can try the address for a client on this machine. From another machine, a loopback address is surely wrong.
-  const isGuess = !isOnThisMachine && !isLoopback(host);
-  if (isGuess && !mustConnect) return;
+  const isUncertain = !isOnThisMachine && !isLoopback(host);
+  if (isUncertain && !mustConnect) return;
   const describe = (): string =>
     `fetches metadata but never connects to the broker: it probably cannot reach the advertised address ${host}:${port}`;
-  problems.note('unreachable-address', connection, clientId, describe, {
-    isGuess,
+  problems.record('unreachable-address', connection, clientId, describe, {
+    isUncertain,
     isAddressLocal: !isOnThisMachine && isLoopback(host) && port === localPort,
-    ...(isOnThisMachine && { toldOnThisMachine: { host, port } }),
+    ...(isOnThisMachine && { advertisedToLocalClient: { host, port } }),
   });
 }
 

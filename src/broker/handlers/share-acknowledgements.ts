@@ -16,7 +16,7 @@ export interface ShareMember {
   readonly memberId: string;
 }
 
-export interface Acknowledged {
+export interface AcknowledgeResult {
   readonly batches: readonly AcknowledgementBatch[];
   errorCode: number;
   errorMessage: string | null;
@@ -45,9 +45,9 @@ export function acknowledgeAll(
   { access, faultOf }: RequestContext,
   { groupId, memberId }: ShareMember,
   { topics, isRenewAck }: ShareAcknowledgeRequest,
-  done: (results: ByPartition<Acknowledged>) => void,
+  done: (results: ByPartition<AcknowledgeResult>) => void,
 ): void {
-  const results: ByPartition<Acknowledged> = new Map();
+  const results: ByPartition<AcknowledgeResult> = new Map();
   // The last entry of a repeated partition counts.
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, acknowledgementBatches: batches } of partitions) {
@@ -56,7 +56,7 @@ export function acknowledgeAll(
   }
   let runningCount = 1;
   let hasWork = false;
-  const acknowledge = (topic: string, index: number, result: Acknowledged): void => {
+  const acknowledge = (topic: string, index: number, result: AcknowledgeResult): void => {
     hasWork = true;
     result.errorCode = faultOf?.(topic, index) ?? ErrorCode.NONE;
     if (result.errorCode !== ErrorCode.NONE) return;
@@ -80,7 +80,7 @@ export function acknowledgeAll(
     for (const [index, result] of partitions) {
       if (topic === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
       else if (!areWellFormed(result.batches, isRenewAck)) result.errorCode = ErrorCode.INVALID_REQUEST;
-      else if (!access.may('READ', 'TOPIC', topic.name)) result.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      else if (!access.authorize('READ', 'TOPIC', topic.name)) result.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       else if (topic.partitions[index] === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       else if (result.batches.length > 0) acknowledge(topic.name, index, result);
     }
@@ -90,7 +90,7 @@ export function acknowledgeAll(
 }
 
 // Kafka names partitions without acknowledgements only beside one that has some (KafkaApis.handleAcknowledgements).
-function keepErrors(results: ByPartition<Acknowledged>): void {
+function keepErrors(results: ByPartition<AcknowledgeResult>): void {
   for (const [topicId, partitions] of results) {
     for (const [index, { errorCode }] of partitions) if (errorCode === ErrorCode.NONE) partitions.delete(index);
     if (partitions.size === 0) results.delete(topicId);

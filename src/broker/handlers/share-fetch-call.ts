@@ -1,5 +1,5 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import { soon } from '../../base/clock.ts';
+import { scheduleMicrotask } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError, withoutStackTraces } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
@@ -7,15 +7,15 @@ import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { ShareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
 import type { AcquiredRecords } from '../../share/partition/acquisition.ts';
 import { sizeOf } from '../../share/partition/window.ts';
-import type { WaitingRequest } from '../partitions/purgatory.ts';
+import type { DelayedOperation } from '../partitions/purgatory.ts';
 import type { Reply } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { DeliveredRecords, ShareLeader } from '../share/share-leader.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
-import { MAX_BYTES_PER_TURN } from './fetch-call.ts';
-import { type Acknowledged, type ByPartition, leaderAfterError } from './share-acknowledgements.ts';
+import { MAX_BYTES_PER_SLICE } from './fetch-call.ts';
+import { type AcknowledgeResult, type ByPartition, leaderAfterError } from './share-acknowledgements.ts';
 
 export interface ShareFetchOptions {
   readonly services: BrokerServices;
@@ -26,7 +26,7 @@ export interface ShareFetchOptions {
   readonly session: ShareSession;
 }
 
-interface Answer {
+interface PartitionResponse {
   readonly partitionIndex: number;
   errorCode: number;
   acknowledgeErrorCode: number;
@@ -51,12 +51,12 @@ const RECORD_LIMIT = 1;
  * Acquiring and responding are one step, so a disconnected member gets no locks, and no records are buffered outside
  * the network memory limit.
  */
-export class ShareFetchCall implements WaitingRequest {
+export class ShareFetchCall implements DelayedOperation {
   readonly isClientFetch = true;
   readonly #options: ShareFetchOptions;
   readonly #nextEpoch: number;
   readonly #sources: Source[] = [];
-  readonly #answers: ByPartition<Answer> = new Map();
+  readonly #responses: ByPartition<PartitionResponse> = new Map();
   readonly #hints = new LeaderHints();
   /** The sources by the keys under which the request waits. */
   readonly #watched = new Map<object, Source>();
@@ -75,17 +75,17 @@ export class ShareFetchCall implements WaitingRequest {
     return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.shareBytes);
   }
 
-  runAfter(acknowledged: ByPartition<Acknowledged>): void {
+  runAfter(acknowledged: ByPartition<AcknowledgeResult>): void {
     for (const [topicId, partitions] of acknowledged) {
       for (const [partition, { errorCode, errorMessage }] of partitions) {
-        const answer = this.#answerOf(topicId, partition);
-        answer.acknowledgeErrorCode = errorCode;
-        answer.acknowledgeErrorMessage = errorMessage;
+        const response = this.#responseOf(topicId, partition);
+        response.acknowledgeErrorCode = errorCode;
+        response.acknowledgeErrorMessage = errorMessage;
       }
     }
     // The purgatory goes first: members that already wait get the in-flight capacity and the records that were just
     // released.
-    soon(() => this.run());
+    scheduleMicrotask(() => this.run());
   }
 
   run(): void {
@@ -97,7 +97,7 @@ export class ShareFetchCall implements WaitingRequest {
         reply.fail(error);
       }
     };
-    if (services.listeners.turns.isOver) services.listeners.turns.later(start);
+    if (services.listeners.scheduler.isBudgetExhausted) services.listeners.scheduler.enqueue(start);
     else start();
   }
 
@@ -128,7 +128,7 @@ export class ShareFetchCall implements WaitingRequest {
       try {
         if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
         else if (fault !== undefined) this.#report(entry, fault);
-        else if (!context.access.may('READ', 'TOPIC', topicName))
+        else if (!context.access.authorize('READ', 'TOPIC', topicName))
           this.#report(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (services.image.topicById(topicId)?.partitions[index] === undefined) {
           this.#report(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -174,15 +174,15 @@ export class ShareFetchCall implements WaitingRequest {
     const { services, session, groupId, reply, context } = this.#options;
     context.meter?.resume();
     // The member may have sent another request on another connection.
-    const isOvertaken = session.epoch !== this.#nextEpoch;
+    const isSuperseded = session.epoch !== this.#nextEpoch;
     // Kafka locks the records first, and drops them from a response that is above the quota. They would stay locked and
     // lose a delivery attempt. Here the records are delivered, and the next request has to pause.
     const mayFetch = context.meter?.mayFetch(0) ?? true;
-    if (session.isOpen && !isOvertaken && mayFetch) this.#deliver();
+    if (session.isOpen && !isSuperseded && mayFetch) this.#deliver();
     reply({
-      errorCode: isOvertaken ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
+      errorCode: isSuperseded ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
       acquisitionLockTimeoutMs: services.share.delivery.settings(groupId).lockDurationMs,
-      responses: [...this.#answers].map(([topicId, answers]) => ({ topicId, partitions: [...answers.values()] })),
+      responses: [...this.#responses].map(([topicId, responses]) => ({ topicId, partitions: [...responses.values()] })),
       nodeEndpoints: this.#hints.endpoints,
     });
   }
@@ -196,8 +196,8 @@ export class ShareFetchCall implements WaitingRequest {
       batchSize,
       isRecordLimit: shareAcquireMode === RECORD_LIMIT,
     };
-    const maxBytes = services.listeners.turns.areWanted
-      ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN)
+    const maxBytes = services.listeners.scheduler.hasQueuedTasks
+      ? Math.min(this.#limitBytes, MAX_BYTES_PER_SLICE)
       : this.#limitBytes;
     let sizeBytes = 0;
     for (const { entry, leader } of this.#sources) {
@@ -208,7 +208,7 @@ export class ShareFetchCall implements WaitingRequest {
         const delivered = mayRead ? leader.deliver(demand, maxBytes - sizeBytes, sizeBytes === 0) : undefined;
         this.#report(entry, ErrorCode.NONE, delivered);
         if (delivered === undefined) continue;
-        session.served(entry);
+        session.markServed(entry);
         sizeBytes += delivered.records.length;
         for (const range of delivered.acquiredRecords) demand.maxRecords -= sizeOf(range);
         // Kafka responds with the partition that is loaded first. librdkafka's test 0179 relies on it.
@@ -230,22 +230,22 @@ export class ShareFetchCall implements WaitingRequest {
   #report(entry: SessionPartition, errorCode: number, delivered?: DeliveredRecords): void {
     const { services, request, context } = this.#options;
     if (request.shareSessionEpoch !== INITIAL_EPOCH) {
-      if (!entry.mustAnswer && errorCode === ErrorCode.NONE && delivered === undefined) return;
-      entry.mustAnswer = errorCode !== ErrorCode.NONE;
+      if (!entry.mustRespond && errorCode === ErrorCode.NONE && delivered === undefined) return;
+      entry.mustRespond = errorCode !== ErrorCode.NONE;
     }
     const { topicId, partition } = entry;
-    const answer = Object.assign(this.#answerOf(topicId, partition), delivered);
-    answer.errorCode = errorCode;
-    answer.currentLeader = leaderAfterError(services, context, this.#hints, { topicId, partition, errorCode });
+    const response = Object.assign(this.#responseOf(topicId, partition), delivered);
+    response.errorCode = errorCode;
+    response.currentLeader = leaderAfterError(services, context, this.#hints, { topicId, partition, errorCode });
   }
 
-  #answerOf(topicId: Uuid, partition: number): Answer {
-    const answers = getOrInsert(this.#answers, topicId, () => new Map<number, Answer>());
-    return getOrInsert(answers, partition, emptyAnswer);
+  #responseOf(topicId: Uuid, partition: number): PartitionResponse {
+    const responses = getOrInsert(this.#responses, topicId, () => new Map<number, PartitionResponse>());
+    return getOrInsert(responses, partition, emptyResponse);
   }
 }
 
-function emptyAnswer(partitionIndex: number): Answer {
+function emptyResponse(partitionIndex: number): PartitionResponse {
   return {
     partitionIndex,
     errorCode: ErrorCode.NONE,

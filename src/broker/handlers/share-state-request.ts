@@ -29,7 +29,7 @@ interface StateRequest<P extends Indexed> {
  * result are copied into the response. As in Kafka, a request without a group id or with an empty topic gets no
  * results.
  */
-export function answerEachPartition<P extends Indexed>(
+export function handleEachPartition<P extends Indexed>(
   { groupId, topics }: StateRequest<P>,
   reply: (response: { results: Topic[] }) => void,
   handle: (key: SharePartitionKey, entry: P, done: Callback<object | undefined>, earlier: readonly P[]) => void,
@@ -46,18 +46,23 @@ export function answerEachPartition<P extends Indexed>(
   }
   collectEach(
     [...byTopic],
-    ([topicId, entries], answerTopic) =>
+    ([topicId, entries], topicDone) =>
       collectEach(
         [...entries],
-        ([partition, { last, earlier }], answer) =>
-          handle({ groupId, topicId, partition }, last, (result) => answer(answerOf(partition, result)), earlier),
-        (partitions: Indexed[]) => answerTopic({ topicId, partitions }),
+        ([partition, { last, earlier }], partitionDone) =>
+          handle(
+            { groupId, topicId, partition },
+            last,
+            (result) => partitionDone(partitionResponse(partition, result)),
+            earlier,
+          ),
+        (partitions: Indexed[]) => topicDone({ topicId, partitions }),
       ),
     (results: Topic[]) => reply({ results }),
   );
 }
 
-function answerOf(partition: number, result: object | undefined): Indexed {
+function partitionResponse(partition: number, result: object | undefined): Indexed {
   return { partition, ...(result instanceof KafkaError ? errorFields(errorCodeOf(result), result.detail) : result) };
 }
 

@@ -4,7 +4,7 @@ import type { RequestContext } from '../requests/request-context.ts';
 const FIRST_VERSION_WITH_REQUESTER = 3;
 
 /** Leaves out the requester of a token when the version of the response has no fields for it. */
-export function withRequesterIfKnown<T extends object>(
+export function withRequesterIfSupported<T extends object>(
   token: T,
   { apiVersion }: Pick<RequestContext, 'apiVersion'>,
 ): T {

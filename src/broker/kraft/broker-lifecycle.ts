@@ -14,7 +14,7 @@ export interface BrokerLifecycleOptions extends FromNode<'clock' | 'logger' | 'c
   /** The offset of the last metadata record that was applied. */
   metadataOffset(): number;
   /** True while another broker is in its controlled shutdown. */
-  isAnotherLeaving(): boolean;
+  isOtherBrokerShuttingDown(): boolean;
   /** Called once when the broker knows all metadata up to its registration, and may load its logs. The broker is ready afterwards. */
   readonly onCaughtUp: () => void;
   /** Called once when the controller unfences the broker, so that it may serve clients. */
@@ -52,7 +52,7 @@ export class BrokerLifecycle {
   #shutDownTimer: Timer | undefined;
   #directoryTimer: Timer | undefined;
   #isClosed = false;
-  #lastAnswerMs = 0;
+  #lastResponseMs = 0;
   #registrationDeadlineMs = 0;
 
   constructor(options: BrokerLifecycleOptions) {
@@ -66,8 +66,8 @@ export class BrokerLifecycle {
   }
 
   /** The monotonic time of the last heartbeat response; 0 = never. */
-  get lastAnswerMs(): number {
-    return this.#lastAnswerMs;
+  get lastResponseMs(): number {
+    return this.#lastResponseMs;
   }
 
   get isFenced(): boolean {
@@ -86,13 +86,13 @@ export class BrokerLifecycle {
     const { channel, registration } = this.#options;
     channel.registerBroker(
       registration(),
-      (answer) => {
+      (response) => {
         if (this.#isClosed) return;
-        if (answer instanceof KafkaError) {
-          this.#registrationFailed(answer);
+        if (response instanceof KafkaError) {
+          this.#registrationFailed(response);
           return;
         }
-        this.#brokerEpoch = answer.brokerEpoch ?? -1;
+        this.#brokerEpoch = response.brokerEpoch ?? -1;
         this.#heartbeat();
       },
       this.#registrationTimeoutMs,
@@ -108,8 +108,8 @@ export class BrokerLifecycle {
       return;
     }
     if (clock.monotonicMs() >= this.#registrationDeadlineMs) {
-      const what = `the broker could not be registered within ${this.#registrationTimeoutMs} ms`;
-      onFatal(new KafkaError('REQUEST_TIMED_OUT', `${what}; the last response was ${error.errorName}`));
+      const message = `the broker could not be registered within ${this.#registrationTimeoutMs} ms`;
+      onFatal(new KafkaError('REQUEST_TIMED_OUT', `${message}; the last response was ${error.errorName}`));
       return;
     }
     this.#timer = clock.schedule(RETRY_MS, () => this.#register());
@@ -121,7 +121,7 @@ export class BrokerLifecycle {
    */
   metadataAdvanced(): void {
     const isSettled = this.#isCaughtUp && this.#isUnfenced && !this.#wantsShutDown;
-    if (!isSettled || this.#options.isAnotherLeaving()) this.#heartbeatSoon(0);
+    if (!isSettled || this.#options.isOtherBrokerShuttingDown()) this.#heartbeatSoon(0);
   }
 
   /** Asks the controller to fence or unfence a ready broker. A fenced broker loses all its leaderships. */
@@ -137,8 +137,8 @@ export class BrokerLifecycle {
     this.#offlineDirectories.push(directoryId);
     // The partitions get no other leader until the controller knows about the failure, or this broker is gone.
     this.#directoryTimer ??= clock.schedule(directoryFailureTimeoutMs, () => {
-      const why = `the controller could not be notified within log.dir.failure.timeout.ms (${directoryFailureTimeoutMs} ms)`;
-      onFatal(new KafkaError('KAFKA_STORAGE_ERROR', `a data directory has failed, and ${why}`));
+      const reason = `the controller could not be notified within log.dir.failure.timeout.ms (${directoryFailureTimeoutMs} ms)`;
+      onFatal(new KafkaError('KAFKA_STORAGE_ERROR', `a data directory has failed, and ${reason}`));
     });
     this.#heartbeatSoon(0);
   }
@@ -205,10 +205,10 @@ export class BrokerLifecycle {
         // A broker that has not caught up knows nothing about its directories yet.
         cordonedLogDirs: this.#isCaughtUp ? this.#options.cordonedDirectories() : null,
       },
-      (answer) => {
+      (response) => {
         this.#isHeartbeatPending = false;
-        if (answer instanceof KafkaError) {
-          if (!this.#isClosed) this.#options.logger.warn(`heartbeat failed: ${answer.errorName}`);
+        if (response instanceof KafkaError) {
+          if (!this.#isClosed) this.#options.logger.warn(`heartbeat failed: ${response.errorName}`);
           this.#scheduleNext(RETRY_MS);
           return;
         }
@@ -216,7 +216,7 @@ export class BrokerLifecycle {
           this.#directoryTimer?.cancel();
           this.#directoryTimer = undefined;
         }
-        this.#handleResponse(answer);
+        this.#handleResponse(response);
         // Kafka also asks this often for the permission to stop (BrokerLifecycleManager).
         this.#scheduleNext(this.#onMayShutDown === undefined ? undefined : RETRY_MS);
       },
@@ -231,7 +231,7 @@ export class BrokerLifecycle {
 
   #handleResponse(response: BrokerHeartbeatResponseInput): void {
     if (this.#isClosed) return;
-    this.#lastAnswerMs = this.#options.clock.monotonicMs();
+    this.#lastResponseMs = this.#options.clock.monotonicMs();
     const { isCaughtUp = false, isFenced = true, shouldShutDown = false } = response;
     this.#isFenced = isFenced;
     if (isCaughtUp && !this.#isCaughtUp) {

@@ -5,7 +5,7 @@ import type { NodeContext } from '../config/node-context.ts';
 import { ControllerChannel } from '../peers/controller-channel.ts';
 import { METADATA_DIRECTORY } from '../storage/data-dir.ts';
 import { BrokerLifecycle } from './broker-lifecycle.ts';
-import { isAnotherLeaving } from './controlled-shutdown.ts';
+import { isOtherBrokerShuttingDown } from './controlled-shutdown.ts';
 import { ControllerHost } from './controller-host.ts';
 import { ControllerRegistrar } from './controller-registrar.ts';
 import { MetadataListener } from './metadata-listener.ts';
@@ -62,7 +62,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     cordonedDirectories: () =>
       [...logManager.directoryIds].flatMap(([path, id]) => (logManager.isCordoned(path) ? [id] : [])),
     metadataOffset: () => loader.lastAppliedOffset,
-    isAnotherLeaving: () => isAnotherLeaving(loader.image, nodeId),
+    isOtherBrokerShuttingDown: () => isOtherBrokerShuttingDown(loader.image, nodeId),
     onCaughtUp() {
       // A snapshot from before this start cannot contain the new registration, whose offset is the broker epoch.
       if (lifecycle.brokerEpoch >= snapshotEndOffset) options.onCaughtUp();
@@ -96,7 +96,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
   return { raft, controllerHost, channel, registrar, lifecycle, metadataListener };
 }
 
-export type KraftParts = ReturnType<typeof buildKraft>;
+export type KraftComponents = ReturnType<typeof buildKraft>;
 
 function buildRegistrar(context: NodeContext, channel: ControllerChannel, portOf: KraftOptions['portOf']) {
   const { image, clock, random, logger } = context;

@@ -17,11 +17,11 @@ export interface ControlledShutdownOptions extends FromNode<'nodeId' | 'clock' |
 
 const TIMEOUT_MS = 30_000;
 /** Longer than an election takes. If no controller has responded by then, there is probably no majority. */
-const NO_ANSWER_TIMEOUT_MS = 4000;
+const NO_RESPONSE_TIMEOUT_MS = 4000;
 /** Longer than the usual time between two heartbeats. A broker that has not confirmed the new leaders by then is probably dead. */
 const CONFIRMATION_TIMEOUT_MS = 3000;
 /** The time that a controller waits for brokers that shut down with it. */
-const OTHERS_TIMEOUT_MS = 2000;
+const OTHER_BROKERS_TIMEOUT_MS = 2000;
 const CHECK_MS = 10;
 
 /**
@@ -30,18 +30,18 @@ const CHECK_MS = 10;
  */
 export async function controlledShutdown(options: ControlledShutdownOptions): Promise<void> {
   const { nodeId, clock, image, raft, lifecycle, hasFailed } = options;
-  let isReleased = false;
+  let mayShutDown = false;
   lifecycle.shutDown(TIMEOUT_MS, () => {
-    isReleased = true;
+    mayShutDown = true;
   });
   const beganMs = clock.monotonicMs();
   let lastLeadingMs = beganMs;
   await poll(clock, () => {
     const nowMs = clock.monotonicMs();
     if (image.brokers.get(nodeId)?.inControlledShutdown !== true) lastLeadingMs = nowMs;
-    const silentMs = nowMs - Math.max(beganMs, lifecycle.lastAnswerMs);
-    const isHopeless = raft.isQuorumGone || silentMs > NO_ANSWER_TIMEOUT_MS;
-    return isReleased || isHopeless || nowMs - lastLeadingMs > CONFIRMATION_TIMEOUT_MS || hasFailed();
+    const sinceResponseMs = nowMs - Math.max(beganMs, lifecycle.lastResponseMs);
+    const isControllerUnavailable = raft.isQuorumLost || sinceResponseMs > NO_RESPONSE_TIMEOUT_MS;
+    return mayShutDown || isControllerUnavailable || nowMs - lastLeadingMs > CONFIRMATION_TIMEOUT_MS || hasFailed();
   });
   if (raft.status.isVoter) await waitForOtherBrokers(options);
 }
@@ -54,15 +54,19 @@ async function waitForOtherBrokers({
   raft,
   hasFailed,
 }: ControlledShutdownOptions): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + OTHERS_TIMEOUT_MS;
+  const deadlineMs = clock.monotonicMs() + OTHER_BROKERS_TIMEOUT_MS;
   await poll(
     clock,
-    () => !isAnotherLeaving(image, nodeId) || raft.isQuorumGone || clock.monotonicMs() >= deadlineMs || hasFailed(),
+    () =>
+      !isOtherBrokerShuttingDown(image, nodeId) ||
+      raft.isQuorumLost ||
+      clock.monotonicMs() >= deadlineMs ||
+      hasFailed(),
   );
 }
 
 /** True while another broker waits for the controller's permission to stop. */
-export function isAnotherLeaving(image: MetadataImage, nodeId: number): boolean {
+export function isOtherBrokerShuttingDown(image: MetadataImage, nodeId: number): boolean {
   for (const { id, inControlledShutdown, fenced } of image.brokers.values()) {
     if (id !== nodeId && inControlledShutdown && !fenced) return true;
   }

@@ -39,11 +39,11 @@ export class ControllerHost {
       quorumNodeIds: () => raft.status.voters.map(({ id }) => id),
       kraftVersion: {
         level: () => raft.status.kraftVersion,
-        raise: (epoch, level, isValidationOnly) => void raft.upgradeKRaftVersion(epoch, level, isValidationOnly),
+        upgrade: (epoch, level, isValidationOnly) => void raft.upgradeKRaftVersion(epoch, level, isValidationOnly),
       },
       bootstrapRecords: () => this.#bootstrapRecords,
     });
-    this.controller.ownBrokerIncarnationId = incarnationId;
+    this.controller.localBrokerIncarnationId = incarnationId;
   }
 
   /** Sets the records that the directory was formatted with. */

@@ -15,7 +15,7 @@ export interface MetadataListenerOptions extends FromNode<'clock' | 'logger' | '
 }
 
 /** Writes by another process are detected on append, so an idle log needs a periodic check. */
-const LOOK_INTERVAL_MS = 2000;
+const CHECK_INTERVAL_MS = 2000;
 
 /** Applies the committed metadata log to the loader, and takes regular snapshots. */
 export class MetadataListener implements RaftListener {
@@ -24,7 +24,7 @@ export class MetadataListener implements RaftListener {
   #newestTimestampMs = 0;
   #oldestNewMs: number | undefined;
   #timer: Timer | undefined;
-  #lookTimer: Timer | undefined;
+  #checkTimer: Timer | undefined;
   #isClosed = false;
 
   constructor(options: MetadataListenerOptions) {
@@ -58,18 +58,18 @@ export class MetadataListener implements RaftListener {
   }
 
   handleLeaderChange(leader: LeaderAndEpoch): void {
-    if (this.#lookTimer === undefined) this.#lookLater();
+    if (this.#checkTimer === undefined) this.#scheduleCheck();
     this.#options.onLeaderChange(leader);
   }
 
-  #lookLater(): void {
+  #scheduleCheck(): void {
     const { clock, raft, loader } = this.#options;
-    const look = (): void => {
-      raft.lookForForeignWrite();
+    const check = (): void => {
+      raft.checkForExternalWrite();
       if (!this.#isClosed && raft.needsSnapshot(loader.lastAppliedOffset + 1)) this.#snapshot();
-      this.#lookLater();
+      this.#scheduleCheck();
     };
-    if (!this.#isClosed) this.#lookTimer = clock.schedule(LOOK_INTERVAL_MS, look, true);
+    if (!this.#isClosed) this.#checkTimer = clock.schedule(CHECK_INTERVAL_MS, check, true);
   }
 
   #guard(run: () => void): void {
@@ -114,7 +114,7 @@ export class MetadataListener implements RaftListener {
   close(isClean: boolean): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#lookTimer?.cancel();
+    this.#checkTimer?.cancel();
     if (isClean && this.#oldestNewMs !== undefined) this.#snapshot();
   }
 }

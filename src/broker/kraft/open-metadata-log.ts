@@ -38,7 +38,7 @@ function controllerEndpoint(
   // A listener on all addresses has no host. The other nodes reach it at the one in `controller.quorum.voters`.
   const voter = node.quorumVoters.find(({ id }) => id === node.nodeId);
   const host = listener?.advertised?.host || listener?.boundHost || voter?.host || 'localhost';
-  const port = listener?.advertised?.port || boundPort(name) || portBeside(node);
+  const port = listener?.advertised?.port || boundPort(name) || defaultControllerPort(node);
   return { name, host, port };
 }
 
@@ -49,7 +49,7 @@ function controllerEndpoints(node: NodeConfig, boundPort: (listenerName: string)
 }
 
 /** The port after the broker's port, as in Kafka's own server.properties: 9092 and 9093. */
-function portBeside({ listeners }: NodeConfig): number {
+function defaultControllerPort({ listeners }: NodeConfig): number {
   const port = listeners.find(({ type }) => type === 'broker')?.port ?? 0;
   return port > 0 && port < 65_535 ? port + 1 : DEFAULT_CONTROLLER_PORT;
 }
@@ -71,10 +71,10 @@ export function newQuorum(
   if (quorumVoters.length > 0) return { kind: 'static' };
   const endpoint = controllerEndpoint(node, boundPort);
   // In Kafka's own server.properties, the bootstrap server is the node itself; such a node is formatted with --standalone.
-  const isAlone = quorumBootstrapServers.every(
+  const isStandalone = quorumBootstrapServers.every(
     ({ host, port }) => port === endpoint.port && isSameHost(host, endpoint),
   );
-  return isAlone ? { kind: 'standalone', endpoint } : { kind: 'dynamic', voters: undefined };
+  return isStandalone ? { kind: 'standalone', endpoint } : { kind: 'dynamic', voters: undefined };
 }
 
 const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
@@ -120,17 +120,17 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     random,
     logger,
     onFatal: (error) => {
-      const refusal = systemErrorOf(error);
-      onFatal(refusal === undefined ? error : storageError(node.metadataLogDir, refusal));
+      const systemError = systemErrorOf(error);
+      onFatal(systemError === undefined ? error : storageError(node.metadataLogDir, systemError));
     },
   });
   // The map's key is the old address. If the log gets a newer address for a voter later, that one is used.
   for (const { id, endpoints } of raft.status.voters) {
     const known = endpoints.find(({ name }) => name === node.controllerListenerName);
-    const now = controllerAddresses?.find((address) => address.id === id);
-    if (known !== undefined && now !== undefined) moved.set(keyOf({ id, ...known }), now);
+    const currentAddress = controllerAddresses?.find((address) => address.id === id);
+    if (known !== undefined && currentAddress !== undefined) moved.set(keyOf({ id, ...known }), currentAddress);
   }
-  logManager.noteMetadataLog(() => raft.recoveryPoint);
+  logManager.trackMetadataLog(() => raft.recoveryPoint);
   return raft;
 }
 

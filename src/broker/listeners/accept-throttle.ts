@@ -3,16 +3,16 @@ import { addressBytes, addressText } from '../../base/java/host-address.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
-import { charge, countThrottle } from '../../security/quotas/quota-table.ts';
+import { recordAndGetThrottleTimeMs, recordThrottle } from '../../security/quotas/quota-table.ts';
 import { SampledRate, type Usage } from '../../security/quotas/rates.ts';
 import type { ClientProblems } from './client-problems.ts';
 import type { AcceptedStream } from './tcp-server.ts';
-import { noteThrottle } from './throttled-clients.ts';
+import { recordThrottledClient } from './throttled-clients.ts';
 
 const RATE_CONFIG = 'max.connection.creation.rate';
 const NO_LIMIT = 0x7fffffff;
 /** The most sockets that wait to be accepted, and the most that wait to be closed. Further ones are closed at once. */
-const MAX_HELD = 1024;
+const MAX_PENDING_SOCKETS = 1024;
 
 export interface AcceptThrottleOptions {
   readonly listenerName: string;
@@ -25,7 +25,7 @@ export interface AcceptThrottleOptions {
   readonly logger: Logger;
 }
 
-interface Arrival {
+interface PendingConnection {
   readonly socket: AcceptedStream;
   readonly address: string;
   readonly accept: () => void;
@@ -43,9 +43,9 @@ export class AcceptThrottle {
   readonly #listenerRate: Usage;
   readonly #listenerConfig: string;
   /** The first one has been counted, and waits for the timer. */
-  readonly #waiting: Arrival[] = [];
+  readonly #waiting: PendingConnection[] = [];
   #timer: Timer | undefined;
-  readonly #refused = new Map<AcceptedStream, Timer>();
+  readonly #rejected = new Map<AcceptedStream, Timer>();
 
   constructor(options: AcceptThrottleOptions) {
     this.#options = options;
@@ -55,7 +55,7 @@ export class AcceptThrottle {
 
   /** Calls `accept` now, later or never. */
   admit(socket: AcceptedStream, address: string, accept: () => void): void {
-    if (this.#waiting.length >= MAX_HELD) {
+    if (this.#waiting.length >= MAX_PENDING_SOCKETS) {
       hold(socket).destroy();
       return;
     }
@@ -66,24 +66,24 @@ export class AcceptThrottle {
   close(): void {
     this.#timer?.cancel();
     for (const { socket } of this.#waiting.splice(0)) socket.destroy();
-    for (const [socket, timer] of this.#refused) {
+    for (const [socket, timer] of this.#rejected) {
       timer.cancel();
       socket.destroy();
     }
-    this.#refused.clear();
+    this.#rejected.clear();
   }
 
   #advance(): void {
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
       const timeMs = this.#count(1);
       if (timeMs === 0) {
-        this.#passFirst();
+        this.#acceptNext();
         continue;
       }
       hold(first.socket);
       this.throttleTimeMs += timeMs;
       this.#timer = this.#options.clock.schedule(timeMs, () => {
-        this.#passFirst();
+        this.#acceptNext();
         this.#advance();
       });
       return;
@@ -92,49 +92,49 @@ export class AcceptThrottle {
 
   #count(connections: number): number {
     const { nodeRate, config, clock, clientQuotas } = this.#options;
-    const pauseOf = (rate: Usage | undefined, limit: number): number => {
+    const throttleTimeOf = (rate: Usage | undefined, limit: number): number => {
       if (rate === undefined || limit >= NO_LIMIT) return 0;
       const nowMs = clock.monotonicMs();
       rate.record(connections, limit, nowMs);
       return Math.min(rate.throttleTimeMs(limit, nowMs), clientQuotas.windows.sizeMs);
     };
-    const nodeTimeMs = pauseOf(nodeRate, config.number(RATE_CONFIG));
-    return Math.max(nodeTimeMs, pauseOf(this.#listenerRate, config.number(this.#listenerConfig)));
+    const nodeTimeMs = throttleTimeOf(nodeRate, config.number(RATE_CONFIG));
+    return Math.max(nodeTimeMs, throttleTimeOf(this.#listenerRate, config.number(this.#listenerConfig)));
   }
 
-  #passFirst(): void {
-    const arrival = this.#waiting.shift();
-    if (arrival === undefined || arrival.socket.destroyed) return;
-    const timeMs = this.#countAddress(arrival.address);
+  #acceptNext(): void {
+    const pending = this.#waiting.shift();
+    if (pending === undefined || pending.socket.destroyed) return;
+    const timeMs = this.#countAddress(pending.address);
     if (timeMs === 0) {
-      arrival.accept();
+      pending.accept();
       return;
     }
     // A rejected connection must not use up the rate of other addresses.
     this.#count(-1);
-    const socket = hold(arrival.socket);
+    const socket = hold(pending.socket);
     const close = (): void => {
-      this.#refused.delete(socket);
+      this.#rejected.delete(socket);
       socket.destroy();
     };
-    if (this.#refused.size >= MAX_HELD) close();
-    else this.#refused.set(socket, this.#options.clock.schedule(timeMs, close));
+    if (this.#rejected.size >= MAX_PENDING_SOCKETS) close();
+    else this.#rejected.set(socket, this.#options.clock.schedule(timeMs, close));
   }
 
   /** Returns the time after which the connection is closed; 0 when it is accepted. */
   #countAddress(remoteAddress: string): number {
     const { clientQuotas, clock, problems, logger } = this.#options;
     const table = clientQuotas.tables.connection_creation_rate;
-    const allowance = table.isEmpty ? undefined : table.allowanceOf(addressText(addressBytes(remoteAddress)) ?? '');
+    const allowance = table.isEmpty ? undefined : table.sensorFor(addressText(addressBytes(remoteAddress)) ?? '');
     if (allowance === undefined) return 0;
     const nowMs = clock.monotonicMs();
-    const timeMs = Math.min(charge(allowance, 1, nowMs), clientQuotas.windows.sizeMs);
+    const timeMs = Math.min(recordAndGetThrottleTimeMs(allowance, 1, nowMs), clientQuotas.windows.sizeMs);
     if (timeMs === 0) return 0;
     const { quota } = allowance;
-    charge(allowance, -1, nowMs);
-    countThrottle(quota, timeMs);
+    recordAndGetThrottleTimeMs(allowance, -1, nowMs);
+    recordThrottle(quota, timeMs);
     const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
-    noteThrottle(problems, logger, client, '', { timeMs, quota, isHopeless: false });
+    recordThrottledClient(problems, logger, client, '', { timeMs, quota, exceedsMaxBurst: false });
     return timeMs;
   }
 }

@@ -10,7 +10,7 @@ let closedPort: MessagePort | undefined;
  * Frees a buffer's memory at once: a message to a closed port is dropped with its buffers. The garbage collector would
  * free it at its next full collection, which may take hours on an idle broker.
  */
-function giveToSystem(buffer: ArrayBuffer): void {
+function freeImmediately(buffer: ArrayBuffer): void {
   if (closedPort === undefined) {
     const { port1, port2 } = new MessageChannel();
     port2.close();
@@ -27,7 +27,7 @@ export class BufferPool {
   readonly #maxFreeBytes: number;
   /** Free buffers by the exponent of their size. */
   readonly #free: Buffer[][] = [];
-  readonly #lent = new WeakSet<ArrayBufferLike>();
+  readonly #inUse = new WeakSet<ArrayBufferLike>();
   #freeBytes = 0;
 
   constructor(maxFreeBytes = DEFAULT_MAX_FREE_BYTES) {
@@ -40,34 +40,34 @@ export class BufferPool {
   }
 
   /** Returns an uninitialized buffer of `sizeBytes`. A buffer that is never released is garbage-collected. */
-  readonly take = (sizeBytes: number): Buffer => {
+  readonly allocate = (sizeBytes: number): Buffer => {
     if (sizeBytes < MIN_CLASS_BYTES) return Buffer.allocUnsafe(sizeBytes);
     const exponent = 32 - Math.clz32(sizeBytes - 1);
     const isPooled = sizeBytes <= MAX_CLASS_BYTES;
     const free = isPooled ? this.#free[exponent]?.pop() : undefined;
     if (free !== undefined) this.#freeBytes -= free.length;
-    const whole = free ?? Buffer.allocUnsafeSlow(isPooled ? 2 ** exponent : sizeBytes);
-    this.#lent.add(whole.buffer);
-    return whole.subarray(0, sizeBytes);
+    const backing = free ?? Buffer.allocUnsafeSlow(isPooled ? 2 ** exponent : sizeBytes);
+    this.#inUse.add(backing.buffer);
+    return backing.subarray(0, sizeBytes);
   };
 
   /**
    * Returns a buffer, or a slice of one, to this pool. The memory is freed when the pool is full. The caller must not
    * use any part of the buffer afterwards.
    */
-  giveBack(bytes: Uint8Array): void {
+  release(bytes: Uint8Array): void {
     const { buffer } = bytes;
-    if (!this.#lent.delete(buffer)) return;
+    if (!this.#inUse.delete(buffer)) return;
     const { byteLength } = buffer;
     if (byteLength > MAX_CLASS_BYTES || this.#freeBytes + byteLength > this.#maxFreeBytes) {
-      if (buffer instanceof ArrayBuffer) giveToSystem(buffer);
+      if (buffer instanceof ArrayBuffer) freeImmediately(buffer);
       return;
     }
     const exponent = 31 - Math.clz32(byteLength);
     const free = this.#free[exponent];
-    const whole = Buffer.from(buffer);
-    if (free === undefined) this.#free[exponent] = [whole];
-    else free.push(whole);
+    const backing = Buffer.from(buffer);
+    if (free === undefined) this.#free[exponent] = [backing];
+    else free.push(backing);
     this.#freeBytes += byteLength;
   }
 }

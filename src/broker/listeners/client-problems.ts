@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import { DOCTOR_CLIENT_ID } from '../../base/own-clients.ts';
 import type { LeniencyId } from '../../configs/leniencies.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
-import { REMEMBERED_MS } from '../../protocol/expected-errors.ts';
+import { REJECTION_RETENTION_MS } from '../../protocol/expected-errors.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 
@@ -24,7 +24,7 @@ export type ClientProblemKind =
   | 'unreachable-address';
 
 /** A permission that a user lacks. */
-export interface Denied {
+export interface DeniedPermission {
   readonly principal: string;
   readonly operation: Operation;
   readonly resourceType: ResourceType;
@@ -38,21 +38,21 @@ export interface ProblemSubject {
   /** True when the advertised address works only from this machine. */
   readonly isAddressLocal?: boolean;
   /** The address that was advertised to a client on this machine. */
-  readonly toldOnThisMachine?: { readonly host: string; readonly port: number };
+  readonly advertisedToLocalClient?: { readonly host: string; readonly port: number };
   /** True when a healthy client could behave in the same way. */
-  readonly isGuess?: boolean;
+  readonly isUncertain?: boolean;
   /** The leniency without which the client would have failed. */
-  readonly kindness?: LeniencyId;
+  readonly leniency?: LeniencyId;
   /** The quota that throttles the client. */
   readonly quota?: Quota;
   /** The reason for which a TLS handshake failed. */
   readonly tlsFailure?: string;
   /** Why authentication failed, or why the connection was closed. */
-  readonly refusal?: string;
+  readonly reason?: string;
   /** The name of the first request that was rejected for {@link denied}. */
   readonly request?: string;
   /** The permission that the client lacks. */
-  readonly denied?: Denied;
+  readonly denied?: DeniedPermission;
 }
 
 /** The address and the library of a client, for log lines. */
@@ -65,7 +65,7 @@ export interface ClientProblem {
   readonly address: string;
   readonly subject: ProblemSubject;
   /** The message for the log and for the doctor, without an initial capital or a full stop. */
-  readonly sentence: string;
+  readonly message: string;
   readonly firstMs: number;
   readonly lastMs: number;
   readonly count: number;
@@ -97,7 +97,7 @@ export class ClientProblems {
    * Records a problem, and returns it with its occurrence count.
    * @param describe returns the message text that follows the client's name; called only for the first occurrence
    */
-  note(
+  record(
     kind: ClientProblemKind,
     connection: ClientIdentity,
     clientId: string,
@@ -108,21 +108,21 @@ export class ClientProblems {
     const owner = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
     const key = keyOf(kind, address, owner, subject);
     const nowMs = this.#clock.nowMs();
-    const known = this.#problems.get(key);
+    const existing = this.#problems.get(key);
     this.#problems.delete(key);
     const problem: ClientProblem =
-      known === undefined
+      existing === undefined
         ? {
             kind,
-            clientId: cut(owner),
+            clientId: truncateName(owner),
             address,
             subject,
-            sentence: `${clientText(connection, clientId)} ${describe()}`,
+            message: `${formatClient(connection, clientId)} ${describe()}`,
             firstMs: nowMs,
             lastMs: nowMs,
             count: 1,
           }
-        : { ...known, lastMs: nowMs, count: known.count + 1 };
+        : { ...existing, lastMs: nowMs, count: existing.count + 1 };
     this.#problems.set(key, problem);
     if (this.#problems.size > MAX_PROBLEMS) {
       for (const [oldestKey, oldest] of this.#problems) {
@@ -136,32 +136,33 @@ export class ClientProblems {
 
   /** An evicted problem is still counted, except an unconfirmed one, which the doctor could no longer verify. */
   #countDropped({ kind, subject, firstMs, lastMs }: ClientProblem, nowMs: number): void {
-    if (kind === 'unreachable-address' || subject.kindness !== undefined || nowMs - lastMs > REMEMBERED_MS) return;
+    if (kind === 'unreachable-address' || subject.leniency !== undefined || nowMs - lastMs > REJECTION_RETENTION_MS)
+      return;
     const last = this.#dropped.get(kind);
-    const known = last !== undefined && nowMs - last.lastMs <= REMEMBERED_MS ? last : { firstMs, count: 0 };
-    const sentence = `more clients have a problem of the kind "${kind}" than a broker can list`;
-    const nameless = { kind, clientId: '', address: '', subject: { isGuess: true }, sentence };
-    this.#dropped.set(kind, { ...nameless, firstMs: known.firstMs, lastMs, count: known.count + 1 });
+    const existing = last !== undefined && nowMs - last.lastMs <= REJECTION_RETENTION_MS ? last : { firstMs, count: 0 };
+    const message = `more clients have a problem of the kind "${kind}" than a broker can list`;
+    const aggregate = { kind, clientId: '', address: '', subject: { isUncertain: true }, message };
+    this.#dropped.set(kind, { ...aggregate, firstMs: existing.firstMs, lastMs, count: existing.count + 1 });
   }
 
   /** Records that a request was rejected for a missing permission. */
-  noteDenial(client: ClientIdentity, clientId: string, request: string, denied: Denied): ClientProblem {
-    const describe = () => `is denied ${request}: ${denialText(denied)}`;
-    return this.note('not-allowed', client, clientId, describe, { denied, request });
+  recordDenial(client: ClientIdentity, clientId: string, request: string, denied: DeniedPermission): ClientProblem {
+    const describe = () => `is denied ${request}: ${formatDenial(denied)}`;
+    return this.record('not-allowed', client, clientId, describe, { denied, request });
   }
 
   /** Logs a problem. Clients retry, so only its first time is a warning. */
-  log(logger: Logger, { kind, sentence, count }: ClientProblem): void {
-    const place = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
-    if (place < MAX_WARNINGS) logger.warn(sentence);
-    else if (place > MAX_WARNINGS) logger.debug?.(sentence);
-    else logger.warn(`${sentence}; similar messages are suppressed for up to a minute`);
+  log(logger: Logger, { kind, message, count }: ClientProblem): void {
+    const warningCount = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
+    if (warningCount < MAX_WARNINGS) logger.warn(message);
+    else if (warningCount > MAX_WARNINGS) logger.debug?.(message);
+    else logger.warn(`${message}; similar messages are suppressed for up to a minute`);
   }
 
   #countWarning(kind: ClientProblemKind): number {
     const nowMs = this.#clock.monotonicMs();
-    const present = this.#warnings.get(kind);
-    if (present !== undefined && nowMs < present.untilMs) return ++present.count;
+    const period = this.#warnings.get(kind);
+    if (period !== undefined && nowMs < period.untilMs) return ++period.count;
     this.#warnings.set(kind, { untilMs: nowMs + WARNING_PERIOD_MS, count: 1 });
     return 1;
   }
@@ -170,11 +171,11 @@ export class ClientProblems {
    * Called when a connection closes that got past bootstrapping, which proves that its client can reach the advertised
    * address.
    */
-  worked({ remoteAddress, clientId }: ConnectionInfo): void {
+  markReachable({ remoteAddress, clientId }: ConnectionInfo): void {
     if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
 
-  forget(): void {
+  clear(): void {
     this.#problems.clear();
     this.#dropped.clear();
   }
@@ -186,33 +187,35 @@ export class ClientProblems {
 }
 
 function keyOf(kind: ClientProblemKind, address: string, clientId: string, subject: ProblemSubject): string {
-  const { topic, group, refusal, denied = {} } = subject;
-  const names = [clientId, topic, group, refusal, ...Object.values<string>(denied)];
-  return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(cut)]);
+  const { topic, group, reason, denied = {} } = subject;
+  const names = [clientId, topic, group, reason, ...Object.values<string>(denied)];
+  return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(truncateName)]);
 }
 
-function cut(name = ''): string {
+function truncateName(name = ''): string {
   return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
 }
 
 /** Formats a client-supplied name for a log line: truncated, quoted, and without line breaks. */
-export function quoted(name: string): string {
-  return JSON.stringify(cut(name));
+export function quoteName(name: string): string {
+  return JSON.stringify(truncateName(name));
 }
 
 /** Example: `"User:bob" may not READ topic "orders"`. */
-export function denialText({ principal, operation, resourceType, name }: Denied): string {
+export function formatDenial({ principal, operation, resourceType, name }: DeniedPermission): string {
   const kind = resourceType.toLowerCase().replace('_', ' ');
-  return `${quoted(principal)} may not ${operation} ${resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`}`;
+  return `${quoteName(principal)} may not ${operation} ${resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoteName(name)}`}`;
 }
 
 /** Example: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
-export function clientText(
+export function formatClient(
   { clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity,
   clientId: string,
 ) {
-  const name = clientId === '' ? 'a client' : `client ${quoted(clientId)}`;
+  const name = clientId === '' ? 'a client' : `client ${quoteName(clientId)}`;
   const software =
-    clientSoftwareName === 'unknown' ? '' : ` (${cut(clientSoftwareName)} ${cut(clientSoftwareVersion)})`;
+    clientSoftwareName === 'unknown'
+      ? ''
+      : ` (${truncateName(clientSoftwareName)} ${truncateName(clientSoftwareVersion)})`;
   return `${name}${software} at ${remoteAddress}`;
 }

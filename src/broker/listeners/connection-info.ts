@@ -1,7 +1,7 @@
 import type { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
-import type { Login } from '../../security/sasl/login.ts';
-import type { Readings } from './readings.ts';
+import type { SaslServerAuthenticator } from '../../security/sasl/login.ts';
+import type { FetchHistories } from './readings.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
 export type ListenerType = 'broker' | 'controller';
@@ -41,13 +41,13 @@ export interface ConnectionInfo {
   /** The number of valid requests. */
   requestCount: number;
   /** True after any request other than a bootstrap request, see {@link RegisteredHandler.isBootstrap}. */
-  hasWorked: boolean;
+  isPastBootstrap: boolean;
   /** The monotonic time of the last fetch; -1 before the first. */
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
   fetched: Iterable<FetchedPartition>;
   /** The offsets from which an application fetches; undefined before its first fetch. */
-  readings?: Readings | undefined;
+  fetchHistories?: FetchHistories | undefined;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
   /** The group that the client last used: as a member, or by committing its offsets in a transaction. */
@@ -63,7 +63,7 @@ export interface ConnectionInfo {
   /** ANONYMOUS until the client authenticates with a certificate or SASL. */
   principal: KafkaPrincipal;
   /** Set when the listener requires SASL. */
-  readonly login?: Login;
+  readonly saslSession?: SaslServerAuthenticator;
 }
 
 /** The connection of the client that waits for a response. */
@@ -95,9 +95,9 @@ export interface EncodedResponse {
 export interface ResponseSink {
   /** Sends a complete response, including its size and header. */
   send(chunks: Uint8Array[], encoded?: EncodedResponse): void;
-  nothing(): void;
-  /** @param refusal the response or the error that the client does not get */
-  disconnect(reason: string, refusal?: EncodedResponse | KafkaError): void;
+  noResponse(): void;
+  /** @param rejection the response or the error that the client does not get */
+  disconnect(reason: string, rejection?: EncodedResponse | KafkaError): void;
   /** Called before an error response is made. True when the error is already dealt with and no response is needed. */
-  takesError?(error: unknown): boolean;
+  interceptError?(error: unknown): boolean;
 }

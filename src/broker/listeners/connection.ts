@@ -14,10 +14,10 @@ import {
 } from './frame-reader.ts';
 import { type HttpAcceptor, HttpStream } from './http-stream.ts';
 import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
-import { startsProbe } from './own-probes.ts';
+import { isProbeStart } from './own-probes.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
-import { LONG_MS, type Turns } from './turns.ts';
+import { LONG_TASK_MS, type RequestScheduler } from './turns.ts';
 
 const PRODUCE = 0;
 /** A request that is expected to take this long may have to wait. */
@@ -25,15 +25,15 @@ const COSTLY_MS = 1;
 /** A larger request can have a thousand elements and take any time. */
 const SMALL_BYTES = 1024;
 /** Under memory pressure, a connection reads no more than this per event loop iteration. libuv would do 32 reads. */
-const READ_BYTES_A_TURN = 512 * 1024;
+const MAX_READ_BYTES_PER_TICK = 512 * 1024;
 
 /**
  * The expected duration of a connection's requests: the shorter one of the last two, because the longer one may include
  * an unrelated pause. Whole milliseconds, because V8 stores them without an allocation.
  */
-class Cost {
+class DurationEstimate {
   expectedMs: number;
-  #lastMs = LONG_MS;
+  #lastMs = LONG_TASK_MS;
 
   /** @param expectedMs the estimate before the first request */
   constructor(expectedMs: number) {
@@ -55,7 +55,7 @@ export interface ConnectionOptions {
   readonly info: ConnectionInfo;
   readonly maxRequestBytes: number;
   readonly memory: NetworkMemory;
-  readonly turns: Turns;
+  readonly scheduler: RequestScheduler;
   readonly handleFrame: FrameHandler;
   /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
   readonly httpAcceptor: () => HttpAcceptor | undefined;
@@ -81,7 +81,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly #reader: FrameReader;
   readonly #closeListeners = new Set<() => void>();
   #frames: Buffer[] = [];
-  #ahead: ReadAhead | undefined;
+  #readAhead: ReadAhead | undefined;
   /** True while a handler works on a request of this connection. */
   #isHandling = false;
   /** True while the client has not taken the last response. */
@@ -93,8 +93,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #isWaiting = false;
   /** Set while a quota makes the client pause. */
   #muteTimer: Timer | undefined;
-  readonly #smallCost = new Cost(0);
-  readonly #largeCost = new Cost(LONG_MS);
+  readonly #smallCost = new DurationEstimate(0);
+  readonly #largeCost = new DurationEstimate(LONG_TASK_MS);
   #isClosed = false;
   readonly #account: MemoryAccount;
   /** The bytes of an incomplete request that are charged to the account. */
@@ -102,7 +102,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   /** The bytes of the incomplete request that were read without a pause. */
   #readBytes = 0;
   /** True while reading is paused until the next event loop iteration. */
-  #isResting = false;
+  #isReadDeferred = false;
   /** The bytes of the current request that are charged to the account. */
   #handledBytes = 0;
   #unreadBytes = 0;
@@ -148,8 +148,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   }
 
   readAhead(): number {
-    this.#ahead ??= new ReadAhead(this.#options.clock, this.#frames);
-    return this.#ahead.waitedMs;
+    this.#readAhead ??= new ReadAhead(this.#options.clock, this.#frames);
+    return this.#readAhead.waitedMs;
   }
 
   readonly #unmute = (): void => {
@@ -172,7 +172,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     return this.#unreadBytes;
   }
 
-  mayReceiveAgain(): void {
+  resumeReceiving(): void {
     this.#adjustReading();
   }
 
@@ -215,19 +215,19 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     } catch (error) {
       const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
-      else if (error instanceof OtherProtocolError && startsProbe(error.received)) this.close();
-      else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
-      else if (error instanceof ZooKeeperClientError) this.#answerZooKeeperClient(error);
-      else this.#refuseBytes(messageOf(error));
+      else if (error instanceof OtherProtocolError && isProbeStart(error.received)) this.close();
+      else if (error instanceof TlsClientError) this.close(this.#recordTlsClient());
+      else if (error instanceof ZooKeeperClientError) this.#respondToZooKeeperClient(error);
+      else this.#rejectInvalidFrame(messageOf(error));
       return;
     }
     this.#chargePartial();
-    if (this.#partialBytes > 0 && this.#options.memory.isCrowded) this.#restAfter(count);
+    if (this.#partialBytes > 0 && this.#options.memory.isContended) this.#maybeDeferRead(count);
     this.#next();
     if (this.#frames.length > 0) this.#copyWaitingFrames();
   }
 
-  #answerZooKeeperClient({ command, message }: ZooKeeperClientError): void {
+  #respondToZooKeeperClient({ command, message }: ZooKeeperClientError): void {
     const response = this.#options.fourLetterResponse?.(command);
     if (response === undefined) this.close(message);
     else {
@@ -237,20 +237,20 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   }
 
   // Invalid bytes before the first request may not come from a Kafka client, so they are not recorded as a problem.
-  #refuseBytes(reason: string): void {
+  #rejectInvalidFrame(reason: string): void {
     const { problems, maxRequestBytes } = this.#options;
     const describe = () =>
       `is disconnected, because it sent a request that is malformed, or larger than socket.request.max.bytes (${maxRequestBytes})`;
     if (this.info.requestCount > 0 && this.#reader.maxFrameBytes === maxRequestBytes)
-      problems.note('connection-closed', this.info, this.info.clientId, describe, { refusal: 'size' });
+      problems.record('connection-closed', this.info, this.info.clientId, describe, { reason: 'size' });
     this.close(reason);
   }
 
-  #noteTlsClient(): string {
+  #recordTlsClient(): string {
     const { securityProtocol } = this.info.listener;
     const describe = () =>
       `uses TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: false) in the client`;
-    return this.#options.problems.note('tls-client', this.info, '', describe).sentence;
+    return this.#options.problems.record('tls-client', this.info, '', describe).message;
   }
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.
@@ -274,13 +274,13 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     httpAcceptor(stream, this.info);
   }
 
-  #restAfter(count: number): void {
+  #maybeDeferRead(count: number): void {
     this.#readBytes += count;
-    if (this.#readBytes < READ_BYTES_A_TURN || this.#isResting) return;
+    if (this.#readBytes < MAX_READ_BYTES_PER_TICK || this.#isReadDeferred) return;
     this.#readBytes = 0;
-    this.#isResting = true;
+    this.#isReadDeferred = true;
     this.#options.clock.schedule(0, () => {
-      this.#isResting = false;
+      this.#isReadDeferred = false;
       this.#adjustReading();
     });
   }
@@ -290,7 +290,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (partialBytes === this.#partialBytes) return;
     this.#account.add(partialBytes - this.#partialBytes);
     this.#partialBytes = partialBytes;
-    if (partialBytes === 0) this.#account.hasReceived();
+    if (partialBytes === 0) this.#account.onRequestComplete();
   }
 
   // Requests that have to wait are copied, because all connections share the receive buffer.
@@ -303,7 +303,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     const from = start.byteOffset;
     const sizeBytes = last.byteOffset + last.length - from;
     // A single request has a buffer of the pool, which is given back after the request. Several requests share one copy.
-    const copy = start === last ? this.#options.memory.buffers.take(sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
+    const copy = start === last ? this.#options.memory.buffers.allocate(sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
     receiveBuffer.copy(copy, 0, from, from + sizeBytes);
     for (let i = first; i < frames.length; i++) {
       const frame = frames[i];
@@ -315,17 +315,17 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #receive(frame: Buffer): void {
     this.#account.add(frame.length);
     this.#frames.push(frame);
-    if (this.#ahead?.add(frame, this.#isHandling) === false) this.#ahead = undefined;
+    if (this.#readAhead?.add(frame, this.#isHandling) === false) this.#readAhead = undefined;
   }
 
   // A loop instead of recursion: pipelined requests that complete synchronously must not overflow the stack.
-  #next(hasTurn = false): void {
+  #next(hasSlice = false): void {
     if (this.#isInLoop || this.#isWaiting) return;
     this.#isInLoop = true;
     // The responses to pipelined requests share one system call, which costs a quarter of a small request.
     const isPipelined = this.#frames.length > 1;
     if (isPipelined) this.#socket.cork();
-    if (this.#frames.length > 0) this.#handleAll(hasTurn);
+    if (this.#frames.length > 0) this.#handleAll(hasSlice);
     if (isPipelined) this.#socket.uncork();
     this.#isInLoop = false;
     this.#adjustReading();
@@ -333,8 +333,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
 
   // Handles the first request at once, unless it is expected to take long. Further requests may have to wait for a time
   // slice.
-  #handleAll(hasTurn: boolean): void {
-    const { clock, turns } = this.#options;
+  #handleAll(hasSlice: boolean): void {
+    const { clock, scheduler } = this.#options;
     const startedMs = this.#lastActiveMs;
     let isFirst = true;
     while (!this.#isClosed && !this.#isHandling && !this.#isDraining && this.#muteTimer === undefined) {
@@ -342,25 +342,25 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       if (frame === undefined) break;
       const isLarge = frame.length > SMALL_BYTES;
       const cost = isLarge ? this.#largeCost : this.#smallCost;
-      const mayWait = isFirst ? !hasTurn && cost.expectedMs >= COSTLY_MS : true;
-      if (mayWait && (turns.mustWait(cost.expectedMs) || this.#lastActiveMs - startedMs >= turns.sliceMs)) {
+      const mayWait = isFirst ? !hasSlice && cost.expectedMs >= COSTLY_MS : true;
+      if (mayWait && (scheduler.mustWait(cost.expectedMs) || this.#lastActiveMs - startedMs >= scheduler.sliceMs)) {
         this.#isWaiting = true;
-        turns.later(this.#takeTurn, isLarge ? cost.expectedMs : 0);
+        scheduler.enqueue(this.#runSlice, isLarge ? cost.expectedMs : 0);
         break;
       }
       const beforeMs = this.#lastActiveMs;
       this.#frames.shift();
-      this.#ahead?.shift();
+      this.#readAhead?.shift();
       this.#handle(frame);
       this.#lastActiveMs = clock.monotonicMs();
       cost.record(this.#lastActiveMs - beforeMs);
       isFirst = false;
     }
-    const takenMs = this.#lastActiveMs - startedMs;
-    if (takenMs >= COSTLY_MS) turns.spend(takenMs);
+    const elapsedMs = this.#lastActiveMs - startedMs;
+    if (elapsedMs >= COSTLY_MS) scheduler.recordTime(elapsedMs);
   }
 
-  readonly #takeTurn = (): void => {
+  readonly #runSlice = (): void => {
     this.#isWaiting = false;
     this.#lastActiveMs = this.#options.clock.monotonicMs();
     this.#next(true);
@@ -368,11 +368,11 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
 
   #handle(frame: Buffer): void {
     this.#isHandling = true;
-    let isAnswered = false;
+    let hasResponded = false;
     this.#handledBytes = frame.length;
     const finish = (send: () => void): void => {
-      if (isAnswered || this.#isClosed) return;
-      isAnswered = true;
+      if (hasResponded || this.#isClosed) return;
+      hasResponded = true;
       this.#isHandling = false;
       if (!this.#isInLoop) this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#release();
@@ -381,7 +381,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     };
     const sink: ResponseSink = {
       send: (chunks) => finish(() => this.#write(chunks)),
-      nothing: () => finish(() => {}),
+      noResponse: () => finish(() => {}),
       disconnect: (reason) => finish(() => this.close(reason)),
     };
     // Produce appends or copies its records before it returns; other handlers may keep parts of the request.
@@ -392,8 +392,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       this.close(messageOf(error));
     }
     if (!isProduce) return;
-    this.#options.memory.buffers.giveBack(frame);
-    if (!isAnswered) this.#release();
+    this.#options.memory.buffers.release(frame);
+    if (!hasResponded) this.#release();
   }
 
   #release(): void {
@@ -409,24 +409,24 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#unreadBytes += sizeBytes;
     // The system calls this when it no longer needs the bytes, even if the connection is closed.
     const sent = (): void => {
-      for (const chunk of chunks) this.#options.memory.buffers.giveBack(chunk);
+      for (const chunk of chunks) this.#options.memory.buffers.release(chunk);
       if (this.#isClosed) return;
       this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#unreadBytes -= sizeBytes;
       this.#account.add(-sizeBytes);
     };
     if (chunks.length > 1) socket.cork();
-    let hasRoom = true;
+    let canWriteMore = true;
     const last = chunks.length - 1;
     for (let i = 0; i <= last; i++) {
       const chunk = chunks[i];
-      if (chunk !== undefined) hasRoom = i === last ? socket.write(chunk, sent) : socket.write(chunk);
+      if (chunk !== undefined) canWriteMore = i === last ? socket.write(chunk, sent) : socket.write(chunk);
     }
     if (chunks.length > 1) {
       socket.uncork();
-      hasRoom = !socket.writableNeedDrain;
+      canWriteMore = !socket.writableNeedDrain;
     }
-    if (!hasRoom) this.#isDraining = true;
+    if (!canWriteMore) this.#isDraining = true;
   }
 
   #onDrain(): void {
@@ -438,15 +438,20 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   // The socket stays readable while a response drains, until the next request arrives: each pause costs system calls.
   #adjustReading(): void {
     if (this.#isClosed) return;
-    const { login } = this.info;
+    const { saslSession } = this.info;
     // Each unauthenticated peer that stalls while holding a receive permit would delay other clients' large requests by
     // another second.
-    if (this.#partialBytes > 0 && login !== undefined && login.principal === undefined && this.#account.needsTurn) {
+    if (
+      this.#partialBytes > 0 &&
+      saslSession !== undefined &&
+      saslSession.principal === undefined &&
+      this.#account.needsPermit
+    ) {
       this.close(`it sent ${this.#account.heldBytes} bytes before authenticating, and memory is low`);
       return;
     }
-    const hasBacklog = this.#frames.length > 0 && this.#ahead?.hasRoom !== true;
-    const isPaused = this.#isResting || hasBacklog || (this.#partialBytes > 0 && !this.#account.mayReceive());
+    const hasBacklog = this.#frames.length > 0 && this.#readAhead?.hasCapacity !== true;
+    const isPaused = this.#isReadDeferred || hasBacklog || (this.#partialBytes > 0 && !this.#account.mayReceive());
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.#socket.pause();
@@ -457,7 +462,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#muteTimer?.cancel();
-    for (const frame of this.#frames) this.#options.memory.buffers.giveBack(frame);
+    for (const frame of this.#frames) this.#options.memory.buffers.release(frame);
     this.#frames = [];
     this.#reader.close();
     this.#account.close();

@@ -64,7 +64,7 @@ export class FrameReader implements ByteReader {
 
   /** Drops the incomplete frame. Nobody may write into the target afterwards. */
   close(): void {
-    if (this.#partial !== undefined) this.#pool.giveBack(this.#partial);
+    if (this.#partial !== undefined) this.#pool.release(this.#partial);
     this.#partial = undefined;
     this.#partialFilled = 0;
   }
@@ -80,9 +80,9 @@ export class FrameReader implements ByteReader {
     this.#partialFilled += count;
     if (partial === undefined || this.#partialFilled < partial.length) return;
     if (partial.length < this.#frameBytes) {
-      this.#partial = this.#pool.take(Math.min(this.#frameBytes, partial.length * GROWTH));
+      this.#partial = this.#pool.allocate(Math.min(this.#frameBytes, partial.length * GROWTH));
       partial.copy(this.#partial);
-      this.#pool.giveBack(partial);
+      this.#pool.release(partial);
       return;
     }
     this.#partial = undefined;
@@ -125,7 +125,7 @@ export class FrameReader implements ByteReader {
 
   #startPartial(size: number, availableBytes: number): void {
     this.#frameBytes = size;
-    this.#partial = this.#pool.take(Math.min(size, Math.max(DIRECT_BYTES, availableBytes * GROWTH)));
+    this.#partial = this.#pool.allocate(Math.min(size, Math.max(DIRECT_BYTES, availableBytes * GROWTH)));
   }
 
   #fillPartial(partial: Buffer, at: number, end: number): number {
@@ -139,7 +139,8 @@ export class FrameReader implements ByteReader {
   #checkSize(size: number, at: number, end: number): number {
     const isAtStart = this.#isAtStart;
     this.#isAtStart = false;
-    if (isAtStart && isZooKeeperStart(size, at, end)) throw new ZooKeeperClientError(ZOOKEEPER_WORDS.get(size) ?? '');
+    if (isAtStart && isZooKeeperStart(size, at, end))
+      throw new ZooKeeperClientError(FOUR_LETTER_COMMANDS.get(size) ?? '');
     if (size >= 0 && size <= this.maxFrameBytes) return size;
     const start = Buffer.alloc(4);
     start.writeInt32BE(size);
@@ -160,16 +161,16 @@ export function isBorrowed(frame: Buffer): boolean {
   return frame.buffer === receiveBuffer.buffer;
 }
 
-const ZOOKEEPER_CLIENT =
+const ZOOKEEPER_CLIENT_MESSAGE =
   "the client uses the ZooKeeper protocol, which ottla does not serve; use a broker's address instead, as with --bootstrap-server";
 /** ZooKeeper's four-letter commands for health checks, read as the size of a frame. */
-const ZOOKEEPER_WORDS = new Map(
+const FOUR_LETTER_COMMANDS = new Map(
   ['ruok', 'srvr', 'stat', 'mntr', 'conf', 'dump', 'isro'].map((word) => [Buffer.from(word).readInt32BE(), word]),
 );
 
 /** ZooKeeper's ConnectRequest has the protocol version 0, three numbers, a password of 16 bytes, and perhaps a read-only flag. */
 function isZooKeeperStart(size: number, at: number, end: number): boolean {
-  if (size !== 44 && size !== 45) return ZOOKEEPER_WORDS.has(size);
+  if (size !== 44 && size !== 45) return FOUR_LETTER_COMMANDS.has(size);
   return end - at >= 28 && receiveBuffer.readInt32BE(at) === 0 && receiveBuffer.readInt32BE(at + 24) === 16;
 }
 
@@ -178,7 +179,7 @@ export class ZooKeeperClientError extends KafkaError {
   readonly command: string;
 
   constructor(command: string) {
-    super('INVALID_REQUEST', ZOOKEEPER_CLIENT);
+    super('INVALID_REQUEST', ZOOKEEPER_CLIENT_MESSAGE);
     this.command = command;
   }
 }

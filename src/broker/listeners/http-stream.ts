@@ -33,11 +33,11 @@ export class HttpStream extends Duplex implements ByteReader {
   /** Passes on received bytes. The stream keeps them. */
   receive(bytes: Buffer): void {
     this.#onBytes(0);
-    let hasRoom = true;
+    let canPushMore = true;
     for (let at = 0; at < bytes.length && !this.destroyed; at += CHUNK_BYTES) {
-      hasRoom = this.push(bytes.subarray(at, at + CHUNK_BYTES));
+      canPushMore = this.push(bytes.subarray(at, at + CHUNK_BYTES));
     }
-    if (!hasRoom) this.#socket.pause();
+    if (!canPushMore) this.#socket.pause();
   }
 
   override _read(): void {

@@ -29,8 +29,8 @@ export function securityProtocolId(protocol: ListenerInfo['securityProtocol']): 
   return SECURITY_PROTOCOLS.indexOf(protocol);
 }
 
-function invalid(option: string, value: string, why: string, ...related: readonly string[]): KafkaError {
-  return configError(`Invalid value ${value} for configuration ${option}: ${why}`, option, ...related);
+function invalid(option: string, value: string, reason: string, ...related: readonly string[]): KafkaError {
+  return configError(`Invalid value ${value} for configuration ${option}: ${reason}`, option, ...related);
 }
 
 function parseEndpoints(option: string, text: string): ParsedListener[] {
@@ -79,7 +79,7 @@ export function controllerProtocol(
 }
 
 /** The texts of Kafka's options that define a node's listeners. */
-export interface ListenerOptionTexts {
+export interface RawListenerConfig {
   /** `process.roles`. */
   readonly roles: ReadonlySet<'broker' | 'controller'>;
   readonly listeners: string;
@@ -89,21 +89,17 @@ export interface ListenerOptionTexts {
 }
 
 /** Parses `listeners` and its related options. Throws KafkaError INVALID_CONFIG. */
-export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
-  const controllerNames = texts.controllerListenerNames.map((name) => name.toUpperCase());
-  const protocols = parseProtocolMap(texts.securityProtocolMap);
+export function parseListeners(raw: RawListenerConfig): ListenerConfig[] {
+  const controllerNames = raw.controllerListenerNames.map((name) => name.toUpperCase());
+  const protocols = parseProtocolMap(raw.securityProtocolMap);
   // Kafka does the same: a controller listener without an entry is PLAINTEXT as long as the map has its default value.
   for (const name of controllerNames) if (!protocols.has(name)) protocols.set(name, 'PLAINTEXT');
   const advertised = new Map(
-    parseEndpoints('advertised.listeners', texts.advertisedListeners ?? '').map((endpoint) => [
-      endpoint.name,
-      endpoint,
-    ]),
+    parseEndpoints('advertised.listeners', raw.advertisedListeners ?? '').map((endpoint) => [endpoint.name, endpoint]),
   );
   const seen = new Set<string>();
-  const listeners = parseEndpoints('listeners', texts.listeners).map((endpoint): ListenerConfig => {
-    if (seen.has(endpoint.name))
-      throw invalid('listeners', texts.listeners, 'each listener must have a different name');
+  const listeners = parseEndpoints('listeners', raw.listeners).map((endpoint): ListenerConfig => {
+    if (seen.has(endpoint.name)) throw invalid('listeners', raw.listeners, 'each listener must have a different name');
     seen.add(endpoint.name);
     const type: ListenerType = controllerNames.includes(endpoint.name) ? 'controller' : 'broker';
     const securityProtocol = protocolOf(endpoint.name, protocols);
@@ -121,7 +117,7 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
     if (!seen.has(name)) {
       throw invalid(
         'advertised.listeners',
-        texts.advertisedListeners ?? '',
+        raw.advertisedListeners ?? '',
         `listeners has no listener ${name}`,
         'listeners',
       );
@@ -133,18 +129,18 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
       'advertised.listeners',
     );
   }
-  checkRoles(texts, listeners);
+  checkRoles(raw, listeners);
   return listeners;
 }
 
-function checkRoles({ roles, listeners: text }: ListenerOptionTexts, listeners: readonly ListenerConfig[]): void {
+function checkRoles({ roles, listeners: text }: RawListenerConfig, listeners: readonly ListenerConfig[]): void {
   const hasBroker = listeners.some(({ type }) => type === 'broker');
   const hasController = listeners.some(({ type }) => type === 'controller');
   if (roles.has('broker') !== hasBroker) {
-    const why = hasBroker
+    const reason = hasBroker
       ? 'a node whose process.roles is controller can only have the listeners in controller.listener.names'
       : 'at least one listener must not be a controller listener';
-    throw invalid('listeners', text, why, 'process.roles', 'controller.listener.names');
+    throw invalid('listeners', text, reason, 'process.roles', 'controller.listener.names');
   }
   if (!roles.has('controller') && hasController) {
     throw invalid(

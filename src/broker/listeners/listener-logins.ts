@@ -6,7 +6,7 @@ import type { EnabledMechanism } from '../../security/sasl/login.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
 
 /** The SASL settings of one listener. */
-export interface ListenerLogins {
+export interface ListenerSasl {
   /** `sasl.enabled.mechanisms`, in the order in which they are advertised. */
   readonly mechanisms: ReadonlyMap<string, EnabledMechanism>;
   /** `sasl.server.max.receive.size`. */
@@ -19,19 +19,19 @@ export interface ListenerLogins {
 
 /** Tries the credentials with each mechanism in order. A failure is delayed like a failed SASL authentication. */
 export function checkCredentials(
-  logins: ListenerLogins | undefined,
+  sasl: ListenerSasl | undefined,
   credentials: Credentials,
   clock: Clock,
   done: Callback<KafkaPrincipal>,
 ): void {
-  const untried = [...(logins?.mechanisms.values() ?? [])];
-  const refuse = (): void => {
-    const what = 'token' in credentials ? 'token' : 'username or password';
-    done(new KafkaError('SASL_AUTHENTICATION_FAILED', `Authentication failed: Invalid ${what}`));
+  const untried = [...(sasl?.mechanisms.values() ?? [])];
+  const reject = (): void => {
+    const credentialKind = 'token' in credentials ? 'token' : 'username or password';
+    done(new KafkaError('SASL_AUTHENTICATION_FAILED', `Authentication failed: Invalid ${credentialKind}`));
   };
   const tryNext = (): void => {
     const next = untried.shift();
-    if (next === undefined) clock.schedule(logins?.failureDelayMs ?? 0, refuse);
+    if (next === undefined) clock.schedule(sasl?.failureDelayMs ?? 0, reject);
     else next.mechanism.check(credentials, (principal) => (principal === undefined ? tryNext() : done(principal)));
   };
   tryNext();

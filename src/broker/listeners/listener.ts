@@ -1,24 +1,24 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { aboutSettings } from '../../base/setting-origins.ts';
-import { whyPortIsTaken } from '../../base/system/listen.ts';
-import { counted } from '../../base/text/counts.ts';
+import { tagWithSettings } from '../../base/setting-origins.ts';
+import { bindFailureReason } from '../../base/system/listen.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
-import { Login } from '../../security/sasl/login.ts';
+import { SaslServerAuthenticator } from '../../security/sasl/login.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import { fourLetterResponse } from './four-letter-commands.ts';
 import type { HttpAcceptor } from './http-stream.ts';
-import type { ListenerLogins } from './listener-logins.ts';
-import { LoginGuard } from './login-guard.ts';
+import type { ListenerSasl } from './listener-logins.ts';
+import { SaslGuard } from './login-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
-import type { ClosedReaders } from './readings.ts';
+import type { ClosedConsumers } from './readings.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
-import type { Turns } from './turns.ts';
+import type { RequestScheduler } from './turns.ts';
 
 /** The limits that all listeners of one type share. */
 export interface ConnectionLimits {
@@ -68,39 +68,39 @@ export class ConnectionQuotas {
    * Calls `accept` once a connection slot is free. Returns the number of waiting connections, or 0 when too many wait
    * already.
    */
-  wait(enter: () => void): number {
-    return this.#waiting.length < this.#limits.backlog ? this.#waiting.push(enter) : 0;
+  wait(accept: () => void): number {
+    return this.#waiting.length < this.#limits.backlog ? this.#waiting.push(accept) : 0;
   }
 
   /** Wakes all waiting connections; one that finds no free slot has to wait again. */
   wakeAll(): void {
-    for (const enter of this.#waiting.splice(0)) enter();
+    for (const accept of this.#waiting.splice(0)) accept();
   }
 
   #admitWaiting(): void {
     while (!this.isFull) {
-      const enter = this.#waiting.shift();
-      if (enter === undefined) return;
-      enter();
+      const accept = this.#waiting.shift();
+      if (accept === undefined) return;
+      accept();
     }
   }
 
   /** Counts a new connection. Returns the reason when its address has too many connections. */
   admit(address: string): string | undefined {
-    const ofAddress = this.#byAddress.get(address) ?? 0;
+    const addressCount = this.#byAddress.get(address) ?? 0;
     const { maxConnectionsPerIp, maxConnectionsPerIpOverrides } = this.#limits;
     const perIp = maxConnectionsPerIpOverrides.get(address) ?? maxConnectionsPerIp;
-    if (ofAddress >= perIp)
-      return `${address} has ${counted(perIp, 'connection', String)}, as many as max.connections.per.ip allows`;
-    this.#byAddress.set(address, ofAddress + 1);
+    if (addressCount >= perIp)
+      return `${address} has ${pluralize(perIp, 'connection', String)}, as many as max.connections.per.ip allows`;
+    this.#byAddress.set(address, addressCount + 1);
     this.#total++;
     return undefined;
   }
 
-  leave(address: string): void {
-    const ofAddress = (this.#byAddress.get(address) ?? 1) - 1;
-    if (ofAddress === 0) this.#byAddress.delete(address);
-    else this.#byAddress.set(address, ofAddress);
+  release(address: string): void {
+    const addressCount = (this.#byAddress.get(address) ?? 1) - 1;
+    if (addressCount === 0) this.#byAddress.delete(address);
+    else this.#byAddress.set(address, addressCount);
     this.#total--;
     this.#admitWaiting();
   }
@@ -113,19 +113,19 @@ export interface ListenerOptions {
   readonly listen: ListenFunction;
   readonly quotas: ConnectionQuotas;
   /** Set when clients have to authenticate. */
-  readonly logins?: ListenerLogins | undefined;
+  readonly sasl?: ListenerSasl | undefined;
   /** Limits the rate of new connections; without it, there is no limit. */
   readonly throttle?: AcceptThrottle;
   /** True when only other brokers use this listener; its connections are exempt from `max.connections`. */
-  readonly isForBrokersAlone?: boolean;
+  readonly isInterBrokerOnly?: boolean;
   readonly memory: NetworkMemory;
-  readonly turns: Turns;
+  readonly scheduler: RequestScheduler;
   readonly handleFrame: FrameHandler;
   readonly httpAcceptor: () => HttpAcceptor | undefined;
   /** True to respond to ZooKeeper's four-letter health checks. */
-  readonly answersFourLetterCommands?: boolean | undefined;
+  readonly servesFourLetterCommands?: boolean | undefined;
   readonly problems: ClientProblems;
-  readonly closedReaders?: ClosedReaders;
+  readonly closedConsumers?: ClosedConsumers;
   /** Set when the listener speaks TLS. */
   readonly tlsAcceptor?: TlsAcceptor | undefined;
   readonly clock: Clock;
@@ -158,7 +158,7 @@ export class Listener {
   #sweepTimer: Timer | undefined;
   #isClosed = false;
   /** Connections that were accepted before {@link open}; undefined afterwards. */
-  #held: AcceptedStream[] | undefined = [];
+  #pending: AcceptedStream[] | undefined = [];
 
   constructor(options: ListenerOptions) {
     this.#options = options;
@@ -186,9 +186,9 @@ export class Listener {
   }
 
   open(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
-    for (const socket of held) if (!socket.destroyed) this.#arrive(socket);
+    const pending = this.#pending ?? [];
+    this.#pending = undefined;
+    for (const socket of pending) if (!socket.destroyed) this.#onSocket(socket);
     this.#scheduleSweep();
   }
 
@@ -216,7 +216,7 @@ export class Listener {
       isOwnPort,
       backlog: quotas.limits.backlog,
       onStream: (socket) => {
-        if (this.#held === undefined) this.#arrive(socket);
+        if (this.#pending === undefined) this.#onSocket(socket);
         else this.#hold(socket);
       },
       onError: (error) => logger.warn(`listener ${this.info.name}: ${error.message}`),
@@ -226,109 +226,109 @@ export class Listener {
   }
 
   #bindError(error: NodeJS.ErrnoException): KafkaError {
-    const where = `${this.info.boundHost === '' ? '0.0.0.0' : this.info.boundHost}:${this.#options.port}`;
-    const taken = whyPortIsTaken(error);
-    const why =
-      taken !== undefined
-        ? `the port ${taken}`
+    const address = `${this.info.boundHost === '' ? '0.0.0.0' : this.info.boundHost}:${this.#options.port}`;
+    const inUseReason = bindFailureReason(error);
+    const reason =
+      inUseReason !== undefined
+        ? `the port ${inUseReason}`
         : error.code === 'EACCES'
           ? 'this user may not bind the port'
           : error.code === 'ENOTFOUND' || error.code === 'EADDRNOTAVAIL'
             ? 'the host is not an address of this machine'
             : error.message;
-    const failure = new KafkaError('NETWORK_EXCEPTION', `cannot listen on ${where}: ${why}`, { cause: error });
-    return aboutSettings(failure, 'listeners');
+    const failure = new KafkaError('NETWORK_EXCEPTION', `cannot listen on ${address}: ${reason}`, { cause: error });
+    return tagWithSettings(failure, 'listeners');
   }
 
   #hold(socket: AcceptedStream): void {
-    if (this.#held === undefined || this.#held.length >= this.#options.quotas.limits.backlog) {
+    if (this.#pending === undefined || this.#pending.length >= this.#options.quotas.limits.backlog) {
       socket.destroy();
       return;
     }
     socket.pause();
     // The peer may disconnect while it is held; open() checks that.
     socket.on('error', () => {});
-    this.#held.push(socket);
+    this.#pending.push(socket);
   }
 
   /** Takes an HTTP client that has connected to another port. It gets the TLS, the users and the limits of this listener. */
   acceptHttp(socket: AcceptedStream): void {
     this.#httpPorts.add(socket.localPort);
-    this.#arrive(socket);
+    this.#onSocket(socket);
   }
 
-  #arrive(socket: AcceptedStream): void {
+  #onSocket(socket: AcceptedStream): void {
     const { throttle } = this.#options;
     if (throttle === undefined) this.#accept(socket);
     else throttle.admit(socket, plainAddress(socket.remoteAddress), () => this.#accept(socket));
   }
 
   #accept(socket: AcceptedStream): void {
-    const { quotas, turns, isForBrokersAlone } = this.#options;
-    turns.newcomer();
-    if (quotas.isFull && !isForBrokersAlone && !this.#isClosed) {
-      this.#waitForRoom(socket);
+    const { quotas, scheduler, isInterBrokerOnly } = this.#options;
+    scheduler.onNewConnection();
+    if (quotas.isFull && !isInterBrokerOnly && !this.#isClosed) {
+      this.#waitForSlot(socket);
       return;
     }
     const address = plainAddress(socket.remoteAddress);
-    const refusal = this.#isClosed ? 'the broker is stopping' : quotas.admit(address);
-    if (refusal !== undefined) {
-      if (!this.#isClosed) this.#noteRefusal(address, refusal);
+    const rejection = this.#isClosed ? 'the broker is stopping' : quotas.admit(address);
+    if (rejection !== undefined) {
+      if (!this.#isClosed) this.#recordRejection(address, rejection);
       socket.on('error', () => {});
       socket.destroy();
       return;
     }
     const info = this.#connectionInfo(socket, address);
     const { tlsAcceptor, problems } = this.#options;
-    const afterHandshake = (secure?: AcceptedStream) => (secure ? this.#serve(secure, info) : quotas.leave(address));
+    const afterHandshake = (secure?: AcceptedStream) => (secure ? this.#serve(secure, info) : quotas.release(address));
     if (tlsAcceptor === undefined) this.#serve(socket, info);
-    else tlsAcceptor.shakeHands(socket, info, problems, afterHandshake);
+    else tlsAcceptor.handshake(socket, info, problems, afterHandshake);
   }
 
-  #noteRefusal(remoteAddress: string, refusal: string): void {
+  #recordRejection(remoteAddress: string, rejection: string): void {
     const { problems, logger } = this.#options;
     const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
-    const describe = () => `has its connection rejected: ${refusal}`;
-    problems.log(logger, problems.note('connection-closed', client, '', describe, { refusal }));
+    const describe = () => `has its connection rejected: ${rejection}`;
+    problems.log(logger, problems.record('connection-closed', client, '', describe, { reason: rejection }));
   }
 
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {
-    const { logins } = this.#options;
-    const guard = logins && info.login && new LoginGuard(info.login, logins, this.#options);
+    const { sasl } = this.#options;
+    const guard = sasl && info.saslSession && new SaslGuard(info.saslSession, sasl, this.#options);
     const connection = new Connection({
       socket,
       info,
       maxRequestBytes: this.#options.quotas.limits.maxRequestBytes,
       memory: this.#options.memory,
-      turns: this.#options.turns,
+      scheduler: this.#options.scheduler,
       handleFrame: this.#httpPorts.has(info.localPort)
-        ? this.#refuseFrame
+        ? this.#rejectFrame
         : (guard?.handleFrame ?? this.#options.handleFrame),
       httpAcceptor: this.#options.httpAcceptor,
       fourLetterResponse: (command) =>
-        this.#options.answersFourLetterCommands ? fourLetterResponse(command, this.#connections) : undefined,
+        this.#options.servesFourLetterCommands ? fourLetterResponse(command, this.#connections) : undefined,
       problems: this.#options.problems,
       clock: this.#options.clock,
       logger: this.#options.logger,
       onClosed: (closed: Connection) => {
         this.#connections.delete(closed);
         info.closedMs = this.#options.clock.nowMs();
-        this.#options.closedReaders?.add(info);
-        if (closed.info.hasWorked) this.#options.problems.worked(closed.info);
-        this.#options.quotas.leave(info.remoteAddress);
+        this.#options.closedConsumers?.add(info);
+        if (closed.info.isPastBootstrap) this.#options.problems.markReachable(closed.info);
+        this.#options.quotas.release(info.remoteAddress);
       },
     });
     guard?.watch(connection);
     this.#connections.add(connection);
   }
 
-  readonly #refuseFrame: FrameHandler = (_frame, { id }, sink, link) => {
+  readonly #rejectFrame: FrameHandler = (_frame, { id }, sink, link) => {
     this.#options.logger.warn(`closing the connection ${id}: this port serves only HTTP`);
     sink.send([BAD_REQUEST]);
     link.closeWhenSent?.();
   };
 
-  #waitForRoom(socket: AcceptedStream): void {
+  #waitForSlot(socket: AcceptedStream): void {
     const { quotas, logger } = this.#options;
     socket.pause();
     socket.on('error', () => {});
@@ -340,7 +340,7 @@ export class Listener {
   }
 
   #connectionInfo(socket: AcceptedStream, remoteAddress: string): ConnectionInfo {
-    const { logins, clock } = this.#options;
+    const { sasl, clock } = this.#options;
     const localAddress = plainAddress(socket.localAddress);
     const localPort = socket.localPort ?? this.#port;
     const remotePort = socket.remotePort ?? 0;
@@ -355,16 +355,16 @@ export class Listener {
       clientSoftwareVersion: 'unknown',
       clientId: '',
       requestCount: 0,
-      hasWorked: false,
+      isPastBootstrap: false,
       lastFetchMs: -1,
       fetched: [],
-      readings: undefined,
+      fetchHistories: undefined,
       closedMs: undefined,
       groupId: undefined,
       transactionalId: undefined,
       connectedMs: clock.nowMs(),
       principal: ANONYMOUS,
-      ...(logins && { login: new Login(logins.mechanisms, clock) }),
+      ...(sasl && { saslSession: new SaslServerAuthenticator(sasl.mechanisms, clock) }),
     };
   }
 
@@ -394,10 +394,10 @@ export class Listener {
   stopAccepting(): void {
     this.#isClosed = true;
     this.#sweepTimer?.cancel();
-    this.#options.logins?.close();
+    this.#options.sasl?.close();
     for (const server of this.#servers) server.close();
-    for (const socket of this.#held ?? []) socket.destroy();
-    this.#held = undefined;
+    for (const socket of this.#pending ?? []) socket.destroy();
+    this.#pending = undefined;
     this.#options.throttle?.close();
     this.#options.tlsAcceptor?.dropHandshakes();
     this.#options.quotas.wakeAll();

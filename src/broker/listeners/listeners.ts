@@ -16,12 +16,12 @@ import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-in
 import type { HttpAcceptor } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
-import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
+import { checkCredentials, type ListenerSasl } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
-import { ClosedReaders } from './readings.ts';
+import { ClosedConsumers } from './readings.ts';
 import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
-import { Turns } from './turns.ts';
+import { RequestScheduler } from './turns.ts';
 
 // Kafka has no limit for queued.max.request.bytes by default; the size of its heap is the limit. Node.js needs one.
 const DEFAULT_MEMORY_BYTES = 512 * 1024 * 1024;
@@ -67,10 +67,10 @@ export interface ListenersOptions {
   readonly listeners: readonly ListenerConfig[];
   readonly interBrokerListenerName: string;
   /** The settings of all SASL listeners, by name. */
-  readonly logins: ReadonlyMap<string, ListenerLogins>;
+  readonly saslByListener: ReadonlyMap<string, ListenerSasl>;
   readonly listen: ListenFunction;
   /** True to respond to ZooKeeper's four-letter health checks. */
-  readonly answersFourLetterCommands?: boolean | undefined;
+  readonly servesFourLetterCommands?: boolean | undefined;
   /** The handshakes of the listeners that speak TLS, by their names. */
   readonly tlsAcceptors?: ReadonlyMap<string, TlsAcceptor> | undefined;
   readonly config: BrokerConfig;
@@ -86,7 +86,7 @@ export interface ListenersOptions {
 export type RequestObserver = (
   frame: Buffer,
   connection: ConnectionInfo,
-) => (response: readonly Uint8Array[] | undefined, refusal?: string) => void;
+) => (response: readonly Uint8Array[] | undefined, disconnectReason?: string) => void;
 
 /** All listeners of a node. */
 export class Listeners {
@@ -94,10 +94,10 @@ export class Listeners {
   readonly #quotas: Readonly<Record<ListenerType, ConnectionQuotas>>;
   readonly #listeners: readonly Listener[];
   readonly memory: NetworkMemory;
-  readonly turns: Turns;
+  readonly scheduler: RequestScheduler;
   /** The problems of clients that only this broker can see. */
   readonly problems: ClientProblems;
-  readonly closedReaders = new ClosedReaders();
+  readonly closedConsumers = new ClosedConsumers();
   readonly clientQuotas: ClientQuotas;
   /** The limits on the rate of new connections, by the name of the listener. */
   readonly acceptThrottles = new Map<string, AcceptThrottle>();
@@ -116,9 +116,9 @@ export class Listeners {
     const limits = connectionLimits(config);
     this.#quotas = { broker: new ConnectionQuotas(limits), controller: new ConnectionQuotas(limits) };
     const memory = new NetworkMemory(networkMemoryBytes(config), clock);
-    const turns = new Turns(clock);
+    const scheduler = new RequestScheduler(clock);
     this.memory = memory;
-    this.turns = turns;
+    this.scheduler = scheduler;
     const problems = new ClientProblems(clock);
     this.problems = problems;
     const handleFrame: FrameHandler = (frame, connection, sink, link) =>
@@ -129,13 +129,13 @@ export class Listeners {
     const hasClientListener =
       options.listeners.filter(({ type, name }) => type === 'broker' && name !== CONTAINER_LISTENER).length > 1;
     this.#listeners = options.listeners.map((info) => {
-      const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
+      const isInterBrokerOnly = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = {
-        closedReaders: this.closedReaders,
+        closedConsumers: this.closedConsumers,
         listen,
         quotas: this.#quotas[info.type],
         memory,
-        turns,
+        scheduler,
         problems,
         handleFrame,
         clock,
@@ -143,7 +143,7 @@ export class Listeners {
       };
       const httpAcceptor = () => (info.type === 'broker' ? this.httpAcceptor : undefined);
       const tlsAcceptor = options.tlsAcceptors?.get(info.name);
-      const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
+      const nodeRate = isInterBrokerOnly ? undefined : rates[info.type];
       const throttle = new AcceptThrottle({
         listenerName: info.name,
         nodeRate,
@@ -154,16 +154,16 @@ export class Listeners {
         logger,
       });
       this.acceptThrottles.set(info.name, throttle);
-      const logins = options.logins.get(info.name);
+      const sasl = options.saslByListener.get(info.name);
       return new Listener({
         info,
         port: info.port,
         throttle,
-        isForBrokersAlone,
+        isInterBrokerOnly,
         httpAcceptor,
-        answersFourLetterCommands: options.answersFourLetterCommands,
+        servesFourLetterCommands: options.servesFourLetterCommands,
         tlsAcceptor,
-        logins,
+        sasl,
         ...shared,
       });
     });
@@ -192,7 +192,7 @@ export class Listeners {
     if (this.#observers.size === 0) {
       const handle = this.handleFrame;
       this.handleFrame = (frame, connection, sink, link) => {
-        const { observed, report } = this.#observed(frame, connection, sink);
+        const { observed, report } = this.#wrapSink(frame, connection, sink);
         try {
           handle(frame, connection, observed, link);
         } catch (error) {
@@ -210,19 +210,19 @@ export class Listeners {
     };
   }
 
-  #observed(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink) {
-    const answered = [...this.#observers].map((observer) => observer(frame, connection));
-    const report = (response: readonly Uint8Array[] | undefined, refusal?: string): void => {
-      for (const see of answered) see(response, refusal);
+  #wrapSink(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink) {
+    const callbacks = [...this.#observers].map((observer) => observer(frame, connection));
+    const report = (response: readonly Uint8Array[] | undefined, disconnectReason?: string): void => {
+      for (const onResponse of callbacks) onResponse(response, disconnectReason);
     };
     const observed: ResponseSink = {
       send: (chunks) => {
         report(chunks);
         sink.send(chunks);
       },
-      nothing: () => {
+      noResponse: () => {
         report(undefined);
-        sink.nothing();
+        sink.noResponse();
       },
       disconnect: (reason) => {
         report(undefined, reason);
@@ -237,7 +237,7 @@ export class Listeners {
    * OAUTHBEARER. `done` may be called at once. Error: SASL_AUTHENTICATION_FAILED, also on a listener without authentication.
    */
   checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void {
-    checkCredentials(this.#options.logins.get(listenerName), credentials, this.#options.clock, done);
+    checkCredentials(this.#options.saslByListener.get(listenerName), credentials, this.#options.clock, done);
   }
 
   /** See {@link Listener.acceptHttp}. */

@@ -9,7 +9,7 @@ import { BufferPool } from './buffer-pool.ts';
 /** The smallest share of a connection. */
 const MIN_SHARE_BYTES = 64 * 1024;
 /** With this many connections holding large requests or responses, memory counts as contended. */
-const MANY_LARGE = 8;
+const CONTENTION_THRESHOLD = 8;
 const CHECK_INTERVAL_MS = 1000;
 /** The bytes that the current request must receive between two checks while others wait for memory. */
 const MIN_PROGRESS_BYTES = 64 * 1024;
@@ -22,7 +22,7 @@ export interface AccountOwner {
   /** The bytes of responses that the peer has not read yet. */
   readonly unreadBytes: number;
   /** Called when reading may continue, after {@link MemoryAccount.mayReceive} returned false. */
-  mayReceiveAgain(): void;
+  resumeReceiving(): void;
   close(reason: string): void;
 }
 
@@ -49,18 +49,18 @@ export class MemoryAccount {
   }
 
   /** True when memory is low, and reading more of an incomplete request requires the single receive permit. */
-  get needsTurn(): boolean {
-    return this.#memory.needsTurn(this);
+  get needsPermit(): boolean {
+    return this.#memory.needsPermit(this);
   }
 
-  /** True when more of an incomplete request may be read. After false, the owner's mayReceiveAgain is called later. */
+  /** True when more of an incomplete request may be read. After false, the owner's resumeReceiving is called later. */
   mayReceive(): boolean {
     return this.#memory.mayReceive(this);
   }
 
   /** Called when the incomplete request is complete. */
-  hasReceived(): void {
-    this.#memory.giveUpTurn(this);
+  onRequestComplete(): void {
+    this.#memory.releasePermit(this);
   }
 
   close(): void {
@@ -90,9 +90,9 @@ export class NetworkMemory {
   #largeCount = 0;
   readonly #waiting = new Set<MemoryAccount>();
   /** The one connection that may read beyond its share, and the bytes that it held at the last check. */
-  #turn: { readonly account: MemoryAccount; heldBytes: number } | undefined;
+  #permit: { readonly account: MemoryAccount; heldBytes: number } | undefined;
   #checkTimer: Timer | undefined;
-  #isMakingRoom = false;
+  #isEvictionScheduled = false;
 
   constructor(limitBytes: number, clock: Clock) {
     this.limitBytes = limitBytes;
@@ -109,11 +109,11 @@ export class NetworkMemory {
   }
 
   /** True when many connections have large requests or responses. */
-  get isCrowded(): boolean {
-    return this.#largeCount >= MANY_LARGE;
+  get isContended(): boolean {
+    return this.#largeCount >= CONTENTION_THRESHOLD;
   }
 
-  get #isShort(): boolean {
+  get #isLow(): boolean {
     return this.#usedBytes >= this.limitBytes / 2;
   }
 
@@ -129,69 +129,69 @@ export class NetworkMemory {
     this.#usedBytes += after - before;
     if (before > MIN_SHARE_BYTES !== after > MIN_SHARE_BYTES) this.#largeCount += after > before ? 1 : -1;
     if (after < before) this.#resumeWaiting();
-    else if (this.#usedBytes > this.limitBytes && !this.#isMakingRoom) {
+    else if (this.#usedBytes > this.limitBytes && !this.#isEvictionScheduled) {
       // Waits for the next event loop iteration, because the OS may accept a response at once, which frees its memory.
-      this.#isMakingRoom = true;
-      this.#clock.schedule(0, () => this.#makeRoom());
+      this.#isEvictionScheduled = true;
+      this.#clock.schedule(0, () => this.#evict());
     }
   }
 
-  needsTurn(account: MemoryAccount): boolean {
-    return this.#isShort && account.heldBytes > this.shareBytes;
+  needsPermit(account: MemoryAccount): boolean {
+    return this.#isLow && account.heldBytes > this.shareBytes;
   }
 
   mayReceive(account: MemoryAccount): boolean {
-    if (!this.needsTurn(account)) return true;
-    this.#turn ??= { account, heldBytes: account.heldBytes };
-    if (this.#turn.account === account) return true;
+    if (!this.needsPermit(account)) return true;
+    this.#permit ??= { account, heldBytes: account.heldBytes };
+    if (this.#permit.account === account) return true;
     this.#waiting.add(account);
     this.#checkTimer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#check(), true);
     return false;
   }
 
-  giveUpTurn(account: MemoryAccount): void {
-    if (this.#turn?.account !== account) return;
-    this.#turn = undefined;
+  releasePermit(account: MemoryAccount): void {
+    if (this.#permit?.account !== account) return;
+    this.#permit = undefined;
     this.#resumeWaiting();
   }
 
   remove(account: MemoryAccount): void {
     this.#accounts.delete(account);
     this.#waiting.delete(account);
-    this.giveUpTurn(account);
+    this.releasePermit(account);
   }
 
   // ---- when memory is short ----
 
   #resumeWaiting(): void {
     if (this.#waiting.size === 0) return;
-    if (!this.#isShort) {
+    if (!this.#isLow) {
       const waiting = [...this.#waiting];
       this.#waiting.clear();
-      for (const { owner } of waiting) owner.mayReceiveAgain();
-    } else if (this.#turn === undefined) {
+      for (const { owner } of waiting) owner.resumeReceiving();
+    } else if (this.#permit === undefined) {
       let next: MemoryAccount | undefined;
       for (const account of this.#waiting) if (next === undefined || account.heldBytes < next.heldBytes) next = account;
       if (next === undefined) return;
       this.#waiting.delete(next);
-      this.#turn = { account: next, heldBytes: next.heldBytes };
-      next.owner.mayReceiveAgain();
+      this.#permit = { account: next, heldBytes: next.heldBytes };
+      next.owner.resumeReceiving();
     }
   }
 
   #check(): void {
     this.#checkTimer = undefined;
     if (this.#waiting.size === 0) return;
-    const turn = this.#turn;
-    if (turn !== undefined && turn.account.heldBytes < turn.heldBytes + MIN_PROGRESS_BYTES) {
-      turn.account.owner.close(
-        `its request stopped after ${turn.account.heldBytes} bytes, and other connections are waiting for memory`,
+    const permit = this.#permit;
+    if (permit !== undefined && permit.account.heldBytes < permit.heldBytes + MIN_PROGRESS_BYTES) {
+      permit.account.owner.close(
+        `its request stopped after ${permit.account.heldBytes} bytes, and other connections are waiting for memory`,
       );
-    } else if (turn !== undefined) turn.heldBytes = turn.account.heldBytes;
+    } else if (permit !== undefined) permit.heldBytes = permit.account.heldBytes;
     const nowMs = this.#clock.monotonicMs();
-    const unread = this.#byBurden((owner) => owner.unreadBytes > 0 && nowMs - owner.lastActiveMs >= MAX_UNREAD_MS);
+    const unread = this.#evictionOrder((owner) => owner.unreadBytes > 0 && nowMs - owner.lastActiveMs >= MAX_UNREAD_MS);
     for (const { owner } of unread) {
-      if (!this.#isShort) break;
+      if (!this.#isLow) break;
       owner.close(`it left ${owner.unreadBytes} response bytes unread, and other connections are waiting for memory`);
     }
     if (this.#waiting.size > 0) {
@@ -199,22 +199,22 @@ export class NetworkMemory {
     }
   }
 
-  #makeRoom(): void {
-    this.#isMakingRoom = false;
+  #evict(): void {
+    this.#isEvictionScheduled = false;
     if (this.#usedBytes <= this.limitBytes) return;
-    for (const { owner, heldBytes } of this.#byBurden(() => true)) {
+    for (const { owner, heldBytes } of this.#evictionOrder(() => true)) {
       if (this.#usedBytes <= (this.limitBytes * 7) / 8) break;
       owner.close(`it held ${heldBytes} bytes when queued.max.request.bytes was reached`);
     }
   }
 
   /** The accounts, sorted by held bytes times idle time, largest first. */
-  #byBurden(matches: (owner: AccountOwner) => boolean): MemoryAccount[] {
+  #evictionOrder(matches: (owner: AccountOwner) => boolean): MemoryAccount[] {
     const nowMs = this.#clock.monotonicMs();
     return [...this.#accounts]
       .filter(({ heldBytes, owner }) => heldBytes > 0 && matches(owner))
-      .map((account) => ({ account, burden: account.heldBytes * (1 + nowMs - account.owner.lastActiveMs) }))
-      .sort((a, b) => b.burden - a.burden)
+      .map((account) => ({ account, score: account.heldBytes * (1 + nowMs - account.owner.lastActiveMs) }))
+      .sort((a, b) => b.score - a.score)
       .map(({ account }) => account);
   }
 }

@@ -2,9 +2,9 @@
 import { PROBE_ID, USER_AGENT } from '../../base/own-clients.ts';
 
 /** Both an ALPN protocol and a client id are length-prefixed. */
-const MARKS = [`${String.fromCharCode(PROBE_ID.length)}${PROBE_ID}`, `\r\nUser-Agent: ${USER_AGENT}\r\n`];
+const PROBE_SIGNATURES = [`${String.fromCharCode(PROBE_ID.length)}${PROBE_ID}`, `\r\nUser-Agent: ${USER_AGENT}\r\n`];
 
 /** @param firstBytes a TLS ClientHello, a Kafka request or an HTTP request */
-export function startsProbe(firstBytes: Buffer): boolean {
-  return MARKS.some((mark) => firstBytes.includes(mark));
+export function isProbeStart(firstBytes: Buffer): boolean {
+  return PROBE_SIGNATURES.some((signature) => firstBytes.includes(signature));
 }

@@ -19,7 +19,7 @@ export class ReadAhead {
     for (const frame of waiting) this.add(frame, true);
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#sizeBytes < MAX_BYTES && this.#waiting.length < MAX_REQUESTS;
   }
 

@@ -4,8 +4,8 @@ import { classifyClient } from '../../base/own-clients.ts';
 import type { Uuid } from '../../base/uuid.ts';
 
 /** The limit per connection. With more, idle clients would hold too much memory. */
-export const MAX_REMEMBERED_PARTITIONS = 1000;
-const MAX_CLOSED_READERS = 100;
+export const MAX_TRACKED_PARTITIONS = 1000;
+const MAX_CLOSED_CONSUMERS = 100;
 /**
  * A consumer that fetches one offset for this long counts as waiting: for new records, for a transaction, or for a
  * quota.
@@ -13,7 +13,7 @@ const MAX_CLOSED_READERS = 100;
 const WAIT_MS = 3000;
 
 /** The fetches of one connection from one partition. The times are monotonic. */
-export class Reading {
+export class FetchHistory {
   readonly firstOffset: number;
   readonly firstMs: number;
   /**
@@ -33,7 +33,7 @@ export class Reading {
   awaitedOffset = -1;
   awaitedUntilMs = 0;
   /** The time of the first fetch after the last records; -1 before that fetch. */
-  #askedMs = -1;
+  #waitStartMs = -1;
 
   constructor(offset: number, nowMs: number) {
     this.firstOffset = offset;
@@ -44,7 +44,7 @@ export class Reading {
     this.sentFromOffset = offset;
   }
 
-  asked(offset: number, nowMs: number): void {
+  recordFetch(offset: number, nowMs: number): void {
     if (offset < this.sentOffset) {
       this.repeatCount = offset === this.repeatedOffset ? this.repeatCount + 1 : 1;
       this.repeatedOffset = offset;
@@ -53,15 +53,15 @@ export class Reading {
     this.offset = offset;
     this.sentOffset = offset;
     this.lastMs = nowMs;
-    if (this.#askedMs < 0) this.#askedMs = nowMs;
+    if (this.#waitStartMs < 0) this.#waitStartMs = nowMs;
   }
 
-  sent(nextOffset: number, nowMs: number): void {
-    if (this.#askedMs >= 0 && nowMs - this.#askedMs >= WAIT_MS) {
+  recordResponse(nextOffset: number, nowMs: number): void {
+    if (this.#waitStartMs >= 0 && nowMs - this.#waitStartMs >= WAIT_MS) {
       this.awaitedOffset = this.offset;
       this.awaitedUntilMs = nowMs;
     }
-    this.#askedMs = -1;
+    this.#waitStartMs = -1;
     this.sentFromOffset = this.offset;
     this.sentOffset = nextOffset;
   }
@@ -75,64 +75,64 @@ export interface Recipient {
 }
 
 /** The fetch histories of one connection, by partition. */
-export class Readings {
+export class FetchHistories {
   readonly recipient: Recipient;
   readsCommitted = false;
-  readonly #byTopic = new Map<Uuid, Map<number, Reading>>();
+  readonly #byTopic = new Map<Uuid, Map<number, FetchHistory>>();
   #size = 0;
 
   constructor(clientId = '', connectedMs = 0) {
     this.recipient = { clientId, connectedMs, closedMs: undefined };
   }
 
-  find(topicId: Uuid, partition: number): Reading | undefined {
+  find(topicId: Uuid, partition: number): FetchHistory | undefined {
     return this.#byTopic.get(topicId)?.get(partition);
   }
 
-  ofTopic(topicId: Uuid): Iterable<readonly [number, Reading]> {
+  ofTopic(topicId: Uuid): Iterable<readonly [number, FetchHistory]> {
     return this.#byTopic.get(topicId) ?? [];
   }
 
-  asked(topicId: Uuid, partition: number, offset: number, nowMs: number): void {
-    let reading = this.find(topicId, partition);
-    if (reading === undefined) {
-      if (this.#size === MAX_REMEMBERED_PARTITIONS) return;
+  recordFetch(topicId: Uuid, partition: number, offset: number, nowMs: number): void {
+    let history = this.find(topicId, partition);
+    if (history === undefined) {
+      if (this.#size === MAX_TRACKED_PARTITIONS) return;
       this.#size++;
-      reading = new Reading(offset, nowMs);
-      getOrInsert(this.#byTopic, topicId, () => new Map()).set(partition, reading);
+      history = new FetchHistory(offset, nowMs);
+      getOrInsert(this.#byTopic, topicId, () => new Map()).set(partition, history);
     }
-    reading.asked(offset, nowMs);
+    history.recordFetch(offset, nowMs);
   }
 }
 
 /** A connection that has fetched. */
-export interface Reader {
+export interface ConsumerConnection {
   readonly clientId: string;
   readonly remoteAddress: string;
   readonly clientSoftwareName: string;
   readonly closedMs?: number | undefined;
-  readings?: Readings | undefined;
+  fetchHistories?: FetchHistories | undefined;
 }
 
 /** Gets or creates the fetch histories of a connection; undefined for ottla's own clients. */
-export function readingsOf(
-  reader: Reader & Pick<Recipient, 'connectedMs'>,
+export function fetchHistoriesOf(
+  consumer: ConsumerConnection & Pick<Recipient, 'connectedMs'>,
   readsCommitted: boolean,
-): Readings | undefined {
-  if (reader.readings === undefined && classifyClient(reader.clientId) === 'internal') return undefined;
-  reader.readings ??= new Readings(reader.clientId, reader.connectedMs);
-  reader.readings.readsCommitted = readsCommitted;
-  return reader.readings;
+): FetchHistories | undefined {
+  if (consumer.fetchHistories === undefined && classifyClient(consumer.clientId) === 'internal') return undefined;
+  consumer.fetchHistories ??= new FetchHistories(consumer.clientId, consumer.connectedMs);
+  consumer.fetchHistories.readsCommitted = readsCommitted;
+  return consumer.fetchHistories;
 }
 
 /** The most recently closed consumer connections. They show at which offset an application stopped. */
-export class ClosedReaders {
-  all: readonly Reader[] = [];
+export class ClosedConsumers {
+  all: readonly ConsumerConnection[] = [];
 
-  add({ clientId, remoteAddress, clientSoftwareName, closedMs, readings }: Reader): void {
-    if (readings === undefined) return;
-    readings.recipient.closedMs = closedMs;
-    const reader = { clientId, remoteAddress, clientSoftwareName, closedMs, readings };
-    this.all = [...this.all.slice(1 - MAX_CLOSED_READERS), reader];
+  add({ clientId, remoteAddress, clientSoftwareName, closedMs, fetchHistories }: ConsumerConnection): void {
+    if (fetchHistories === undefined) return;
+    fetchHistories.recipient.closedMs = closedMs;
+    const consumer = { clientId, remoteAddress, clientSoftwareName, closedMs, fetchHistories };
+    this.all = [...this.all.slice(1 - MAX_CLOSED_CONSUMERS), consumer];
   }
 }

@@ -1,6 +1,6 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { noteSocket } from '../../base/system/files/descriptors.ts';
+import { trackSocket } from '../../base/system/files/descriptors.ts';
 import { bindServer, bindUnused } from '../../base/system/listen.ts';
 import { isNode } from '../../base/system/runtime.ts';
 import { receiveBuffer } from './frame-reader.ts';
@@ -100,7 +100,7 @@ export const tcpListenInBackground: ListenFunction = (options) => listen(options
 async function listen(options: ListenOptions, isBackground: boolean): Promise<ListeningServer> {
   const { host, port, backlog, onStream, onError } = options;
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
-    noteSocket(socket);
+    trackSocket(socket);
     const stream = directSocket(socket) ?? socket;
     if (isBackground) stream.unref();
     onStream(stream);

@@ -4,13 +4,13 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { writeInSlices } from '../../network/sliced-writing.ts';
 import { tlsReason } from '../../network/tls/context.ts';
-import { UNTRUSTED } from '../../network/tls/handshake.ts';
+import { UNTRUSTED_CERT_CODES } from '../../network/tls/handshake.ts';
 import type { PrincipalMapping } from '../../security/certificate-users/principal-mapping.ts';
 import { subjectName } from '../../security/certificate-users/x500-name.ts';
-import { type ClientProblems, quoted } from './client-problems.ts';
+import { type ClientProblems, quoteName } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
-import { startsProbe } from './own-probes.ts';
+import { isProbeStart } from './own-probes.ts';
 import type { AcceptedStream } from './tcp-server.ts';
 
 /** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
@@ -21,7 +21,7 @@ const HANDSHAKE_RECORD = 0x16;
 /** The alert that Kafka sends to a client without TLS. librdkafka and ottla's tools recognise it. */
 const ALERT = Buffer.from('15030300020250', 'hex');
 const USE_HTTPS = 'This port requires TLS. Use https:// instead of http:// in the address.\n';
-const HTTP_ANSWER = Buffer.from(
+const HTTP_RESPONSE = Buffer.from(
   `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${USE_HTTPS.length}\r\nConnection: close\r\n\r\n${USE_HTTPS}`,
 );
 
@@ -41,7 +41,7 @@ interface Handshake {
   /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
   finish(secure?: AcceptedStream): void;
   /** Logs a failure and records it for the doctor. `reason` is appended to the client's name. */
-  note(why: string): void;
+  reportFailure(reason: string): void;
 }
 
 /** Makes the TLS handshakes of one listener. */
@@ -54,7 +54,7 @@ export class TlsAcceptor {
   }
 
   /** Calls `done` exactly once: with the decrypted stream, or with undefined when the connection has been closed. */
-  shakeHands(
+  handshake(
     socket: AcceptedStream,
     info: ConnectionInfo,
     problems: ClientProblems,
@@ -69,10 +69,10 @@ export class TlsAcceptor {
         if (secure === undefined) socket.destroy();
         done(secure);
       },
-      note: (why) => {
-        const { count, sentence } = problems.note('tls-client', info, '', () => why, { tlsFailure: why });
+      reportFailure: (reason) => {
+        const { count, message } = problems.record('tls-client', info, '', () => reason, { tlsFailure: reason });
         // Clients keep retrying, so log only at powers of ten.
-        if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? sentence : `${sentence} (${count} times)`);
+        if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? message : `${message} (${count} times)`);
       },
     };
     const timer = clock.schedule(HANDSHAKE_TIMEOUT_MS, () => handshake.finish());
@@ -82,7 +82,7 @@ export class TlsAcceptor {
     // OpenSSL gets a connection only with its first bytes, so a peer that sends nothing costs no more than its socket.
     readFirstBytes(socket, (bytes) => {
       if (bytes[0] === HANDSHAKE_RECORD) this.#startTls(socket, bytes, handshake);
-      else answerWithoutTls(socket, bytes, handshake);
+      else rejectPlaintext(socket, bytes, handshake);
     });
     if (socket.destroyed) handshake.finish();
   }
@@ -94,7 +94,7 @@ export class TlsAcceptor {
 
   #startTls(socket: AcceptedStream, firstBytes: Buffer, handshake: Handshake): void {
     const { context, clientAuth } = this.#options;
-    const isProbe = startsProbe(firstBytes);
+    const isProbe = isProbeStart(firstBytes);
     socket.pause();
     socket.unshift(firstBytes);
     const secure: TLSSocket & AcceptedStream = new TLSSocket(socket, {
@@ -105,7 +105,7 @@ export class TlsAcceptor {
     });
     const fail = (error: NodeJS.ErrnoException): void => {
       if (!isProbe && this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_'))
-        handshake.note(explain(error));
+        handshake.reportFailure(explain(error));
       secure.destroy();
     };
     writeInSlices(secure);
@@ -113,10 +113,10 @@ export class TlsAcceptor {
     // A TLSSocket that no tls.Server has made reports broken records only with this event.
     secure.on('_tlsError', fail);
     secure.once('secure', () => {
-      const refusal = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
+      const rejection = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
       // A probe has no certificate, so a rejected one is always reported.
-      if (refusal !== undefined && !(isProbe && refusal === NO_CERTIFICATE)) handshake.note(refusal);
-      if (refusal !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
+      if (rejection !== undefined && !(isProbe && rejection === NO_CERTIFICATE)) handshake.reportFailure(rejection);
+      if (rejection !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
       else handshake.finish(secure);
     });
   }
@@ -129,12 +129,12 @@ export class TlsAcceptor {
     const subject = readableSubject(certificate);
     if (subject === undefined) return 'presents a certificate whose subject cannot be read';
     const problem = certificateProblem(secure);
-    if (problem !== undefined) return `presents the certificate ${quoted(subject)}, ${problem}`;
+    if (problem !== undefined) return `presents the certificate ${quoteName(subject)}, ${problem}`;
     // On a SASL_SSL listener the principal comes from SASL.
     if (info.listener.securityProtocol !== 'SSL') return undefined;
     const name = principalMapping(subject);
     if (name === undefined)
-      return `presents the certificate ${quoted(subject)}, which matches no rule of ssl.principal.mapping.rules`;
+      return `presents the certificate ${quoteName(subject)}, which matches no rule of ssl.principal.mapping.rules`;
     info.principal = { type: 'User', name };
     return undefined;
   }
@@ -152,16 +152,16 @@ function readFirstBytes(socket: AcceptedStream, done: (bytes: Buffer) => void): 
   socket.resume();
 }
 
-function answerWithoutTls(socket: AcceptedStream, bytes: Buffer, handshake: Handshake): void {
+function rejectPlaintext(socket: AcceptedStream, bytes: Buffer, handshake: Handshake): void {
   const isHttp = HTTP_METHODS.has(bytes.toString('latin1', 0, 4));
   const { securityProtocol } = handshake.info.listener;
   // The size of a first Kafka request begins with a zero. Anything else comes from port scanners, and is not reported.
-  if (bytes[0] === 0 && !startsProbe(bytes)) {
-    handshake.note(
+  if (bytes[0] === 0 && !isProbeStart(bytes)) {
+    handshake.reportFailure(
       `does not use TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: true) in the client`,
     );
   }
-  socket.write(isHttp ? HTTP_ANSWER : ALERT);
+  socket.write(isHttp ? HTTP_RESPONSE : ALERT);
   socket.destroySoon();
 }
 
@@ -198,7 +198,7 @@ function certificateProblem(secure: TLSSocket): string | undefined {
     return 'which this runtime cannot check; client certificates need Node.js or Deno';
   const error = handle.verifyError();
   if (!error) return undefined;
-  return UNTRUSTED.has(error.code ?? '')
+  return UNTRUSTED_CERT_CODES.has(error.code ?? '')
     ? 'which is not signed by a CA in the trust store'
     : `which is rejected: ${error.message ?? error}`;
 }

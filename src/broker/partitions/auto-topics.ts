@@ -11,7 +11,7 @@ import type { Purgatory } from './purgatory.ts';
 /** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then retries. */
 const MAX_WAIT_MS = 500;
 /** Clients choose the topics, and a reason can contain their configs. */
-const MAX_REFUSALS = 1000;
+const MAX_TRACKED_TOPICS = 1000;
 const MAX_REASON_LENGTH = 1000;
 
 /** The topic configs with the same value in every cluster, and those whose value comes from a config of the broker. */
@@ -51,7 +51,7 @@ const INTERNAL_TOPIC_CONFIGS: Readonly<Record<string, InternalTopic>> = {
 };
 
 /** A topic that the controller did not create. */
-export interface TopicRefusal {
+export interface TopicCreationFailure {
   readonly name: string;
   readonly reason: string;
   readonly retryAtMs: number;
@@ -68,7 +68,7 @@ export class AutoTopics {
   readonly #options: AutoTopicsOptions;
   readonly #inFlight = new Set<string>();
   /** The newest rejections by topic. */
-  readonly #refusals = new Map<string, TopicRefusal>();
+  readonly #failures = new Map<string, TopicCreationFailure>();
   /** The topics whose last creation failed because the file system does not allow their directory names. */
   readonly #unstorable = new Set<string>();
 
@@ -97,23 +97,23 @@ export class AutoTopics {
   }
 
   /** Starts to create topics that an application has defined. Returns those that were rejected in the last `retryMs`. */
-  createDefined(topics: readonly CreatableTopic[], retryMs: number): TopicRefusal[] {
+  createDefined(topics: readonly CreatableTopic[], retryMs: number): TopicCreationFailure[] {
     const { clock } = this.#options;
-    const refusals = topics
-      .flatMap(({ name = '' }) => this.#refusals.get(name) ?? [])
+    const failures = topics
+      .flatMap(({ name = '' }) => this.#failures.get(name) ?? [])
       .filter(({ retryAtMs }) => retryAtMs > clock.nowMs());
-    const refused = new Set(refusals.map(({ name }) => name));
-    const due = topics.filter(({ name = '' }) => this.#isMissing(name) && !refused.has(name));
-    this.#create(due, (name, reason) => {
-      const [oldest = ''] = this.#refusals.keys();
-      if (!this.#refusals.delete(name) && this.#refusals.size >= MAX_REFUSALS) this.#refusals.delete(oldest);
-      this.#refusals.set(name, {
+    const failedNames = new Set(failures.map(({ name }) => name));
+    const toCreate = topics.filter(({ name = '' }) => this.#isMissing(name) && !failedNames.has(name));
+    this.#create(toCreate, (name, reason) => {
+      const [oldest = ''] = this.#failures.keys();
+      if (!this.#failures.delete(name) && this.#failures.size >= MAX_TRACKED_TOPICS) this.#failures.delete(oldest);
+      this.#failures.set(name, {
         name,
         reason: reason.slice(0, MAX_REASON_LENGTH),
         retryAtMs: clock.nowMs() + retryMs,
       });
     });
-    return refusals;
+    return failures;
   }
 
   /**
@@ -128,10 +128,10 @@ export class AutoTopics {
     return this.#created.has(name) && this.#created.get(name) === this.#options.image.topic(name)?.id;
   }
 
-  #noteCreated(names: readonly string[]): void {
+  #recordCreated(names: readonly string[]): void {
     for (const name of names) {
       const [oldest = ''] = this.#created.keys();
-      if (this.#created.size >= MAX_REFUSALS) this.#created.delete(oldest);
+      if (this.#created.size >= MAX_TRACKED_TOPICS) this.#created.delete(oldest);
       const topic = this.#options.image.topic(name);
       if (topic !== undefined) this.#created.set(name, topic.id);
     }
@@ -141,7 +141,7 @@ export class AutoTopics {
     return this.#options.image.topic(name) === undefined && !this.#inFlight.has(name);
   }
 
-  #create(topics: readonly CreatableTopic[], onRefused?: (name: string, reason: string) => void): void {
+  #create(topics: readonly CreatableTopic[], onFailure?: (name: string, reason: string) => void): void {
     const { image, logger, purgatory, channel } = this.#options;
     const missing = topics.map(({ name = '' }) => name);
     if (missing.length === 0) return;
@@ -152,13 +152,13 @@ export class AutoTopics {
     const invalidNames: string[] = [];
     const settle = (): void => {
       for (const name of missing) this.#inFlight.delete(name);
-      this.#noteUnstorable(invalidNames);
+      this.#recordUnstorable(invalidNames);
       purgatory.touch(image);
     };
     createTopics(channel, topics, (response) => {
       if (response instanceof KafkaError) {
         settle();
-        for (const name of missing) onRefused?.(name, response.message);
+        for (const name of missing) onFailure?.(name, response.message);
         logger.warn(`topics ${missing.join(', ')} were not created automatically: ${response.message}`);
         return;
       }
@@ -171,11 +171,11 @@ export class AutoTopics {
         if (errorCode === undefined || errorCode === 0) continue;
         const reason = errorMessage ?? errorNameOf(errorCode);
         logger.warn(`topic ${name} was not created automatically: ${reason}`);
-        onRefused?.(name, reason);
+        onFailure?.(name, reason);
         if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) invalidNames.push(name);
       }
       const complete = (): void => {
-        this.#noteCreated(missing.filter((name) => !failed.has(name)));
+        this.#recordCreated(missing.filter((name) => !failed.has(name)));
         settle();
       };
       purgatory.waitOrComplete({ isReady, complete }, [image], MAX_WAIT_MS);
@@ -183,12 +183,14 @@ export class AutoTopics {
   }
 
   // The controller calls a legal name invalid for two reasons: it collides with a topic's name, or a disk cannot store it.
-  #noteUnstorable(invalidNames: readonly string[]): void {
+  #recordUnstorable(invalidNames: readonly string[]): void {
     if (invalidNames.length === 0) return;
-    const taken = new Set(Array.from(this.#options.image.topics(), ({ name }) => unifyCollisionCharacters(name)));
+    const existingNames = new Set(
+      Array.from(this.#options.image.topics(), ({ name }) => unifyCollisionCharacters(name)),
+    );
     for (const name of invalidNames) {
-      if (this.#unstorable.size >= MAX_REFUSALS) this.#unstorable.clear();
-      if (!taken.has(unifyCollisionCharacters(name))) this.#unstorable.add(name);
+      if (this.#unstorable.size >= MAX_TRACKED_TOPICS) this.#unstorable.clear();
+      if (!existingNames.has(unifyCollisionCharacters(name))) this.#unstorable.add(name);
     }
   }
 
@@ -199,8 +201,12 @@ export class AutoTopics {
     const internal = INTERNAL_TOPIC_CONFIGS[name];
     if (internal === undefined) {
       // -1 takes the default of the controller (KIP-1211).
-      const own = (key: string): number => (config.staticProperties.has(key) ? config.number(key) : -1);
-      return { name, numPartitions: own('num.partitions'), replicationFactor: own('default.replication.factor') };
+      const configured = (key: string): number => (config.staticProperties.has(key) ? config.number(key) : -1);
+      return {
+        name,
+        numPartitions: configured('num.partitions'),
+        replicationFactor: configured('default.replication.factor'),
+      };
     }
     const { prefix, fixed, fromBroker } = internal;
     const configs = Object.entries(fixed).map(([key, value]) => ({ name: key, value }));

@@ -12,13 +12,13 @@ import type { ReplicaManager } from './replica-manager.ts';
 
 /** The bytes per read when a partition is loaded. Loading yields to the event loop after BYTES_PER_TICK. */
 const READ_BYTES = 1024 * 1024;
-const BYTES_PER_TURN = 4 * READ_BYTES;
+const BYTES_PER_TICK = 4 * READ_BYTES;
 const RELOAD_MS = 1000;
 /** A coordinator waits this long for the repair of damaged records. Then it skips them, so that the others are available. */
 const REPAIR_WAIT_MS = 120_000;
 
 /** An append that is not yet committed. */
-interface Unconfirmed {
+interface PendingAppend {
   readonly requiredOffset: number;
   readonly onCommitted: (error?: KafkaError) => void;
 }
@@ -58,7 +58,7 @@ export class CoordinatorHost {
   readonly #options: CoordinatorHostOptions;
   readonly #runtimes = new Map<string, HostedRuntime>();
   readonly #loadOptions = new Map<string, LoadOptions>();
-  readonly #unconfirmed = new Map<Partition, Unconfirmed[]>();
+  readonly #unconfirmed = new Map<Partition, PendingAppend[]>();
   readonly #confirming = new Set<Partition>();
   readonly #stopWatching = new Map<Partition, () => void>();
   #isShutDown = false;
@@ -107,7 +107,7 @@ export class CoordinatorHost {
     const codec = codecName(this.#loadOptions.get(partition.topic)?.codecId ?? 0);
     const batch = buildCoordinatorBatch(records, this.#options.clock.nowMs(), transaction, codec);
     const verificationGuard = transaction?.verificationGuard;
-    const { baseOffset, lastOffset } = replicaManager.appendOwn(partition, [batch], { verificationGuard });
+    const { baseOffset, lastOffset } = replicaManager.appendInternal(partition, [batch], { verificationGuard });
     this.#awaitReplicas(partition, lastOffset + 1, onCommitted);
     return baseOffset;
   }
@@ -150,7 +150,7 @@ export class CoordinatorHost {
     this.#stopWatching.delete(partition);
   }
 
-  #confirmAll(partition: Partition, waiting: Unconfirmed[]): void {
+  #confirmAll(partition: Partition, waiting: PendingAppend[]): void {
     let next = waiting[0];
     while (next !== undefined) {
       if (partition.isLeader && partition.log.highWatermark < next.requiredOffset) return;
@@ -186,7 +186,7 @@ export class CoordinatorHost {
     };
     const loadChunk = (): void => {
       try {
-        for (let bytes = 0; bytes < BYTES_PER_TURN && loader.isActive; ) {
+        for (let bytes = 0; bytes < BYTES_PER_TICK && loader.isActive; ) {
           const { log } = partition;
           offset = Math.max(offset, log.logStartOffset);
           const read = log.readAcrossDamage(offset, readBytes);

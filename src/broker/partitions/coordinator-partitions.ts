@@ -2,11 +2,11 @@ import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { FromNode } from '../config/node-context.ts';
 
-interface Kept {
+interface PinnedCount {
   readonly topicId: Uuid;
   readonly count: number;
   /** The number of partitions that the topic had when it was last seen. */
-  presentCount: number;
+  currentCount: number;
 }
 
 /**
@@ -16,7 +16,7 @@ interface Kept {
  */
 export class CoordinatorPartitions {
   readonly #options: FromNode<'image' | 'logger'>;
-  readonly #kept = new Map<string, Kept>();
+  readonly #pinned = new Map<string, PinnedCount>();
 
   constructor(options: FromNode<'image' | 'logger'>) {
     this.#options = options;
@@ -28,13 +28,14 @@ export class CoordinatorPartitions {
     for (const name of INTERNAL_TOPICS) {
       const topic = image.topic(name);
       if (topic === undefined) continue;
-      const presentCount = topic.partitions.length;
-      const kept = this.#kept.get(name);
-      if (kept?.topicId !== topic.id) this.#kept.set(name, { topicId: topic.id, count: presentCount, presentCount });
-      else if (kept.presentCount !== presentCount) {
-        kept.presentCount = presentCount;
+      const currentCount = topic.partitions.length;
+      const pinned = this.#pinned.get(name);
+      if (pinned?.topicId !== topic.id)
+        this.#pinned.set(name, { topicId: topic.id, count: currentCount, currentCount });
+      else if (pinned.currentCount !== currentCount) {
+        pinned.currentCount = currentCount;
         logger.warn(
-          `${name} has ${presentCount} partitions now. This broker keeps using the first ${kept.count}; after a restart it uses all, and no longer finds most of the state that is stored there`,
+          `${name} has ${currentCount} partitions now. This broker keeps using the first ${pinned.count}; after a restart it uses all, and no longer finds most of the state that is stored there`,
         );
       }
     }
@@ -43,7 +44,7 @@ export class CoordinatorPartitions {
   /** Returns undefined while there is no such topic. */
   countOf(name: string): number | undefined {
     const topic = this.#options.image.topic(name);
-    const kept = this.#kept.get(name);
-    return kept !== undefined && kept.topicId === topic?.id ? kept.count : topic?.partitions.length;
+    const pinned = this.#pinned.get(name);
+    return pinned !== undefined && pinned.topicId === topic?.id ? pinned.count : topic?.partitions.length;
   }
 }

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import type { Partition } from './partition.ts';
 
 /** The number of partitions to remove per event loop iteration. Each iteration also writes the checkpoints. */
-const MAX_PER_TURN = 1000;
+const MAX_PER_TICK = 1000;
 
 /** The partitions of deleted topics that still have their logs. Removing very many at once would delay all clients. */
 export class DeletedPartitions {
@@ -28,7 +28,7 @@ export class DeletedPartitions {
     let count = 0;
     for (const name of this.#waiting.keys()) {
       this.removeNow(name);
-      if (++count === MAX_PER_TURN) break;
+      if (++count === MAX_PER_TICK) break;
     }
     if (this.#waiting.size > 0) this.#timer = this.#clock.schedule(0, () => this.removeSome());
   }

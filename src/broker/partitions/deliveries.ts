@@ -12,11 +12,11 @@ const MAX_DELIVERIES = 200;
 const MAX_END_LOOKUPS = 8;
 const MAX_DELETIONS = 8;
 /** A replica whose history is full tries to track a new consumer again after this time. */
-const FULL_MS = 1000;
+const FULL_BACKOFF_MS = 1000;
 const NONE: readonly never[] = [];
 
 /** An offset at a time. Times are those of the wall clock, unless they say otherwise. */
-type Moment = readonly [timeMs: number, offset: number];
+type OffsetSample = readonly [timeMs: number, offset: number];
 
 export interface DeliveryEnvironment {
   readonly clock: Clock;
@@ -57,7 +57,7 @@ export class Deliveries {
   /** The start of the log at the last `restore` or `clear`. The records before it belong to earlier tests. */
   floorOffset = 0;
   /** The last moves of the log's start, each with the start before it. */
-  deletions: readonly Moment[] = NONE;
+  deletions: readonly OffsetSample[] = NONE;
   readonly #log: LogBounds;
   readonly #environment: DeliveryEnvironment;
   #logStartOffset: number;
@@ -74,7 +74,7 @@ export class Deliveries {
     this.#environment = environment;
   }
 
-  asked(recipient: Recipient, offset: number): void {
+  recordFetch(recipient: Recipient, offset: number): void {
     const delivery = this.#lastOf(recipient);
     if (delivery === undefined || offset < delivery.firstOffset || offset > delivery.endOffset) {
       this.#begin(recipient, offset);
@@ -85,7 +85,7 @@ export class Deliveries {
   }
 
   /** Called for responses that contain records. */
-  sent(recipient: Recipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
+  recordResponse(recipient: Recipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
     const delivery = this.#lastOf(recipient);
     // A fetch that waits for records may outlast its connection.
     if (delivery === undefined || fetchOffset !== delivery.nextOffset || recipient.closedMs !== undefined) return;
@@ -96,7 +96,7 @@ export class Deliveries {
   }
 
   /** Called when an application looks up the end offset. More records may arrive before its first fetch. */
-  toldEnd(clientId: string, offset: number): void {
+  recordEndOffsetLookup(clientId: string, offset: number): void {
     this.#endLookups = [...this.#endLookups.slice(1 - MAX_END_LOOKUPS), { clientId, offset }];
   }
 
@@ -125,16 +125,16 @@ export class Deliveries {
     const nowMs = clock.nowMs();
     if (nowMs < this.completeSinceMs) return;
     const limit = Math.max(MIN_DELIVERIES, Math.min(MAX_DELIVERIES, TOTAL_DELIVERIES / replicaCount()));
-    let kept = this.all;
-    if (kept.length >= limit) {
+    let retained = this.all;
+    if (retained.length >= limit) {
       const oldest =
-        kept.find((delivery) => delivery.recipient.closedMs !== undefined) ??
-        kept.find((delivery) => delivery.recipient === recipient);
-      const forgottenMs = oldest === undefined ? nowMs + FULL_MS : (oldest.recipient.closedMs ?? nowMs);
-      this.completeSinceMs = Math.max(this.completeSinceMs, forgottenMs);
+        retained.find((delivery) => delivery.recipient.closedMs !== undefined) ??
+        retained.find((delivery) => delivery.recipient === recipient);
+      const incompleteUntilMs = oldest === undefined ? nowMs + FULL_BACKOFF_MS : (oldest.recipient.closedMs ?? nowMs);
+      this.completeSinceMs = Math.max(this.completeSinceMs, incompleteUntilMs);
       this.completeFromOffset = Math.max(this.completeFromOffset, oldest?.endOffset ?? Number.MAX_SAFE_INTEGER);
       if (oldest === undefined) return;
-      kept = kept.filter((delivery) => delivery !== oldest);
+      retained = retained.filter((delivery) => delivery !== oldest);
     }
     const lookup = this.#endLookups.find((it) => it.clientId === recipient.clientId && it.offset === offset);
     if (lookup !== undefined) this.#endLookups = this.#endLookups.filter((it) => it !== lookup);
@@ -149,6 +149,6 @@ export class Deliveries {
       nextOffset: offset,
       sentMs: 0,
     };
-    this.all = [...kept, delivery];
+    this.all = [...retained, delivery];
   }
 }

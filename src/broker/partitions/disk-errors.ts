@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { isDiskFailure } from '../../log/directories/disk-watch.ts';
 
-const SILENCE_MS = 30_000;
+const LOG_INTERVAL_MS = 30_000;
 
 /**
  * Logs errors of a disk, but at most one every 30 seconds: a full disk causes an error for each partition and each
@@ -11,20 +11,20 @@ const SILENCE_MS = 30_000;
 export class DiskErrorLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #onRefused: (error: unknown) => void;
-  #silentUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #onError: (error: unknown) => void;
+  #suppressedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock, logger: Logger, onRefused: (error: unknown) => void = () => {}) {
+  constructor(clock: Clock, logger: Logger, onError: (error: unknown) => void = () => {}) {
     this.#clock = clock;
     this.#logger = logger;
-    this.#onRefused = onRefused;
+    this.#onError = onError;
   }
 
-  report(what: string, error: unknown): void {
-    this.#onRefused(error);
+  report(message: string, error: unknown): void {
+    this.#onError(error);
     const nowMs = this.#clock.monotonicMs();
-    if (isDiskFailure(error) || nowMs < this.#silentUntilMs) return;
-    this.#silentUntilMs = nowMs + SILENCE_MS;
-    this.#logger.error(what, error);
+    if (isDiskFailure(error) || nowMs < this.#suppressedUntilMs) return;
+    this.#suppressedUntilMs = nowMs + LOG_INTERVAL_MS;
+    this.#logger.error(message, error);
   }
 }

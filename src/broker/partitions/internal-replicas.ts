@@ -27,9 +27,9 @@ const PAUSE_MS = 200;
 export class InternalReplicas {
   readonly #options: InternalReplicasOptions;
   /** The topics to check until they have their replicas, and whether they lacked some. */
-  readonly #due = new Map<string, boolean>();
+  readonly #pending = new Map<string, boolean>();
   /** The ids of the brokers that were registered when this one started, or have been active since. */
-  #known: Set<number> | undefined;
+  #knownBrokers: Set<number> | undefined;
   #isBusy = false;
   #timer: Timer | undefined;
   #isClosed = false;
@@ -40,14 +40,14 @@ export class InternalReplicas {
 
   /** Called when the broker has caught up with the metadata. Before that, the image may be stale. */
   start(): void {
-    this.#known = new Set(this.#options.image.brokers.keys());
+    this.#knownBrokers = new Set(this.#options.image.brokers.keys());
   }
 
   metadataChanged({ brokers }: MetadataChanges): void {
     const { config, image } = this.#options;
     // A broker that is stopped counts: it can get replicas.
     if (brokers.size > 0) config.updateBrokerCount(usableBrokers(image.brokers.values(), () => false).length);
-    const known = this.#known;
+    const known = this.#knownBrokers;
     if (known === undefined) return;
     for (const id of brokers) {
       if (!isActive(image.brokers.get(id))) continue;
@@ -61,24 +61,24 @@ export class InternalReplicas {
   // The topic of the schemas has no property, and its creator may have chosen its replicas. It grows only with the cluster.
   #watch(name: string): void {
     const { factor = '' } = INTERNAL_REPLICATION.get(name) ?? INTERNAL_REPLICATION.get(OFFSETS_TOPIC) ?? {};
-    if (this.#options.config.hasLocalDefault(factor) && !this.#due.has(name)) this.#due.set(name, false);
+    if (this.#options.config.hasLocalDefault(factor) && !this.#pending.has(name)) this.#pending.set(name, false);
   }
 
   #step(): void {
     const { nodeId, image } = this.#options;
-    for (const [name, hasGrown] of this.#due) {
+    for (const [name, hasGrown] of this.#pending) {
       const topic = image.topic(name);
       const partitions = topic === undefined ? [] : this.#missingReplicas(topic);
       // One broker acts for all.
       const mayAct = topic?.partitions[0]?.leader === nodeId && !this.#isBusy && !this.#isClosed;
       if (partitions.length > 0) {
-        this.#due.set(name, true);
+        this.#pending.set(name, true);
         this.#watch(SCHEMAS_TOPIC);
         if (mayAct) this.#addReplicas(name, partitions);
         continue;
       }
       const minIsr = hasGrown && topic !== undefined ? this.#higherMinIsr(topic) : undefined;
-      if (minIsr === undefined) this.#due.delete(name);
+      if (minIsr === undefined) this.#pending.delete(name);
       else if (mayAct && topic?.partitions.every(({ isr }) => isr.length > minIsr)) this.#setMinIsr(name, minIsr);
     }
   }
@@ -89,10 +89,10 @@ export class InternalReplicas {
   #missingReplicas({ partitions }: TopicImage): { partitionIndex: number; replicas: number[] }[] {
     const active = usableBrokers(this.#options.image.brokers.values(), () => false).filter(isActive);
     return partitions.flatMap(({ replicas, removingReplicas }, partitionIndex) => {
-      const free = active.map(({ id }) => id).filter((id) => !replicas.includes(id));
-      if (replicas.length >= MAX_INTERNAL_REPLICAS || free.length === 0 || removingReplicas.length > 0) return [];
-      const turn = free.splice(0, partitionIndex % free.length);
-      return { partitionIndex, replicas: [...replicas, ...free, ...turn].slice(0, MAX_INTERNAL_REPLICAS) };
+      const candidates = active.map(({ id }) => id).filter((id) => !replicas.includes(id));
+      if (replicas.length >= MAX_INTERNAL_REPLICAS || candidates.length === 0 || removingReplicas.length > 0) return [];
+      const rotated = candidates.splice(0, partitionIndex % candidates.length);
+      return { partitionIndex, replicas: [...replicas, ...candidates, ...rotated].slice(0, MAX_INTERNAL_REPLICAS) };
     });
   }
 
@@ -111,7 +111,7 @@ export class InternalReplicas {
     logger.info(`topic ${name} gets more replicas, because the cluster has more brokers`);
     const request = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: true, topics: [{ name, partitions }] };
     channel.alterPartitionReassignments(request, (response) =>
-      this.#answered(name, response instanceof KafkaError ? response : (response.responses?.[0]?.partitions ?? [])),
+      this.#onResponse(name, response instanceof KafkaError ? response : (response.responses?.[0]?.partitions ?? [])),
     );
   }
 
@@ -120,13 +120,13 @@ export class InternalReplicas {
     const configs = [{ name: MIN_ISR, configOperation: SET, value: String(minIsr) }];
     const request = { resources: [{ resourceType: RESOURCE_TOPIC, resourceName: name, configs }], validateOnly: false };
     this.#options.channel.incrementalAlterConfigs(request, (response) =>
-      this.#answered(name, response instanceof KafkaError ? response : (response.responses ?? [])),
+      this.#onResponse(name, response instanceof KafkaError ? response : (response.responses ?? [])),
     );
   }
 
   // The channel retries until a controller responds. After a rejection, the next broker that joins triggers a new
   // attempt.
-  #answered(name: string, results: KafkaError | readonly { readonly errorCode?: number | undefined }[]): void {
+  #onResponse(name: string, results: KafkaError | readonly { readonly errorCode?: number | undefined }[]): void {
     const { clock, logger } = this.#options;
     if (this.#isClosed) return;
     const error =
@@ -135,7 +135,7 @@ export class InternalReplicas {
         : results.flatMap(({ errorCode = 0 }) => (errorCode === ErrorCode.NONE ? [] : errorNameOf(errorCode)))[0];
     if (error !== undefined) {
       logger.warn(`topic ${name} cannot get the replicas and the ${MIN_ISR} of a larger cluster: ${error}`);
-      this.#due.delete(name);
+      this.#pending.delete(name);
     }
     this.#timer = clock.schedule(PAUSE_MS, () => {
       this.#isBusy = false;

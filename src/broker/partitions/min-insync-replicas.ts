@@ -16,8 +16,8 @@ export class MinInsyncReplicas {
   of(topic: string): number {
     const cached = this.#values.get(topic);
     if (cached !== undefined) return cached;
-    const own = this.#image.configs(RESOURCE_TOPIC, topic);
-    const value = Number(effectiveTopicConfig('min.insync.replicas', own, this.#config).value ?? 1);
+    const overrides = this.#image.configs(RESOURCE_TOPIC, topic);
+    const value = Number(effectiveTopicConfig('min.insync.replicas', overrides, this.#config).value ?? 1);
     this.#values.set(topic, value);
     return value;
   }

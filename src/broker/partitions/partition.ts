@@ -13,17 +13,17 @@ import {
   type TimestampAndOffset,
 } from '../../log/partition-log-types.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
-import { checkCondition } from '../../records/conditional-batch.ts';
+import { checkExpectedOffset } from '../../records/conditional-batch.ts';
 import { isControl } from '../../records/record-batch.ts';
 import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
-import type { RecentTraffic, ReplicaEnds } from './recent-traffic.ts';
+import type { RecentTraffic, ReplicaOffsets } from './recent-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import type { EarlyAcks } from './replication/data-loss.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
-import { RestingFetches } from './resting-fetches.ts';
+import { IdleFetches } from './resting-fetches.ts';
 import type { TopicTraffic, Traffic } from './topic-traffic.ts';
-import type { WriterRun } from './writer-history.ts';
+import type { ProducerRange } from './writer-history.ts';
 
 /** The end of the part of the log that a fetch may read. */
 export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
@@ -59,16 +59,16 @@ export class Partition {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly log: PartitionLog;
-  /** Belongs to {@link WriterHistory}. */
-  newestWriter: WriterRun | undefined;
+  /** Belongs to {@link ProducerHistory}. */
+  latestProducerRange: ProducerRange | undefined;
   /** Belongs to {@link DataLossTracker}. */
   earlyAcks: EarlyAcks | undefined;
   readonly traffic: Traffic;
   /** Belongs to {@link RecentTraffic}. */
-  readonly ends: ReplicaEnds;
+  readonly recentOffsets: ReplicaOffsets;
   readonly deliveries: Deliveries;
   /** The fetch session entries of caught-up consumers. Those of followers are in the {@link leadership}. */
-  readonly restingConsumers = new RestingFetches();
+  readonly idleConsumerFetches = new IdleFetches();
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
   #leadership: Leadership | undefined;
@@ -87,7 +87,7 @@ export class Partition {
     this.partition = partition;
     this.log = log;
     this.traffic = environment.traffic.of(topic);
-    this.ends = environment.recent.replicaAdded(topic, log);
+    this.recentOffsets = environment.recent.replicaAdded(topic, log);
     // An empty log has sent no record, also before a restart. Only other replicas may have.
     const isNew = log.logEndOffset === 0 && (registration.partitionEpoch === 0 || registration.replicas.length === 1);
     this.deliveries = new Deliveries(environment, log, isNew);
@@ -128,10 +128,10 @@ export class Partition {
   becomeLeader(registration: PartitionRegistration): boolean {
     if (registration.partitionEpoch < this.partitionEpoch) return false;
     const leadership = this.#leadership ?? new Leadership(this, this.#environment);
-    const isNewEpoch = leadership.adopt(registration);
+    const isNewEpoch = leadership.applyRegistration(registration);
     this.#register(registration);
     this.#leadership = leadership;
-    this.moved();
+    this.onOffsetsChanged();
     return isNewEpoch;
   }
 
@@ -143,7 +143,7 @@ export class Partition {
     this.#leadership?.end();
     this.#leadership = undefined;
     this.#truncateToDamage();
-    this.moved();
+    this.onOffsetsChanged();
     return isNewEpoch;
   }
 
@@ -168,13 +168,13 @@ export class Partition {
   }
 
   /** Counts records that were sent to a consumer, for the charts. */
-  consumed(recordCount: number, sizeBytes: number): void {
-    this.#environment.recent.consumed(this.ends, recordCount, sizeBytes);
+  recordConsumed(recordCount: number, sizeBytes: number): void {
+    this.#environment.recent.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
   }
 
   /** Wakes idle fetches and checks the requests in the purgatory. */
-  moved(): void {
-    this.restingConsumers.wakeAll();
+  onOffsetsChanged(): void {
+    this.idleConsumerFetches.wakeAll();
     this.#leadership?.wakeFollowers();
     this.#environment.changed(this);
   }
@@ -214,18 +214,19 @@ export class Partition {
       }
     }
     const singleBatch = batches.length === 1 ? batches[0] : undefined;
-    if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC) checkCondition(singleBatch, this.log.logEndOffset);
+    if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC)
+      checkExpectedOffset(singleBatch, this.log.logEndOffset);
     const result = this.#write(batches, options);
     if (!result.isDuplicate) {
       const recordCount = result.lastOffset - result.baseOffset + 1;
       traffic.recordsIn += recordCount;
       traffic.bytesIn += result.sizeBytes;
       const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
-      this.#environment.recent.produced(this.ends, isMarker ? 0 : recordCount, result.sizeBytes);
+      this.#environment.recent.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
     }
     if (acks !== -1 && leadership.followers.size > 0) this.#environment.acknowledgedEarly(this);
     leadership.advanceHighWatermark();
-    this.moved();
+    this.onOffsetsChanged();
     return result;
   }
 
@@ -235,7 +236,7 @@ export class Partition {
       return this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options);
     } catch (error) {
       // The records stay in the log when only their sync has failed.
-      if (this.log.logEndOffset !== logEndOffset) this.moved();
+      if (this.log.logEndOffset !== logEndOffset) this.onOffsetsChanged();
       throw error;
     }
   }
@@ -264,17 +265,17 @@ export class Partition {
     maxBytes: number,
     minOneMessage: boolean,
     allocate?: (sizeBytes: number) => Buffer,
-    cutsLastBatch = false,
+    includesPartialBatch = false,
   ): PartitionRead {
     const { log } = this;
     this.traffic.reads++;
     const divergingEpoch = this.divergingEpoch(fetchOffset, lastFetchedEpoch);
     const { highWatermark, lastStableOffset, logStartOffset } = log;
     const endOffset =
-      isolation === 'lastStableOffset' ? log.stableEndFrom(fetchOffset, maxBytes) : this.endOffset(isolation);
+      isolation === 'lastStableOffset' ? log.readCommittedEndOffset(fetchOffset, maxBytes) : this.endOffset(isolation);
     const records =
       divergingEpoch === undefined
-        ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate, cutsLastBatch)
+        ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate, includesPartialBatch)
         : undefined;
     return { highWatermark, lastStableOffset, logStartOffset, divergingEpoch, records };
   }

@@ -1,11 +1,11 @@
-import { type Clock, soon, type Timer } from '../../base/clock.ts';
+import { type Clock, scheduleMicrotask, type Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 
 /** Completions that take longer are split over several event loop iterations. */
-const MAX_TURN_MS = 10;
+const TICK_BUDGET_MS = 10;
 
-export interface WaitingRequest {
+export interface DelayedOperation {
   /**
    * True when the event has happened or can no longer happen. May only cache results. `touched` is the key that has
    * changed; undefined at the first check.
@@ -18,13 +18,13 @@ export interface WaitingRequest {
 }
 
 class Entry {
-  readonly request: WaitingRequest;
+  readonly request: DelayedOperation;
   readonly keys: object[] = [];
   timer: Timer | undefined;
   stopWatchingLink: (() => void) | undefined;
   isDone = false;
 
-  constructor(request: WaitingRequest) {
+  constructor(request: DelayedOperation) {
     this.request = request;
   }
 }
@@ -58,7 +58,7 @@ export class Purgatory {
    * The request is dropped when its connection closes. While it waits, the returned function adds a key.
    */
   waitOrComplete(
-    request: WaitingRequest,
+    request: DelayedOperation,
     keys: readonly object[],
     timeoutMs: number,
     link?: PeerLink,
@@ -89,16 +89,16 @@ export class Purgatory {
     this.#touched.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    soon(() => this.#checkTouched());
+    scheduleMicrotask(() => this.#checkTouched());
   }
 
   #checkTouched(): void {
     this.#isScheduled = false;
     const touched = this.#touched;
     this.#touched = new Set();
-    const endMs = this.#clock.monotonicMs() + MAX_TURN_MS;
+    const endMs = this.#clock.monotonicMs() + TICK_BUDGET_MS;
     for (const key of touched) {
-      if (this.#answerReady(key, endMs)) touched.delete(key);
+      if (this.#completeReady(key, endMs)) touched.delete(key);
       else break;
     }
     if (touched.size === 0) return;
@@ -109,7 +109,7 @@ export class Purgatory {
   }
 
   /** Completes the ready requests of a key; false when the time budget ran out first. */
-  #answerReady(key: object, endMs: number): boolean {
+  #completeReady(key: object, endMs: number): boolean {
     for (const entry of [...(this.#watched.get(key) ?? [])]) {
       if (entry.isDone || !entry.request.isReady(key)) continue;
       this.#finish(entry, false);
@@ -119,9 +119,9 @@ export class Purgatory {
   }
 
   /** Completes all delayed requests, or the matching ones, as if they had expired. */
-  completeAll(isChosen: (request: WaitingRequest) => boolean = () => true): void {
+  completeAll(matches: (request: DelayedOperation) => boolean = () => true): void {
     for (const entries of [...this.#watched.values()]) {
-      for (const entry of [...entries]) if (isChosen(entry.request)) this.#finish(entry, true);
+      for (const entry of [...entries]) if (matches(entry.request)) this.#finish(entry, true);
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { type Noted, RecentValues, STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
+import { RecentValues, type Sampled, STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
 import * as batch from '../../records/record-batch.ts';
@@ -8,7 +8,7 @@ import * as batch from '../../records/record-batch.ts';
 const MAX_LEADER_CHANGES = 20_000;
 
 /** The traffic counters of a topic on this broker. */
-export interface TopicSums extends Noted {
+export interface TopicTotals extends Sampled {
   recordsIn: number;
   bytesIn: number;
   recordsOut: number;
@@ -16,14 +16,14 @@ export interface TopicSums extends Noted {
 }
 
 /** The offsets of a replica that consumers can read, as they were last seen. */
-export interface ReplicaEnds extends Noted {
-  readonly sums: TopicSums;
+export interface ReplicaOffsets extends Sampled {
+  readonly totals: TopicTotals;
   startOffset: number;
   endOffset: number;
 }
 
 /** The progress of a share group in a partition: its start offset plus the finished records after it. */
-export interface ShareProgress extends Noted {
+export interface ShareProgress extends Sampled {
   readonly groupId: string;
   readonly topicId: string;
   readonly partition: number;
@@ -40,7 +40,7 @@ export interface LeaderChange {
   count: number;
 }
 
-interface LogEnds {
+interface LogOffsets {
   readonly logStartOffset: number;
   readonly highWatermark: number;
 }
@@ -50,14 +50,19 @@ interface LogEnds {
  * cost nothing.
  */
 export class RecentTraffic {
-  readonly sums = new RecentValues<TopicSums>((sums) => [sums.recordsIn, sums.bytesIn, sums.recordsOut, sums.bytesOut]);
-  readonly ends = new RecentValues<ReplicaEnds>((ends) => [ends.startOffset, ends.endOffset]);
+  readonly totals = new RecentValues<TopicTotals>((totals) => [
+    totals.recordsIn,
+    totals.bytesIn,
+    totals.recordsOut,
+    totals.bytesOut,
+  ]);
+  readonly offsets = new RecentValues<ReplicaOffsets>((offsets) => [offsets.startOffset, offsets.endOffset]);
   readonly shares = new RecentValues<ShareProgress>((progress) => [progress.position]);
   /** The changes in the whole cluster, oldest first. */
   readonly leaderChanges: LeaderChange[] = [];
   readonly startMs: number;
   readonly #clock: Clock;
-  readonly #topics = new Map<string, TopicSums>();
+  readonly #topics = new Map<string, TopicTotals>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -65,41 +70,41 @@ export class RecentTraffic {
   }
 
   /** Undefined when this broker has never had a replica of the topic. */
-  sumsOf(topic: string): TopicSums | undefined {
+  totalsOf(topic: string): TopicTotals | undefined {
     return this.#topics.get(topic);
   }
 
-  replicaAdded(topic: string, log: LogEnds): ReplicaEnds {
-    const noSums = (): TopicSums => ({ notedStep: 0, recordsIn: 0, bytesIn: 0, recordsOut: 0, bytesOut: 0 });
-    const sums = getOrInsert(this.#topics, topic, noSums);
-    return { notedStep: 0, sums, startOffset: log.logStartOffset, endOffset: log.highWatermark };
+  replicaAdded(topic: string, log: LogOffsets): ReplicaOffsets {
+    const zeroTotals = (): TopicTotals => ({ sampledStep: 0, recordsIn: 0, bytesIn: 0, recordsOut: 0, bytesOut: 0 });
+    const totals = getOrInsert(this.#topics, topic, zeroTotals);
+    return { sampledStep: 0, totals, startOffset: log.logStartOffset, endOffset: log.highWatermark };
   }
 
   topicDeleted(topic: string): void {
     this.#topics.delete(topic);
   }
 
-  produced({ sums }: ReplicaEnds, recordCount: number, sizeBytes: number): void {
-    this.sums.beforeChange(sums, this.#clock.nowMs());
-    sums.recordsIn += recordCount;
-    sums.bytesIn += sizeBytes;
+  recordProduced({ totals }: ReplicaOffsets, recordCount: number, sizeBytes: number): void {
+    this.totals.beforeChange(totals, this.#clock.nowMs());
+    totals.recordsIn += recordCount;
+    totals.bytesIn += sizeBytes;
   }
 
-  consumed({ sums }: ReplicaEnds, recordCount: number, sizeBytes: number): void {
-    this.sums.beforeChange(sums, this.#clock.nowMs());
-    sums.recordsOut += recordCount;
-    sums.bytesOut += sizeBytes;
+  recordConsumed({ totals }: ReplicaOffsets, recordCount: number, sizeBytes: number): void {
+    this.totals.beforeChange(totals, this.#clock.nowMs());
+    totals.recordsOut += recordCount;
+    totals.bytesOut += sizeBytes;
   }
 
   /** Called when the offsets of a log may have changed. */
-  logMoved(ends: ReplicaEnds, { logStartOffset, highWatermark }: LogEnds): void {
-    if (highWatermark === ends.endOffset && logStartOffset === ends.startOffset) return;
-    this.ends.beforeChange(ends, this.#clock.nowMs());
-    ends.startOffset = logStartOffset;
-    ends.endOffset = highWatermark;
+  updateLogOffsets(offsets: ReplicaOffsets, { logStartOffset, highWatermark }: LogOffsets): void {
+    if (highWatermark === offsets.endOffset && logStartOffset === offsets.startOffset) return;
+    this.offsets.beforeChange(offsets, this.#clock.nowMs());
+    offsets.startOffset = logStartOffset;
+    offsets.endOffset = highWatermark;
   }
 
-  shareMoved(progress: ShareProgress, position: number): void {
+  updateShareProgress(progress: ShareProgress, position: number): void {
     if (position === progress.position) return;
     // The first position is no progress: the group has only been loaded.
     if (progress.position >= 0) this.shares.beforeChange(progress, this.#clock.nowMs());

@@ -13,21 +13,21 @@ import type { FromNode } from '../config/node-context.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 import { DeletedPartitions } from './deleted-partitions.ts';
 import { DiskErrorLog } from './disk-errors.ts';
-import { FullDisk } from './full-disk.ts';
+import { FullDiskHandler } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
 import { Purgatory } from './purgatory.ts';
 import { RecentTraffic } from './recent-traffic.ts';
 import type { Replication } from './replication/replication.ts';
 import { TopicTraffic } from './topic-traffic.ts';
-import { WriterHistory } from './writer-history.ts';
+import { ProducerHistory } from './writer-history.ts';
 
 /**
  * The number of logs to create per event loop iteration. Each one is a directory with two files and takes about a
  * millisecond.
  */
-const MAX_LOGS_PER_TURN = 16;
+const MAX_LOGS_PER_TICK = 16;
 /** A smaller topic, such as `__consumer_offsets`, does not wait for the creation of more logs than this. */
-const MANY_LOGS = 256;
+const LARGE_BACKLOG = 256;
 /** The delay before a failed log creation is tried again. */
 const STORAGE_BACKOFF_MS = 5000;
 /** The delay when the directory of a deleted log with the same name has not been renamed yet. */
@@ -61,10 +61,10 @@ export class ReplicaManager {
   /** The partitions, by topic id and number, whose data dir failed while they were on this broker. */
   readonly #offline = new Set<string>();
   readonly diskErrors: DiskErrorLog;
-  readonly writers = new WriterHistory();
+  readonly producerHistory = new ProducerHistory();
   readonly traffic = new TopicTraffic();
   readonly recent: RecentTraffic;
-  readonly #fullDisk: FullDisk;
+  readonly #fullDisk: FullDiskHandler;
   readonly #deleted: DeletedPartitions;
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
@@ -78,7 +78,7 @@ export class ReplicaManager {
     this.#options = options;
     this.recent = new RecentTraffic(clock);
     this.#deleted = new DeletedPartitions(clock, (partition) => this.#stop(partition, true));
-    this.#fullDisk = new FullDisk({
+    this.#fullDisk = new FullDiskHandler({
       clock,
       logger,
       fileSystem: options.fileSystem,
@@ -86,7 +86,7 @@ export class ReplicaManager {
       directories: () => options.logManager.directoryIds.keys(),
       canOthersLead: () => this.#canOthersLead(),
     });
-    this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.refused(error));
+    this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.onWriteError(error));
     this.purgatory = new Purgatory(clock, logger);
     this.replication = options.replication;
     this.replication.lost.onReleased = ({ topicId, partition }) => this.#applyCurrent(topicId, partition);
@@ -114,7 +114,7 @@ export class ReplicaManager {
   }
 
   #changed(partition: Partition): void {
-    this.recent.logMoved(partition.ends, partition.log);
+    this.recent.updateLogOffsets(partition.recentOffsets, partition.log);
     partition.deliveries.logChanged();
     this.purgatory.touch(partition);
     this.replication.partitionChanged(partition);
@@ -200,12 +200,12 @@ export class ReplicaManager {
     let createdCount = 0;
     for (const [topicId, partitions] of changes.partitions) {
       for (const index of partitions.keys()) {
-        if (createdCount >= MAX_LOGS_PER_TURN && this.#isLogMissing(topicId, index))
+        if (createdCount >= MAX_LOGS_PER_TICK && this.#isLogMissing(topicId, index))
           this.#missingLogs.push({ topicId, index });
         else if (this.#applyCurrent(topicId, index)) createdCount++;
       }
     }
-    if (waitingCount > MANY_LOGS && this.#missingLogs.length - waitingCount <= MANY_LOGS)
+    if (waitingCount > LARGE_BACKLOG && this.#missingLogs.length - waitingCount <= LARGE_BACKLOG)
       this.#missingLogs.unshift(...this.#missingLogs.splice(waitingCount));
     if (this.#missingLogs.length > 0) this.#createMoreLater();
     this.replication.fetchers.closeIdle();
@@ -230,7 +230,7 @@ export class ReplicaManager {
     if (this.#offline.has(`${id}-${index}`)) return true;
     const assigned = directories[replicas.indexOf(nodeId)] ?? UNASSIGNED_DIRECTORY;
     if (assigned === UNASSIGNED_DIRECTORY || logManager.get(name, index) !== undefined) return false;
-    if (logManager.futures.interruptedTarget(`${name}-${index}`) !== undefined) return true;
+    if (logManager.futureLogs.interruptedTarget(`${name}-${index}`) !== undefined) return true;
     return ![...logManager.directoryIds.values()].includes(assigned);
   }
 
@@ -275,7 +275,7 @@ export class ReplicaManager {
   #createMoreLater(): void {
     this.#creationTimer ??= this.#options.clock.schedule(0, () => {
       this.#creationTimer = undefined;
-      for (const { topicId, index } of this.#missingLogs.splice(0, MAX_LOGS_PER_TURN)) {
+      for (const { topicId, index } of this.#missingLogs.splice(0, MAX_LOGS_PER_TICK)) {
         if (this.#isLogMissing(topicId, index)) this.#applyCurrent(topicId, index);
       }
       if (this.#missingLogs.length > 0) this.#createMoreLater();
@@ -285,14 +285,14 @@ export class ReplicaManager {
   }
 
   /** Calls `done`, now or later, when no log of a topic waits to be created, or after `timeoutMs`. */
-  afterLogsOf(topic: string, timeoutMs: number, link: PeerLink, done: () => void): void {
+  awaitLogs(topic: string, timeoutMs: number, link: PeerLink, done: () => void): void {
     const id = this.#options.image.topic(topic)?.id;
     const isReady = (): boolean => !this.#missingLogs.some(({ topicId }) => topicId === id);
     this.purgatory.waitOrComplete({ isReady, complete: done }, [this.#missingLogs], timeoutMs, link);
   }
 
   /** Starts all partitions of this broker that are in the metadata. */
-  takeUpAll(): void {
+  startAll(): void {
     for (const topic of this.#options.image.topics()) {
       for (const [index, registration] of topic.partitions.entries()) {
         this.#applyPartition(topic, index, registration);
@@ -300,9 +300,9 @@ export class ReplicaManager {
     }
     this.#isStarting = false;
     const { image, logManager, nodeId } = this.#options;
-    for (const name of logManager.lost.names) {
+    for (const name of logManager.lostLogs.names) {
       const { topic = '', partition = -1 } = topicPartitionOfDirectory(name) ?? {};
-      if (image.topic(topic)?.partitions[partition]?.replicas.includes(nodeId) !== true) logManager.forgetLoss(name);
+      if (image.topic(topic)?.partitions[partition]?.replicas.includes(nodeId) !== true) logManager.clearDataLoss(name);
     }
     this.replication.startShrinking(this.#options.replicaLagTimeMaxMs / 2);
   }
@@ -332,22 +332,22 @@ export class ReplicaManager {
       try {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
-        const isInTheWay = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
-        if (!isInTheWay) this.#reportUnopened(topicImage, index, error);
-        this.#retryLater(topicId, index, isInTheWay ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
+        const isRenamePending = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
+        if (!isRenamePending) this.#reportUnopened(topicImage, index, error);
+        this.#retryLater(topicId, index, isRenamePending ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
       }
     }
     try {
-      const mayLead = !this.replication.lost.holdsBack(partition);
-      if (registration.leader === nodeId && mayLead) this.#lead(partition, registration);
-      else this.#follow(partition, registration);
+      const mayLead = !this.replication.lost.blocksLeadership(partition);
+      if (registration.leader === nodeId && mayLead) this.#makeLeader(partition, registration);
+      else this.#makeFollower(partition, registration);
     } catch (error) {
       logger.error(`${partition} could not change its leader`, error);
     }
     this.replication.moves.report(partition);
-    this.replication.repair.consider(partition);
-    this.replication.lost.consider(partition);
+    this.replication.repair.maybeRepair(partition);
+    this.replication.lost.advance(partition);
   }
 
   #reportUnopened({ name: topic, id: topicId }: TopicImage, partition: number, error: unknown): void {
@@ -358,20 +358,20 @@ export class ReplicaManager {
     );
   }
 
-  #lead(partition: Partition, registration: PartitionRegistration): void {
+  #makeLeader(partition: Partition, registration: PartitionRegistration): void {
     this.replication.fetchers.unfollow(partition);
     if (partition.becomeLeader(registration)) this.#leadershipChanged(partition, true);
   }
 
-  #follow(partition: Partition, registration: PartitionRegistration): void {
+  #makeFollower(partition: Partition, registration: PartitionRegistration): void {
     const { nodeId, image } = this.#options;
     const { fetchers } = this.replication;
     const wasLeader = partition.isLeader;
     partition.becomeFollower(registration);
     if (wasLeader && !partition.isLeader) this.#leadershipChanged(partition, false);
-    const isLeaving = image.brokers.get(nodeId)?.inControlledShutdown === true;
+    const isShuttingDown = image.brokers.get(nodeId)?.inControlledShutdown === true;
     // During a controlled shutdown, a replica outside the ISR stops fetching. Otherwise it would join the ISR again.
-    if (registration.leader === nodeId || (isLeaving && !registration.isr.includes(nodeId)))
+    if (registration.leader === nodeId || (isShuttingDown && !registration.isr.includes(nodeId)))
       fetchers.unfollow(partition);
     else fetchers.follow(partition);
   }
@@ -383,26 +383,26 @@ export class ReplicaManager {
     const assignedDirectory = this.replication.moves.pathForNewLog(`${topic}-${index}`, assigned);
     const found = logManager.get(topic, index);
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
-    const isEmptied = found?.sizeBytes === 0 && logManager.lost.endOffsetOf(found.topicPartition) !== undefined;
-    if (found !== undefined && (hasOtherLeader || isEmptied) && found.isOf(topicId) !== true) {
+    const isEmptied = found?.sizeBytes === 0 && logManager.lostLogs.endOffsetOf(found.topicPartition) !== undefined;
+    if (found !== undefined && (hasOtherLeader || isEmptied) && found.belongsTo(topicId) !== true) {
       // These records may belong to an older topic with the same name, and the leader has the correct ones.
-      const path = logManager.setAside(found);
+      const path = logManager.markStray(found);
       logger.warn(
         `${found.topicPartition} is fetched again: its directory has no valid topic id and was renamed to ${path}`,
       );
     }
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);
-    log.findHoles(logManager.cleaner.checkpointOf(log));
-    logManager.damage.forget(log, ({ kind }) => kind === 'unopened');
+    log.detectMissingRanges(logManager.cleaner.checkpointOf(log));
+    logManager.damage.remove(log, ({ kind }) => kind === 'unopened');
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
-    log.onDamage = () => this.replication.repair.consider(partition);
-    log.onStartMoved = () => partition.moved();
+    log.onDamage = () => this.replication.repair.maybeRepair(partition);
+    log.onLogStartAdvanced = () => partition.onOffsetsChanged();
     const topicPartitions = this.#partitions.get(topic) ?? [];
     this.#partitions.set(topic, topicPartitions);
     while (topicPartitions.length <= index) topicPartitions.push(undefined);
     topicPartitions[index] = partition;
     this.#replicaCount++;
-    this.replication.lost.examine(partition, found === undefined, this.#isStarting);
+    this.replication.lost.detectLoss(partition, found === undefined, this.#isStarting);
     this.replication.moves.resume(partition);
     return partition;
   }
@@ -410,9 +410,9 @@ export class ReplicaManager {
   #stop(partition: Partition, deleteLog: boolean): void {
     this.#replicaCount--;
     this.replication.fetchers.unfollow(partition);
-    this.replication.repair.forget(partition);
-    this.replication.lost.forget(partition);
-    this.replication.moves.forget(partition);
+    this.replication.repair.remove(partition);
+    this.replication.lost.remove(partition);
+    this.replication.moves.remove(partition);
     this.#resign(partition);
     this.#highWatermarkListeners.delete(partition);
     if (!deleteLog) return;
@@ -431,7 +431,7 @@ export class ReplicaManager {
   }
 
   /** Appends records of this broker itself, e.g. group records, in one atomic write. */
-  appendOwn(partition: Partition, batches: readonly Buffer[], options: AppendOptions = {}): AppendResult {
+  appendInternal(partition: Partition, batches: readonly Buffer[], options: AppendOptions = {}): AppendResult {
     return partition.append(batches, -1, { origin: 'coordinator', ...options });
   }
 

@@ -1,5 +1,5 @@
 /** A partition of a fetch session that fetches skip, because the client is caught up on it. */
-export interface RestingFetch {
+export interface IdleFetch {
   /** The wall-clock time of the session's last request, which counts as a fetch of this partition. */
   readonly lastFetchMs: number;
   /** Reactivates the partition, so that the session's delayed or next fetch reads it. */
@@ -7,25 +7,25 @@ export interface RestingFetch {
 }
 
 /** Holds idle fetches, and wakes them when the partition changes. */
-export interface RestingPlace {
-  add(fetch: RestingFetch): void;
-  remove(fetch: RestingFetch): void;
+export interface IdleFetchSet {
+  add(fetch: IdleFetch): void;
+  remove(fetch: IdleFetch): void;
 }
 
 /** The idle fetches of one replica. Most replicas have none or a few. */
-export class RestingFetches implements RestingPlace {
-  #fetches: RestingFetch[] | undefined;
+export class IdleFetches implements IdleFetchSet {
+  #fetches: IdleFetch[] | undefined;
 
-  get all(): readonly RestingFetch[] {
+  get all(): readonly IdleFetch[] {
     return this.#fetches ?? [];
   }
 
-  add(fetch: RestingFetch): void {
+  add(fetch: IdleFetch): void {
     if (this.#fetches === undefined) this.#fetches = [fetch];
     else this.#fetches.push(fetch);
   }
 
-  remove(fetch: RestingFetch): void {
+  remove(fetch: IdleFetch): void {
     const index = this.#fetches?.indexOf(fetch) ?? -1;
     if (index >= 0) this.#fetches?.splice(index, 1);
   }

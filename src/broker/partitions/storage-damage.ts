@@ -37,21 +37,21 @@ export function storageDamage(
     const replicas = topic?.partitions[entry.partition]?.replicas ?? [];
     if (topic === undefined || (entry.topicId ?? topic.id) !== topic.id || !replicas.includes(nodeId)) return [];
     const log = logManager.get(entry.topic, entry.partition);
-    const found = { ...entry, isReplicated: replicas.length > 1, log };
-    if (log === undefined) return found;
+    const result = { ...entry, isReplicated: replicas.length > 1, log };
+    if (log === undefined) return result;
     if (kind === 'unopened')
-      return log.topicId === undefined ? { ...found, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : found;
+      return log.topicId === undefined ? { ...result, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : result;
     if (log.logStartOffset >= (kind === 'deleted' ? nextOffset + 1 : nextOffset)) return [];
     // Damaged records also make their indexes wrong.
     if (kind === 'rebuilt' && log.damage.length > 0) return [];
-    if (kind === 'undecided') return { ...found, undecidedOffset: firstOffset };
-    if (kind !== 'damaged' && kind !== 'missing') return found;
+    if (kind === 'undecided') return { ...result, undecidedOffset: firstOffset };
+    if (kind !== 'damaged' && kind !== 'missing') return result;
     const damage = log.damage.find((it) => it.firstOffset === firstOffset && it.kind === kind);
     if (damage === undefined) return [];
-    const doubt = attempt(() => log.doubtfulRanges)?.find(
+    const inDoubtRange = attempt(() => log.inDoubtRanges)?.find(
       (it) => it.endOffset === firstOffset && it.firstOffset < firstOffset,
     );
     const failsFetches = kind === 'damaged' || !log.config.cleanupPolicy.includes('compact');
-    return { ...found, nextOffset: damage.nextOffset, failsFetches, undecidedOffset: doubt?.firstOffset };
+    return { ...result, nextOffset: damage.nextOffset, failsFetches, undecidedOffset: inDoubtRange?.firstOffset };
   });
 }

@@ -1,5 +1,5 @@
 import type { Callback } from '../../base/callback.ts';
-import { type Clock, soon } from '../../base/clock.ts';
+import { type Clock, scheduleMicrotask } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
@@ -34,13 +34,13 @@ export class BrokerChannel {
   readonly #clientId: string;
   readonly #options: BrokerChannelOptions;
   readonly #links = new Map<number, NodeLink>();
-  readonly #ownConnection: ConnectionInfo;
+  readonly #inProcessConnection: ConnectionInfo;
   #isClosed = false;
 
   constructor(clientId: string, options: BrokerChannelOptions) {
     this.#clientId = clientId;
     this.#options = options;
-    this.#ownConnection = ownConnection(clientId, options.clock, options.interBrokerListenerName);
+    this.#inProcessConnection = inProcessConnection(clientId, options.clock, options.interBrokerListenerName);
   }
 
   /** The leader of a partition; undefined when it has none or does not exist. */
@@ -63,7 +63,7 @@ export class BrokerChannel {
     if (this.#isClosed) return;
     const { nodeId, image, network, interBrokerListenerName, requestTimeoutMs } = this.#options;
     if (brokerId === nodeId) {
-      this.#soon(() => this.#sendToSelf(request, response, body, (result) => this.#soon(() => done(result))));
+      this.#defer(() => this.#sendToSelf(request, response, body, (result) => this.#defer(() => done(result))));
       return;
     }
     const link = getOrInsert(this.#links, brokerId, () =>
@@ -74,9 +74,9 @@ export class BrokerChannel {
     });
   }
 
-  #soon(work: () => void): void {
-    soon(() => {
-      if (!this.#isClosed) work();
+  #defer(task: () => void): void {
+    scheduleMicrotask(() => {
+      if (!this.#isClosed) task();
     });
   }
 
@@ -93,10 +93,10 @@ export class BrokerChannel {
       readResponseHeader(response, version, reader);
       done(response.decode(reader, version));
     };
-    const sink = { send, disconnect, nothing: () => disconnect('the request has no response') };
+    const sink = { send, disconnect, noResponse: () => disconnect('the request has no response') };
     try {
       const frame = Buffer.concat(encodeRequest(request, version, 0, this.#clientId, body)).subarray(SIZE_BYTES);
-      this.#options.handleFrame(frame, this.#ownConnection, sink, ALWAYS_CONNECTED);
+      this.#options.handleFrame(frame, this.#inProcessConnection, sink, ALWAYS_CONNECTED);
     } catch (error) {
       disconnect(String(error));
     }
@@ -135,7 +135,7 @@ export function brokerAddress(image: MetadataImage, id: number, listenerName: st
 }
 
 /** The connection of a request that a broker sends to itself. */
-export function ownConnection(clientId: string, clock: Clock, interBrokerListenerName: string): ConnectionInfo {
+export function inProcessConnection(clientId: string, clock: Clock, interBrokerListenerName: string): ConnectionInfo {
   return {
     id: clientId,
     localAddress: '127.0.0.1',
@@ -147,7 +147,7 @@ export function ownConnection(clientId: string, clock: Clock, interBrokerListene
     clientSoftwareVersion: 'unknown',
     clientId,
     requestCount: 0,
-    hasWorked: true,
+    isPastBootstrap: true,
     lastFetchMs: -1,
     fetched: [],
     connectedMs: clock.nowMs(),

@@ -63,11 +63,11 @@ export class ControllerChannel {
   #method<Q, P extends object>(call: calls.ControllerCall<Q, P>) {
     let link: NodeLink | undefined;
     return (request: Q, reply: Callback<P>, timeoutMs?: number): void => {
-      this.ask({
-        local: (controller, answered) => call.local(controller, request, answered),
-        remote: (answered, requestTimeoutMs) => {
+      this.send({
+        local: (controller, onResult) => call.local(controller, request, onResult),
+        remote: (onResult, requestTimeoutMs) => {
           link ??= this.link();
-          call.remote(link, request, requestTimeoutMs, answered);
+          call.remote(link, request, requestTimeoutMs, onResult);
         },
         reply,
         timeoutMs,
@@ -76,7 +76,7 @@ export class ControllerChannel {
   }
 
   /** The controller in this process, also while it is not active. */
-  get ownController(): ControllerApi {
+  get localController(): ControllerApi {
     return this.#options.controller;
   }
 
@@ -89,9 +89,9 @@ export class ControllerChannel {
   }
 
   /** Sends a request to the active controller, in this process or on another node, with retries. */
-  ask<T extends object>(question: Question<T>): void {
+  send<T extends object>(request: ControllerRequest<T>): void {
     const { clock } = this.#options;
-    const deadlineMs = question.timeoutMs === undefined ? Infinity : clock.monotonicMs() + question.timeoutMs;
+    const deadlineMs = request.timeoutMs === undefined ? Infinity : clock.monotonicMs() + request.timeoutMs;
     let timer: Timer | undefined;
     let isSettled = false;
     const settle = (report: () => void): void => {
@@ -102,11 +102,11 @@ export class ControllerChannel {
       report();
     };
     const call: Call = {
-      attempt: () => this.#attempt(call, question, deadlineMs, settle),
-      fail: (error) => settle(() => question.reply(error)),
+      attempt: () => this.#attempt(call, request, deadlineMs, settle),
+      fail: (error) => settle(() => request.reply(error)),
     };
-    if (question.timeoutMs !== undefined) {
-      timer = clock.schedule(question.timeoutMs, () =>
+    if (request.timeoutMs !== undefined) {
+      timer = clock.schedule(request.timeoutMs, () =>
         call.fail(new KafkaError('REQUEST_TIMED_OUT', 'the active controller did not respond in time')),
       );
     }
@@ -115,7 +115,7 @@ export class ControllerChannel {
 
   #attempt<T extends object>(
     call: Call,
-    question: Question<T>,
+    request: ControllerRequest<T>,
     deadlineMs: number,
     settle: (report: () => void) => void,
   ): void {
@@ -124,21 +124,21 @@ export class ControllerChannel {
       return;
     }
     const { nodeId, clock, controller, leader } = this.#options;
-    let isAnswered = false;
-    const answered = (result: T | KafkaError): void => {
-      if (isAnswered) return;
-      isAnswered = true;
-      if (!(result instanceof KafkaError)) settle(() => question.reply(result));
-      else if (RETRIED.has(result.errorName)) this.#wait(call);
+    let hasResult = false;
+    const onResult = (result: T | KafkaError): void => {
+      if (hasResult) return;
+      hasResult = true;
+      if (!(result instanceof KafkaError)) settle(() => request.reply(result));
+      else if (RETRIABLE_ERRORS.has(result.errorName)) this.#wait(call);
       else call.fail(result);
     };
     if (controller.isActive) {
-      question.local(controller, answered);
+      request.local(controller, onResult);
       return;
     }
     const destination = leader();
     if (destination === undefined || destination.id === nodeId) this.#wait(call);
-    else question.remote(answered, Math.min(REQUEST_TIMEOUT_MS, deadlineMs - clock.monotonicMs()));
+    else request.remote(onResult, Math.min(REQUEST_TIMEOUT_MS, deadlineMs - clock.monotonicMs()));
   }
 
   #wait(call: Call): void {
@@ -170,15 +170,15 @@ export class ControllerChannel {
 }
 
 /** A request for the active controller. */
-export interface Question<T extends object> {
+export interface ControllerRequest<T extends object> {
   /** Calls the controller in this process. It replies NOT_CONTROLLER when it is no longer active. */
-  local(controller: ControllerApi, answered: Callback<T>): void;
+  local(controller: ControllerApi, onResult: Callback<T>): void;
   /** Sends the request over the network. */
-  remote(answered: Callback<T>, timeoutMs: number): void;
+  remote(onResult: Callback<T>, timeoutMs: number): void;
   readonly reply: Callback<T>;
   /** Undefined = no timeout. */
   readonly timeoutMs: number | undefined;
 }
 
 /** Errors after which the request is retried: the active controller has changed or could not be reached. */
-const RETRIED: ReadonlySet<string> = new Set(['NOT_CONTROLLER', 'BROKER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT']);
+const RETRIABLE_ERRORS: ReadonlySet<string> = new Set(['NOT_CONTROLLER', 'BROKER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT']);

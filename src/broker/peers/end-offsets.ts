@@ -23,8 +23,8 @@ export function endOffsetsThrough(channel: BrokerChannel): EndOffsets {
     [...byLeader].forEach(([leader, partitions], i) => {
       const request = { replicaId: CONSUMER_REPLICA_ID, topics: [{ name, partitions }] };
       channel.send(leader, listOffsetsRequest, listOffsetsResponse, request, (response) => {
-        const answers = response instanceof KafkaError ? [] : (response.topics[0]?.partitions ?? []);
-        for (const { partitionIndex, errorCode, offset } of answers) {
+        const results = response instanceof KafkaError ? [] : (response.topics[0]?.partitions ?? []);
+        for (const { partitionIndex, errorCode, offset } of results) {
           offsets.set(partitionIndex, errorCode === ErrorCode.NONE ? offset : new KafkaError(errorNameOf(errorCode)));
         }
         collect(i, undefined);

@@ -6,14 +6,14 @@ import type { NodeLink } from '../../network/node-network.ts';
 import type { PeerResult } from '../../network/peer-connection.ts';
 import { defaultPrincipalData } from '../../protocol/control-records.ts';
 import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
-import { decodeWhole, encodeRequest, type RequestHeader, readResponseHeader } from '../../protocol/header.ts';
+import { decodeFully, encodeRequest, type RequestHeader, readResponseHeader } from '../../protocol/header.ts';
 import { type EnvelopeResponse, envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { ControllerChannel, Question } from './controller-channel.ts';
+import type { ControllerChannel, ControllerRequest } from './controller-channel.ts';
 
 const SIZE_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
@@ -23,7 +23,7 @@ export function encodePrincipal({ type, name, isTokenAuthenticated = false }: Ka
   const writer = new Writer();
   writer.int16(PRINCIPAL_VERSION);
   defaultPrincipalData.encode(writer, PRINCIPAL_VERSION, { type, name, tokenAuthenticated: isTokenAuthenticated });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** Decodes the principal in an Envelope. Throws KafkaError PRINCIPAL_DESERIALIZATION_FAILURE. */
@@ -50,7 +50,7 @@ interface Sender {
 }
 
 /** A request that its handler forwards itself, after its own checks. */
-export interface PassedOn<Q extends Fields, P extends Fields, R extends object> {
+export interface ForwardedRequest<Q extends Fields, P extends Fields, R extends object> {
   readonly request: MessageSchema<Q>;
   readonly response: MessageSchema<P>;
   readonly body: InputFields<Q>;
@@ -85,10 +85,10 @@ export class Forwarder {
   forward<R extends object>(
     frame: Buffer,
     sender: Sender,
-    { local, reply }: Pick<Question<R>, 'local' | 'reply'>,
+    { local, reply }: Pick<ControllerRequest<R>, 'local' | 'reply'>,
     decode: (responseData: Buffer) => R,
   ): void {
-    const remote: Question<R>['remote'] = (answered, timeoutMs) => {
+    const remote: ControllerRequest<R>['remote'] = (onResult, timeoutMs) => {
       const envelope = {
         requestData: frame,
         requestPrincipal: encodePrincipal(sender.principal),
@@ -97,29 +97,29 @@ export class Forwarder {
       this.#link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, (result) => {
         const bytes = unwrap(result);
         try {
-          answered(bytes instanceof KafkaError ? bytes : decode(bytes));
+          onResult(bytes instanceof KafkaError ? bytes : decode(bytes));
         } catch (error) {
           if (!(error instanceof KafkaError)) throw error;
-          answered(new KafkaError('UNKNOWN_SERVER_ERROR', "the controller's response is not valid", { cause: error }));
+          onResult(new KafkaError('UNKNOWN_SERVER_ERROR', "the controller's response is not valid", { cause: error }));
         }
       });
     };
-    this.#channel.ask({ local, remote, reply, timeoutMs: this.#timeoutMs });
+    this.#channel.send({ local, remote, reply, timeoutMs: this.#timeoutMs });
   }
 
   /** Forwards the part of a request that its handler has not handled itself. One from a controller listener stays with this node. */
-  passOn<Q extends Fields, P extends Fields, R extends object>(passedOn: PassedOn<Q, P, R>): void {
-    const { request, response, body, context, remote } = passedOn;
+  forwardRequest<Q extends Fields, P extends Fields, R extends object>(forwarded: ForwardedRequest<Q, P, R>): void {
+    const { request, response, body, context, remote } = forwarded;
     if (context.connection.listener.type === 'controller') {
-      passedOn.local(this.#channel.ownController, passedOn.reply);
+      forwarded.local(this.#channel.localController, forwarded.reply);
       return;
     }
     const { apiVersion, correlationId, clientId } = context.header;
     const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(SIZE_BYTES);
-    this.forward(frame, context, passedOn, (bytes) => {
+    this.forward(frame, context, forwarded, (bytes) => {
       const reader = new Reader(bytes);
       readResponseHeader(response, apiVersion, reader);
-      return remote(decodeWhole(response, apiVersion, reader));
+      return remote(decodeFully(response, apiVersion, reader));
     });
   }
 }

@@ -72,8 +72,8 @@ function fromDefinition({ name, partitions, replicationFactor, configs = {} }: T
 function firstError(results: NonNullable<CreateTopicsResponseInput['topics']>): KafkaError | undefined {
   for (const { name, errorCode = 0, errorMessage } of results) {
     if (errorCode === 0 || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue;
-    const why = errorMessage ?? errorNameOf(errorCode);
-    return new KafkaError(errorNameOf(errorCode), `topic ${name} cannot be created: ${why}`);
+    const reason = errorMessage ?? errorNameOf(errorCode);
+    return new KafkaError(errorNameOf(errorCode), `topic ${name} cannot be created: ${reason}`);
   }
   return undefined;
 }

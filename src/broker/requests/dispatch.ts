@@ -8,11 +8,11 @@ import { ALL_PERMISSIONS } from '../../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
-import { serveByController } from './forwarding.ts';
+import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
 import { Access } from './needs.ts';
-import { reportDenial, unsupportedText } from './refused-clients.ts';
-import { ResponseExit } from './rejections/response-exit.ts';
+import { reportDenial, reportUnsupportedVersion } from './refused-clients.ts';
+import { TrackingResponseSink } from './rejections/response-exit.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
 import type { AdvertisedApi, BrokerServices } from './services.ts';
@@ -64,8 +64,8 @@ export type ServeRequest = (
 ) => void;
 
 export const serveRequest: ServeRequest = (handler, services, reader, context, sink) => {
-  if (handler.isPassedOn && context.listener.type === 'broker') {
-    serveByController(handler, services, reader.buffer, reader, context, sink);
+  if (handler.isForwardedVerbatim && context.listener.type === 'broker') {
+    forwardToController(handler, services, reader.buffer, reader, context, sink);
   } else handler.serve(services, reader, context, sink);
 };
 
@@ -92,29 +92,31 @@ export class Dispatcher {
     const { rejections } = this.#services.monitoring;
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
-      const refusal = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
-      const describe = () => `is disconnected, because ${refusal}`;
+      const reason = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
+      const describe = () => `is disconnected, because ${reason}`;
       if (connection.requestCount > 0)
-        this.#services.listeners.problems.note('connection-closed', connection, header.clientId ?? '', describe, {
-          refusal,
+        this.#services.listeners.problems.record('connection-closed', connection, header.clientId ?? '', describe, {
+          reason,
         });
-      throw new KafkaError('INVALID_REQUEST', refusal);
+      throw new KafkaError('INVALID_REQUEST', reason);
     }
     if (!includesVersion(handler.versions, header.apiVersion)) {
       const { problems } = this.#services.listeners;
       const text =
-        header.apiKey === API_VERSIONS_KEY ? undefined : unsupportedText(problems, handler, header, connection);
+        header.apiKey === API_VERSIONS_KEY
+          ? undefined
+          : reportUnsupportedVersion(problems, handler, header, connection);
       const error = new KafkaError('UNSUPPORTED_VERSION', text);
       // A version that is too old is recorded as a client problem instead.
       if (header.apiVersion > handler.versions.max)
-        rejections.closed(handler.name, header.clientId ?? '', connection, error);
+        rejections.recordDisconnect(handler.name, header.clientId ?? '', connection, error);
       if (header.apiKey !== API_VERSIONS_KEY) throw error;
       sink.send(unsupportedApiVersions(handler, header));
       return;
     }
     connection.requestCount++;
-    if (!connection.hasWorked) {
-      connection.hasWorked = !handler.isIntroduction;
+    if (!connection.isPastBootstrap) {
+      connection.isPastBootstrap = !handler.isBootstrap;
       connection.clientId = header.clientId ?? '';
     }
     if (handler.isFlexible(header.apiVersion)) skipTags(reader);
@@ -127,13 +129,13 @@ export class Dispatcher {
       this.#services.clock.monotonicMs(),
       link,
     );
-    const exit = new ResponseExit(this.#services, handler.response, context, sink);
+    const trackingSink = new TrackingResponseSink(this.#services, handler.response, context, sink);
     try {
-      if (connection.login?.state === 'refused') {
-        handler.decode(reader, context).refuse(this.#services, duringLogin(handler), exit);
-      } else this.serve(handler, this.#services, reader, context, exit);
+      if (connection.saslSession?.state === 'refused') {
+        handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), trackingSink);
+      } else this.serve(handler, this.#services, reader, context, trackingSink);
     } catch (error) {
-      if (error instanceof KafkaError) rejections.closed(handler.name, context.clientId, connection, error);
+      if (error instanceof KafkaError) rejections.recordDisconnect(handler.name, context.clientId, connection, error);
       throw error;
     }
     context.meter?.pause();
@@ -170,7 +172,7 @@ export class Dispatcher {
   };
 }
 
-function duringLogin({ name }: RegisteredHandler): KafkaError {
+function illegalSaslStateError({ name }: RegisteredHandler): KafkaError {
   const type = name.replaceAll(/(?<=.)[A-Z]/g, '_$&').toUpperCase();
   return new KafkaError('ILLEGAL_SASL_STATE', `Unexpected Kafka request of type ${type} during SASL authentication.`);
 }

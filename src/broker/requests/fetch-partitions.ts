@@ -9,10 +9,10 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
-import type { RestingFetch, RestingPlace } from '../partitions/resting-fetches.ts';
+import type { IdleFetch, IdleFetchSet } from '../partitions/resting-fetches.ts';
 
 /** A partition in a fetch session: the request for it, and the offsets in its last response. */
-export class FetchPartition implements RestingFetch {
+export class FetchPartition implements IdleFetch {
   /** The topic's name; undefined while the topic id is unknown. */
   topicName: string | undefined;
   readonly topicId: Uuid;
@@ -26,11 +26,11 @@ export class FetchPartition implements RestingFetch {
   sentHighWatermark = -1;
   sentLogStartOffset = -1;
   /** True when the partition does not exist or the client may not read it. */
-  isRefused = false;
+  isRejected = false;
   /** Partitions with a lower rank are served first. */
   rank = 0;
   readonly #owner: FetchPartitions;
-  #place: RestingPlace | undefined;
+  #idleSet: IdleFetchSet | undefined;
 
   constructor(owner: FetchPartitions, topicName: string | undefined, topicId: Uuid, partition: number) {
     this.#owner = owner;
@@ -52,17 +52,17 @@ export class FetchPartition implements RestingFetch {
     this.followerLogStartOffset = request.logStartOffset;
   }
 
-  restAt(place: RestingPlace): void {
-    this.#place = place;
-    place.add(this);
+  joinIdleSet(idleSet: IdleFetchSet): void {
+    this.#idleSet = idleSet;
+    idleSet.add(this);
   }
 
   wake(): void {
-    const place = this.#place;
-    if (place === undefined) return;
-    this.#place = undefined;
-    place.remove(this);
-    this.#owner.woke(this);
+    const idleSet = this.#idleSet;
+    if (idleSet === undefined) return;
+    this.#idleSet = undefined;
+    idleSet.remove(this);
+    this.#owner.markActive(this);
   }
 }
 
@@ -82,7 +82,7 @@ export class FetchPartitions {
   /** Notifies the delayed fetch when an idle partition wakes. */
   onWake: ((partition: FetchPartition) => void) | undefined;
   readonly #byTopic = new Map<string, Map<number, FetchPartition>>();
-  readonly #awake = new Set<FetchPartition>();
+  readonly #active = new Set<FetchPartition>();
   #size = 0;
   #nextRank = 0;
 
@@ -95,23 +95,23 @@ export class FetchPartitions {
   }
 
   *[Symbol.iterator](): Generator<FetchPartition> {
-    for (const partition of this.all()) if (!partition.isRefused) yield partition;
+    for (const partition of this.all()) if (!partition.isRejected) yield partition;
   }
 
   /** The partitions that are not idle, in the order in which they are served. */
-  awake(): FetchPartition[] {
-    const awake = [...this.#awake];
-    return awake.length > 1 ? awake.sort(byRank) : awake;
+  active(): FetchPartition[] {
+    const active = [...this.#active];
+    return active.length > 1 ? active.sort(byRank) : active;
   }
 
   /** Finds a partition, or adds it at the end. */
-  obtain(topicName: string | undefined, topicId: Uuid, index: number): FetchPartition {
+  getOrAdd(topicName: string | undefined, topicId: Uuid, index: number): FetchPartition {
     const topicPartitions = getOrInsert(this.#byTopic, topicKeyOf(topicName, topicId), () => new Map());
     const known = topicPartitions.get(index);
     if (known !== undefined) return known;
     const partition = new FetchPartition(this, topicName, topicId, index);
     topicPartitions.set(index, partition);
-    this.#awake.add(partition);
+    this.#active.add(partition);
     this.#size++;
     this.moveToEnd(partition);
     return partition;
@@ -124,7 +124,7 @@ export class FetchPartitions {
     partition.wake();
     topicPartitions.delete(index);
     if (topicPartitions.size === 0) this.#byTopic.delete(topicKey);
-    this.#awake.delete(partition);
+    this.#active.delete(partition);
     this.#size--;
   }
 
@@ -132,13 +132,13 @@ export class FetchPartitions {
     partition.rank = this.#nextRank++;
   }
 
-  rest(partition: FetchPartition, place: RestingPlace): void {
-    if (this.#awake.delete(partition)) partition.restAt(place);
+  markIdle(partition: FetchPartition, idleSet: IdleFetchSet): void {
+    if (this.#active.delete(partition)) partition.joinIdleSet(idleSet);
   }
 
   /** Called by a partition when it wakes. */
-  woke(partition: FetchPartition): void {
-    this.#awake.add(partition);
+  markActive(partition: FetchPartition): void {
+    this.#active.add(partition);
     this.onWake?.(partition);
   }
 

@@ -8,7 +8,7 @@ import type { Random } from '../../base/random.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
-import type { RestingPlace } from '../partitions/resting-fetches.ts';
+import type { IdleFetchSet } from '../partitions/resting-fetches.ts';
 import { type FetchPartition, FetchPartitions } from './fetch-partitions.ts';
 
 const NO_SESSION = 0;
@@ -19,7 +19,7 @@ const EVICTION_MS = 120_000;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 /** The fields of a partition's fetch result that a session needs. */
-export interface FetchPartitionAnswer {
+export interface FetchPartitionResult {
   readonly request: FetchPartition;
   readonly errorCode: number;
   readonly highWatermark: number;
@@ -33,26 +33,26 @@ export interface FetchPartitionAnswer {
  * Everything besides its partitions that determines the results of a fetch, such as the sender. When it differs from
  * that of the last request, all idle partitions wake. Undefined differs from everything.
  */
-type Viewpoint = readonly (string | number)[] | undefined;
+type FetchFingerprint = readonly (string | number)[] | undefined;
 
 /** The sender of a Fetch request. */
 export interface Fetcher {
   readonly apiVersion: number;
   readonly isFollower: boolean;
-  readonly viewpoint: Viewpoint;
+  readonly fingerprint: FetchFingerprint;
   /** Where to register a partition as idle after a result with only offsets; undefined when it must stay active. */
-  restingPlace(answer: FetchPartitionAnswer): RestingPlace | undefined;
+  idleSetFor(result: FetchPartitionResult): IdleFetchSet | undefined;
 }
 
 /** The partitions of one Fetch request, including those of its session. */
-export interface FetchContext<A extends FetchPartitionAnswer = FetchPartitionAnswer> {
+export interface FetchContext<A extends FetchPartitionResult = FetchPartitionResult> {
   /** Set when the session does not exist or has another epoch. The response then contains only this error. */
   readonly error: ErrorName | undefined;
   readonly partitions: FetchPartitions;
   /** The partitions that are not idle, in the order in which they are served. */
-  readonly awake: readonly FetchPartition[];
+  readonly active: readonly FetchPartition[];
   /** Selects the results to send, and the session id for the response. Called once. */
-  respond(answers: readonly A[]): { error: ErrorName | undefined; sessionId: number; answers: readonly A[] };
+  respond(results: readonly A[]): { error: ErrorName | undefined; sessionId: number; results: readonly A[] };
 }
 
 class FetchSession {
@@ -60,7 +60,7 @@ class FetchSession {
   readonly isPrivileged: boolean;
   readonly usesTopicIds: boolean;
   readonly partitions: FetchPartitions;
-  viewpoint: Viewpoint;
+  fingerprint: FetchFingerprint;
   readonly createdMs: number;
   lastUsedMs: number;
   epoch = INITIAL_EPOCH + 1;
@@ -73,7 +73,7 @@ class FetchSession {
     this.id = id;
     this.isPrivileged = fetcher.isFollower;
     this.usesTopicIds = fetcher.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
-    this.viewpoint = fetcher.viewpoint;
+    this.fingerprint = fetcher.fingerprint;
     this.partitions = partitions;
     this.createdMs = nowMs;
     this.lastUsedMs = nowMs;
@@ -119,7 +119,7 @@ export class FetchSessionCache {
    * Creates the context of a request. `topicNameOf` finds the names of topic ids (version 13 and later). A session
    * looks up unknown ids again for each request.
    */
-  newContext<A extends FetchPartitionAnswer>(
+  newContext<A extends FetchPartitionResult>(
     request: FetchRequest,
     fetcher: Fetcher,
     topicNameOf: (id: Uuid) => string | undefined,
@@ -138,26 +138,26 @@ export class FetchSessionCache {
     if (session.epoch !== request.sessionEpoch) return failed('INVALID_FETCH_SESSION_EPOCH');
     if (session.usesTopicIds !== usesTopicIds) return failed('FETCH_SESSION_TOPIC_ID_ERROR');
     session.partitions.onWake = undefined;
-    if (!isSameViewpoint(session.viewpoint, fetcher.viewpoint)) session.partitions.wakeAll();
-    session.viewpoint = fetcher.viewpoint;
+    if (!isSameFingerprint(session.fingerprint, fetcher.fingerprint)) session.partitions.wakeAll();
+    session.fingerprint = fetcher.fingerprint;
     return this.#incremental(session, request, fetcher, topicNameOf);
   }
 
-  #full<A extends FetchPartitionAnswer>(partitions: FetchPartitions, fetcher: Fetcher): FetchContext<A> {
+  #full<A extends FetchPartitionResult>(partitions: FetchPartitions, fetcher: Fetcher): FetchContext<A> {
     return {
       error: undefined,
       partitions,
-      awake: partitions.awake(),
-      respond: (answers) => {
+      active: partitions.active(),
+      respond: (results) => {
         partitions.onWake = undefined;
         const sessionId = this.#create(partitions, fetcher);
-        if (sessionId !== NO_SESSION) for (const answer of answers) noteSent(partitions, answer, fetcher);
-        return { error: undefined, sessionId, answers };
+        if (sessionId !== NO_SESSION) for (const result of results) recordSent(partitions, result, fetcher);
+        return { error: undefined, sessionId, results };
       },
     };
   }
 
-  #incremental<A extends FetchPartitionAnswer>(
+  #incremental<A extends FetchPartitionResult>(
     session: FetchSession,
     request: FetchRequest,
     fetcher: Fetcher,
@@ -178,31 +178,31 @@ export class FetchSessionCache {
     session.touch(partitions.lastFetchMs);
     session.epoch = nextEpoch(session.epoch);
     const expectedEpoch = session.epoch;
-    const awake = partitions.awake();
-    for (const partition of awake) partition.topicName ??= topicNameOf(partition.topicId);
+    const active = partitions.active();
+    for (const partition of active) partition.topicName ??= topicNameOf(partition.topicId);
     return {
       error: undefined,
       partitions,
-      awake,
-      respond: (answers) => {
+      active,
+      respond: (results) => {
         // While this request waited, the client may have repeated it on another connection.
         if (session.epoch !== expectedEpoch) {
-          return { error: 'INVALID_FETCH_SESSION_EPOCH', sessionId: session.id, answers: [] };
+          return { error: 'INVALID_FETCH_SESSION_EPOCH', sessionId: session.id, results: [] };
         }
-        return { error: undefined, sessionId: session.id, answers: this.#selectChanged(session, fetcher, answers) };
+        return { error: undefined, sessionId: session.id, results: this.#selectChanged(session, fetcher, results) };
       },
     };
   }
 
-  #selectChanged<A extends FetchPartitionAnswer>(session: FetchSession, fetcher: Fetcher, answers: readonly A[]): A[] {
+  #selectChanged<A extends FetchPartitionResult>(session: FetchSession, fetcher: Fetcher, results: readonly A[]): A[] {
     const { partitions } = session;
     partitions.onWake = undefined;
     const isOpen = this.#sessions.get(session.id) === session;
-    return answers.filter((answer) => {
-      const mustRespond = hasNews(answer);
-      noteSent(partitions, answer, isOpen ? fetcher : undefined);
+    return results.filter((result) => {
+      const mustRespond = hasChanges(result);
+      recordSent(partitions, result, isOpen ? fetcher : undefined);
       // Partitions with records move to the end, so that all partitions are served despite the size limit.
-      if (answer.recordsSizeBytes > 0) partitions.moveToEnd(answer.request);
+      if (result.recordsSizeBytes > 0) partitions.moveToEnd(result.request);
       return mustRespond;
     });
   }
@@ -263,37 +263,37 @@ function mergeRequest(
     const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
     const topicName = usesTopicIds ? topicNameOf(topic.topicId) : topic.topic;
     for (const requested of topic.partitions)
-      partitions.obtain(topicName, topicId, requested.partition).update(requested);
+      partitions.getOrAdd(topicName, topicId, requested.partition).update(requested);
   }
 }
 
-function isSameViewpoint(a: Viewpoint, b: Viewpoint): boolean {
+function isSameFingerprint(a: FetchFingerprint, b: FetchFingerprint): boolean {
   return a !== undefined && b !== undefined && a.every((value, i) => value === b[i]);
 }
 
-function sessionless<A extends FetchPartitionAnswer>(partitions: FetchPartitions): FetchContext<A> {
+function sessionless<A extends FetchPartitionResult>(partitions: FetchPartitions): FetchContext<A> {
   return {
     error: undefined,
     partitions,
-    awake: partitions.awake(),
-    respond: (answers) => ({ error: undefined, sessionId: NO_SESSION, answers }),
+    active: partitions.active(),
+    respond: (results) => ({ error: undefined, sessionId: NO_SESSION, results }),
   };
 }
 
-function failed<A extends FetchPartitionAnswer>(error: ErrorName): FetchContext<A> {
+function failed<A extends FetchPartitionResult>(error: ErrorName): FetchContext<A> {
   const partitions = new FetchPartitions();
-  return { error, partitions, awake: [], respond: () => ({ error, sessionId: NO_SESSION, answers: [] }) };
+  return { error, partitions, active: [], respond: () => ({ error, sessionId: NO_SESSION, results: [] }) };
 }
 
-function hasNews(answer: FetchPartitionAnswer): boolean {
-  const { request } = answer;
+function hasChanges(result: FetchPartitionResult): boolean {
+  const { request } = result;
   return (
-    answer.recordsSizeBytes > 0 ||
-    answer.errorCode !== 0 ||
-    answer.highWatermark !== request.sentHighWatermark ||
-    answer.logStartOffset !== request.sentLogStartOffset ||
-    answer.preferredReadReplica >= 0 ||
-    answer.hasDivergingEpoch
+    result.recordsSizeBytes > 0 ||
+    result.errorCode !== 0 ||
+    result.highWatermark !== request.sentHighWatermark ||
+    result.logStartOffset !== request.sentLogStartOffset ||
+    result.preferredReadReplica >= 0 ||
+    result.hasDivergingEpoch
   );
 }
 
@@ -301,12 +301,12 @@ function hasNews(answer: FetchPartitionAnswer): boolean {
  * Records the offsets of a result, and marks its partition idle if it had nothing else. `fetcher` is undefined when the
  * session has ended.
  */
-function noteSent(partitions: FetchPartitions, answer: FetchPartitionAnswer, fetcher: Fetcher | undefined): void {
-  const { request } = answer;
+function recordSent(partitions: FetchPartitions, result: FetchPartitionResult, fetcher: Fetcher | undefined): void {
+  const { request } = result;
   // After an error or a diverging epoch, the next successful result must be sent even if no offset has changed: the
   // follower has not used the offsets of this one.
-  request.sentHighWatermark = answer.errorCode !== 0 || answer.hasDivergingEpoch ? -1 : answer.highWatermark;
-  request.sentLogStartOffset = answer.logStartOffset;
-  const place = hasNews(answer) ? undefined : fetcher?.restingPlace(answer);
-  if (place !== undefined) partitions.rest(request, place);
+  request.sentHighWatermark = result.errorCode !== 0 || result.hasDivergingEpoch ? -1 : result.highWatermark;
+  request.sentLogStartOffset = result.logStartOffset;
+  const idleSet = hasChanges(result) ? undefined : fetcher?.idleSetFor(result);
+  if (idleSet !== undefined) partitions.markIdle(request, idleSet);
 }

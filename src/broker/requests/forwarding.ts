@@ -14,13 +14,13 @@ import { throttleForwarded } from './throttling.ts';
 const SIZE_BYTES = 4;
 
 /** Sends a response, sends none, or disconnects. */
-type Answer = (sink: ResponseSink) => void;
+type ResponseAction = (sink: ResponseSink) => void;
 
 /**
  * Has the active controller serve a client's request, unchanged. Throws KafkaError INVALID_REQUEST when it cannot be decoded.
  * @param reader positioned at the request's body
  */
-export function serveByController(
+export function forwardToController(
   handler: RegisteredHandler,
   services: BrokerServices,
   frame: Buffer,
@@ -29,10 +29,11 @@ export function serveByController(
   sink: ResponseSink,
 ): void {
   const request = handler.decode(reader, context);
-  const local = (_controller: unknown, answered: Callback<Answer>) => request.handle(services, sinkFor(answered));
-  const reply: Callback<Answer> = (answer) =>
-    answer instanceof KafkaError ? request.refuse(services, answer, sink) : answer(sink);
-  services.kraft.forwarder.forward(frame, context, { local, reply }, (responseData): Answer => {
+  const local = (_controller: unknown, onResult: Callback<ResponseAction>) =>
+    request.handle(services, sinkFor(onResult));
+  const reply: Callback<ResponseAction> = (action) =>
+    action instanceof KafkaError ? request.reject(services, action, sink) : action(sink);
+  services.kraft.forwarder.forward(frame, context, { local, reply }, (responseData): ResponseAction => {
     const chunks = throttleForwarded(services, context, handler.response, responseData) ?? withSize(responseData);
     return (client) => client.send(chunks);
   });
@@ -45,12 +46,12 @@ function withSize(responseData: Buffer): Buffer[] {
 }
 
 /** Captures the response of a handler. The error NOT_CONTROLLER becomes the reply, so that the request is retried. */
-function sinkFor(reply: Callback<Answer>): ResponseSink {
+function sinkFor(reply: Callback<ResponseAction>): ResponseSink {
   return {
     send: (chunks) => reply((sink) => sink.send(chunks)),
-    nothing: () => reply((sink) => sink.nothing()),
+    noResponse: () => reply((sink) => sink.noResponse()),
     disconnect: (reason) => reply((sink) => sink.disconnect(reason)),
-    takesError: (error) => {
+    interceptError: (error) => {
       if (!(error instanceof KafkaError) || error.errorName !== 'NOT_CONTROLLER') return false;
       reply(error);
       return true;

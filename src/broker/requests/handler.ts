@@ -23,12 +23,12 @@ import type { Reader } from '../../protocol/reader.ts';
 import { errorsIn } from '../../protocol/response-errors.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { VersionRange } from '../../protocol/versions.ts';
-import { ShorteningWriter, StringTooLongError, Writer } from '../../protocol/writer.ts';
+import { StringTooLongError, TruncatingWriter, Writer } from '../../protocol/writer.ts';
 import type { EncodedResponse, ListenerType, ResponseSink } from '../listeners/connection-info.ts';
-import { type Access, type DeclaredOperations, declaredOperations, type Need } from './needs.ts';
+import { type Access, type DeclaredOperations, declaredOperations, type RequiredPermission } from './needs.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
-import { throttle, throttleUnanswered } from './throttling.ts';
+import { throttle, throttleWithoutResponse } from './throttling.ts';
 
 /**
  * Responds to a request, now or later. Only the first call counts. Responses on one connection are always sent in the
@@ -43,7 +43,7 @@ export interface Reply<P extends Fields> {
    */
   fail(error: unknown): void;
   /** Sends nothing (Produce with acks=0). */
-  nothing(): void;
+  noResponse(): void;
   /** Closes the connection without a response. `unsent` is the response with the errors; the default is INVALID_REQUEST. */
   disconnect(reason: string, unsent?: InputFields<P>): void;
 }
@@ -70,7 +70,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   /** Throws KafkaError while the cluster has the API turned off. Kafka checks that before the permissions. */
   checkFeature?(services: BrokerServices): void;
   /** The permissions that the request needs; empty when everybody may send it. */
-  readonly needs: readonly Need<DecodedFields<NoInfer<Q>>>[];
+  readonly permissions: readonly RequiredPermission<DecodedFields<NoInfer<Q>>>[];
   /** True when only the active controller can execute the request. Any other broker forwards it in an Envelope (KIP-590). */
   readonly forwarded?: boolean;
   /** True when the handler itself forwards the request with services.kraft.forwarder, after checks by the client's broker. */
@@ -92,7 +92,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
 interface DecodedRequest {
   readonly body: object;
   handle(services: BrokerServices, sink: ResponseSink): void;
-  refuse(services: BrokerServices, error: unknown, sink: ResponseSink): void;
+  reject(services: BrokerServices, error: unknown, sink: ResponseSink): void;
 }
 
 /** A handler without its message types, for the dispatch table. */
@@ -108,9 +108,9 @@ export interface RegisteredHandler {
   /** True when only the active controller can execute the request. */
   readonly forwarded: boolean;
   /** True when a broker forwards the request without a change. */
-  readonly isPassedOn: boolean;
+  readonly isForwardedVerbatim: boolean;
   /** True for the APIs with which a client connects and finds brokers, before it uses records or groups. */
-  readonly isIntroduction: boolean;
+  readonly isBootstrap: boolean;
   /** True when a version uses request header version 2. */
   isFlexible(version: number): boolean;
   /**
@@ -126,7 +126,7 @@ export interface RegisteredHandler {
  * Metadata, FindCoordinator, SaslHandshake, ApiVersions, InitProducerId, SaslAuthenticate, DescribeCluster,
  * GetTelemetrySubscriptions, PushTelemetry and DescribeTopicPartitions.
  */
-const INTRODUCTIONS: ReadonlySet<number> = new Set([3, 10, 17, 18, 22, 36, 60, 71, 72, 75]);
+const BOOTSTRAP_API_KEYS: ReadonlySet<number> = new Set([3, 10, 17, 18, 22, 36, 60, 71, 72, 75]);
 
 /** Defines a handler; its parameters get their types from the schemas. */
 export function defineHandler<Q extends Fields, P extends Fields>(
@@ -142,10 +142,10 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     versions,
     advertisedVersions: handler.advertisedVersions ?? versions,
     listeners: handler.listeners,
-    declaredOperations: declaredOperations(handler.needs),
+    declaredOperations: declaredOperations(handler.permissions),
     forwarded: handler.forwarded ?? false,
-    isPassedOn: handler.forwarded === true && handler.forwardsItself !== true,
-    isIntroduction: INTRODUCTIONS.has(handler.request.apiKey),
+    isForwardedVerbatim: handler.forwarded === true && handler.forwardsItself !== true,
+    isBootstrap: BOOTSTRAP_API_KEYS.has(handler.request.apiKey),
     isFlexible: (version) => handler.request.isFlexible(version),
     serve(services, reader, context, sink) {
       const request = handler.request.decode(reader, context.apiVersion);
@@ -158,7 +158,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
       return {
         body: request,
         handle: (services, sink) => run(handler, services, request, context, sink),
-        refuse: (services, error, sink) => makeReply(handler, services, request, context, sink).fail(error),
+        reject: (services, error, sink) => makeReply(handler, services, request, context, sink).fail(error),
       };
     },
   };
@@ -176,7 +176,8 @@ function run<Q extends Fields, P extends Fields>(
     try {
       withoutStackTraces(() => {
         handler.checkFeature?.(services);
-        if (services.security.authorizer !== undefined) requireNeeds(handler.needs, request, context.access);
+        if (services.security.authorizer !== undefined)
+          requirePermissions(handler.permissions, request, context.access);
         handler.handle(services, request, context, reply);
       });
     } catch (error) {
@@ -184,11 +185,11 @@ function run<Q extends Fields, P extends Fields>(
     }
   };
   const expectedMs = handler.expectedMs?.(services, request, context) ?? 0;
-  if (expectedMs < 1 || !services.listeners.turns.mustWait(expectedMs)) {
+  if (expectedMs < 1 || !services.listeners.scheduler.mustWait(expectedMs)) {
     handle();
     return;
   }
-  services.listeners.turns.later(() => {
+  services.listeners.scheduler.enqueue(() => {
     if (!context.link.isConnected()) return;
     context.meter?.resume();
     handle();
@@ -196,9 +197,13 @@ function run<Q extends Fields, P extends Fields>(
   }, expectedMs);
 }
 
-function requireNeeds<Request>(needs: readonly Need<Request>[], request: Request, access: Access): void {
-  for (const { operation, resourceType, nameIn } of needs) {
-    const name = nameIn?.(request) ?? null;
+function requirePermissions<Request>(
+  permissions: readonly RequiredPermission<Request>[],
+  request: Request,
+  access: Access,
+): void {
+  for (const { operation, resourceType, resourceNameOf } of permissions) {
+    const name = resourceNameOf?.(request) ?? null;
     if (name !== null) access.require(operation, resourceType, name);
   }
 }
@@ -214,32 +219,32 @@ function makeReply<Q extends Fields, P extends Fields>(
   const { meter } = context;
   let throttleTimeMs: number | undefined;
   const encode = (response: InputFields<P>, error?: unknown): Encoded => {
-    if (meter === undefined) return encodeFitting(handler.response, context, response);
+    if (meter === undefined) return encodeTruncating(handler.response, context, response);
     throttleTimeMs ??= throttle(services, context, meter, error);
     const body = throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response;
-    const encoded = encodeFitting(handler.response, context, body);
+    const encoded = encodeTruncating(handler.response, context, body);
     meter.finish(encoded.chunks);
     return encoded;
   };
-  const encodeRefusal = (cause: unknown): Encoded => {
-    const refusal = handlerError(cause);
+  const encodeErrorResponse = (cause: unknown): Encoded => {
+    const responseError = handlerError(cause);
     try {
-      return encode(handler.errorResponse(refusal, request, context), cause);
+      return encode(handler.errorResponse(responseError, request, context), cause);
     } catch (error) {
       // The response is too large if a long message is repeated for each of many partitions.
       if (!(error instanceof KafkaError)) throw error;
-      return encode(handler.errorResponse({ ...refusal, message: null }, request, context));
+      return encode(handler.errorResponse({ ...responseError, message: null }, request, context));
     }
   };
   const fail = (error: unknown): void => {
     if (isDone) return;
     isDone = true;
-    if (sink.takesError?.(error) === true) return;
+    if (sink.interceptError?.(error) === true) return;
     const name = handler.request.name;
-    services.logger.debug?.(refusalText(name, context, [handlerError(error).name]));
+    services.logger.debug?.(formatRejection(name, context, [handlerError(error).name]));
     if (!(error instanceof KafkaError)) services.logger.error(`${name} failed unexpectedly`, error);
     try {
-      const encoded = encodeRefusal(error);
+      const encoded = encodeErrorResponse(error);
       sink.send(encoded.chunks, { ...encoded, reason: handlerError(error).message });
     } catch (encodeError) {
       services.logger.error(`the error response of ${name} v${context.apiVersion} cannot be encoded`, encodeError);
@@ -263,20 +268,20 @@ function makeReply<Q extends Fields, P extends Fields>(
     reportErrors(services.logger, handler.request.name, context, response);
     sink.send(encoded.chunks, encoded);
   };
-  const nothing = (): void => {
+  const noResponse = (): void => {
     if (isDone) return;
     isDone = true;
-    if (meter !== undefined) throttleUnanswered(services, context, meter);
-    sink.nothing();
+    if (meter !== undefined) throttleWithoutResponse(services, context, meter);
+    sink.noResponse();
   };
   const disconnect = (reason: string, body?: InputFields<P>): void => {
     if (isDone) return;
     isDone = true;
-    if (meter !== undefined) throttleUnanswered(services, context, meter);
+    if (meter !== undefined) throttleWithoutResponse(services, context, meter);
     sink.disconnect(reason, body === undefined ? invalidRequest(reason) : { body, hasErrors: true });
   };
   reply.fail = fail;
-  reply.nothing = nothing;
+  reply.noResponse = noResponse;
   reply.disconnect = disconnect;
   return reply;
 }
@@ -286,7 +291,7 @@ interface Encoded extends EncodedResponse {
 }
 
 /** Encodes a response. Strings that are too long for it are shortened. */
-function encodeFitting<P extends Fields>(
+function encodeTruncating<P extends Fields>(
   schema: MessageSchema<P>,
   context: RequestContext,
   body: InputFields<P>,
@@ -296,8 +301,8 @@ function encodeFitting<P extends Fields>(
     const chunks = encodeResponse(schema, context.apiVersion, context.header.correlationId, body, writer);
     return { chunks, body, hasErrors: writer.hasErrors };
   } catch (error) {
-    if (!(error instanceof StringTooLongError) || writer instanceof ShorteningWriter) throw error;
-    return encodeFitting(schema, context, body, new ShorteningWriter());
+    if (!(error instanceof StringTooLongError) || writer instanceof TruncatingWriter) throw error;
+    return encodeTruncating(schema, context, body, new TruncatingWriter());
   }
 }
 
@@ -308,7 +313,7 @@ export function handlerError(error: unknown): HandlerError {
 }
 
 /** A log line about a request that was rejected, completely or in part. */
-function refusalText(requestName: string, { clientId }: RequestContext, errors: readonly string[]): string {
+function formatRejection(requestName: string, { clientId }: RequestContext, errors: readonly string[]): string {
   return `${requestName} of client ${JSON.stringify(clientId)} failed: ${errors.join(', ')}`;
 }
 
@@ -316,5 +321,5 @@ function refusalText(requestName: string, { clientId }: RequestContext, errors: 
 function reportErrors(logger: Logger, requestName: string, context: RequestContext, response: unknown): void {
   if (logger.debug === undefined) return;
   const errors = errorsIn(response);
-  if (errors.length > 0) logger.debug(refusalText(requestName, context, errors));
+  if (errors.length > 0) logger.debug(formatRejection(requestName, context, errors));
 }

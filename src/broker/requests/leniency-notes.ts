@@ -1,5 +1,5 @@
 import type { FromNode } from '../config/node-context.ts';
-import { type ClientProblems, quoted } from '../listeners/client-problems.ts';
+import { type ClientProblems, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { RequestContext } from './request-context.ts';
 
@@ -10,11 +10,11 @@ import type { RequestContext } from './request-context.ts';
 const KAFKAJS_METADATA_VERSION = 6;
 /** The default client ids of libraries that retry, and that may not report their software name. */
 const RETRYING_CLIENT_ID = /^(?:sarama|aiokafka|kafka-python)/;
-const MAX_UNDECIDED = 100;
+const MAX_PENDING = 100;
 
 type Client = Pick<RequestContext, 'connection' | 'clientId'>;
 
-export interface LeniencyNotesOptions extends FromNode<'image'> {
+export interface LeniencyTrackerOptions extends FromNode<'image'> {
   readonly problems: ClientProblems;
   readonly replicaManager: Pick<ReplicaManager, 'get'>;
 }
@@ -23,61 +23,64 @@ export interface LeniencyNotesOptions extends FromNode<'image'> {
  * Records for the doctor the clients that rely on a leniency, i.e. that would have failed on Apache Kafka. Most clients
  * retry after Kafka's first error, and are not recorded.
  */
-export class LeniencyNotes {
-  readonly #options: LeniencyNotesOptions;
+export class LeniencyTracker {
+  readonly #options: LeniencyTrackerOptions;
   /**
    * The kafkajs clients that have just created a topic, by topic. A kafkajs producer retries, but a consumer throws.
    */
-  readonly #undecided = new Map<string, Client>();
+  readonly #pending = new Map<string, Client>();
 
-  constructor(options: LeniencyNotesOptions) {
+  constructor(options: LeniencyTrackerOptions) {
     this.#options = options;
   }
 
   /** Called when the response to Metadata has topics that the request has created. */
-  createdTopics({ connection, clientId, apiVersion }: RequestContext, topics: readonly string[]): void {
+  onTopicsCreated({ connection, clientId, apiVersion }: RequestContext, topics: readonly string[]): void {
     // The libraries that report their software name all retry: Java's, librdkafka, franz-go, ottla's own.
     const isRetrying = connection.clientSoftwareName !== 'unknown' || RETRYING_CLIENT_ID.test(clientId);
     if (isRetrying || apiVersion < KAFKAJS_METADATA_VERSION) return;
     for (const topic of topics) {
-      if (apiVersion > KAFKAJS_METADATA_VERSION) this.#noteNewTopic({ connection, clientId }, topic);
-      else if (this.#undecided.size < MAX_UNDECIDED) this.#undecided.set(topic, { connection, clientId });
+      if (apiVersion > KAFKAJS_METADATA_VERSION) this.#recordNewTopic({ connection, clientId }, topic);
+      else if (this.#pending.size < MAX_PENDING) this.#pending.set(topic, { connection, clientId });
     }
   }
 
   /** Called for a Metadata request that creates nothing. A producer would have written to its new topic before that. */
-  askedFor(topics: readonly { readonly name: string | null }[]): void {
-    if (this.#undecided.size === 0) return;
-    for (const { name } of topics) this.#decide(name ?? '');
+  onTopicsRequested(topics: readonly { readonly name: string | null }[]): void {
+    if (this.#pending.size === 0) return;
+    for (const { name } of topics) this.#resolve(name ?? '');
   }
 
   /** Called before the client problems are read. */
-  decideAll(): void {
-    for (const topic of this.#undecided.keys()) this.#decide(topic);
+  resolvePending(): void {
+    for (const topic of this.#pending.keys()) this.#resolve(topic);
   }
 
-  committedInParts({ connection, clientId }: Client, group: string): void {
+  onCommitSplit({ connection, clientId }: Client, group: string): void {
     const describe = (): string =>
-      `has committed more offsets for group ${quoted(group)} than fit into message.max.bytes. Apache Kafka returns UNKNOWN_SERVER_ERROR, and stores none`;
-    this.#options.problems.note('relies-on-kindness', connection, clientId, describe, {
+      `has committed more offsets for group ${quoteName(group)} than fit into message.max.bytes. Apache Kafka returns UNKNOWN_SERVER_ERROR, and stores none`;
+    this.#options.problems.record('relies-on-kindness', connection, clientId, describe, {
       group,
-      kindness: 'large-commit',
+      leniency: 'large-commit',
     });
   }
 
-  #decide(topic: string): void {
-    const client = this.#undecided.get(topic);
+  #resolve(topic: string): void {
+    const client = this.#pending.get(topic);
     if (client === undefined) return;
-    this.#undecided.delete(topic);
+    this.#pending.delete(topic);
     const { image, replicaManager } = this.#options;
     // Without a replica of each partition, this broker cannot know that the client has not written.
     const isEmpty = (_: unknown, index: number): boolean => replicaManager.get(topic, index)?.log.logEndOffset === 0;
-    if (image.topic(topic)?.partitions.every(isEmpty)) this.#noteNewTopic(client, topic);
+    if (image.topic(topic)?.partitions.every(isEmpty)) this.#recordNewTopic(client, topic);
   }
 
-  #noteNewTopic({ connection, clientId }: Client, topic: string): void {
+  #recordNewTopic({ connection, clientId }: Client, topic: string): void {
     const describe = (): string =>
       `asked for topic ${topic} before it existed, and got it at once. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION first, and kafkajs's subscribe and kafka-go's Writer fail then. Create the topic before the client starts`;
-    this.#options.problems.note('relies-on-kindness', connection, clientId, describe, { topic, kindness: 'new-topic' });
+    this.#options.problems.record('relies-on-kindness', connection, clientId, describe, {
+      topic,
+      leniency: 'new-topic',
+    });
   }
 }

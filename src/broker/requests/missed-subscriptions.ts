@@ -25,7 +25,7 @@ export class MissedSubscriptions {
   all: readonly MissedSubscription[] = [];
 
   /** Records the response to a Metadata request that has auto-creation disabled. */
-  note(
+  record(
     { id, clientSoftwareName }: ConnectionInfo,
     clientId: string,
     { topics = [] }: MetadataResponseInput,

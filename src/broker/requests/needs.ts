@@ -10,36 +10,38 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { CLUSTER_NAME, OPERATIONS_BY_RESOURCE, type Operation, type ResourceType } from '../../protocol/acls.ts';
 import { operationBit, type Permissions } from '../../security/acls/authorizer.ts';
 
-export interface Need<Request> {
+export interface RequiredPermission<Request> {
   readonly operation: Operation;
   readonly resourceType: ResourceType;
   /** The resource on which the whole request depends, or null for none. Missing when the handler checks by itself. */
-  readonly nameIn?: (request: Request) => string | null;
+  readonly resourceNameOf?: (request: Request) => string | null;
 }
 
-export function onCluster(operation: Operation): Need<unknown> {
-  return { operation, resourceType: 'CLUSTER', nameIn: () => CLUSTER_NAME };
+export function onCluster(operation: Operation): RequiredPermission<unknown> {
+  return { operation, resourceType: 'CLUSTER', resourceNameOf: () => CLUSTER_NAME };
 }
 
-export function onGroup(operation: Operation): Need<{ readonly groupId: string | null }> {
-  return { operation, resourceType: 'GROUP', nameIn: ({ groupId }) => groupId ?? '' };
+export function onGroup(operation: Operation): RequiredPermission<{ readonly groupId: string | null }> {
+  return { operation, resourceType: 'GROUP', resourceNameOf: ({ groupId }) => groupId ?? '' };
 }
 
 /** A permission that only a request with a transactional id needs. */
-export function onTransactionalId(operation: Operation): Need<{ readonly transactionalId: string | null }> {
-  return { operation, resourceType: 'TRANSACTIONAL_ID', nameIn: ({ transactionalId }) => transactionalId };
+export function onTransactionalId(
+  operation: Operation,
+): RequiredPermission<{ readonly transactionalId: string | null }> {
+  return { operation, resourceType: 'TRANSACTIONAL_ID', resourceNameOf: ({ transactionalId }) => transactionalId };
 }
 
-export function checked(operation: Operation, resourceType: ResourceType): Need<unknown> {
+export function checkedByHandler(operation: Operation, resourceType: ResourceType): RequiredPermission<unknown> {
   return { operation, resourceType };
 }
 
 /** The operations that a handler has listed, as bits by type of resource. */
 export type DeclaredOperations = Readonly<Partial<Record<ResourceType, number>>>;
 
-export function declaredOperations(needs: readonly Need<never>[]): DeclaredOperations {
+export function declaredOperations(permissions: readonly RequiredPermission<never>[]): DeclaredOperations {
   const declared: Partial<Record<ResourceType, number>> = {};
-  for (const { operation, resourceType } of needs) {
+  for (const { operation, resourceType } of permissions) {
     declared[resourceType] = (declared[resourceType] ?? 0) | operationBit(operation);
   }
   return declared;
@@ -49,7 +51,7 @@ export function declaredOperations(needs: readonly Need<never>[]): DeclaredOpera
 export type DenialListener = (operation: Operation, resourceType: ResourceType, name: string) => void;
 
 /** The value of `authorizedOperations` when the request did not ask for it. */
-export const OPERATIONS_NOT_ASKED = -0x8000_0000;
+export const AUTHORIZED_OPERATIONS_OMITTED = -0x8000_0000;
 
 /**
  * The permissions of the sender of one request. Checking a permission that the handler has not declared is a bug and
@@ -67,7 +69,7 @@ export class Access {
   }
 
   /** Checks a permission, and logs a denial. */
-  may(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
+  authorize(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
     if (this.has(operation, resourceType, name)) return true;
     this.#onDenied?.(operation, resourceType, name);
     return false;
@@ -79,8 +81,8 @@ export class Access {
   }
 
   /** CREATE on the cluster allows to create any topic. */
-  mayCreate(topic: string): boolean {
-    return this.has('CREATE', 'CLUSTER') || this.may('CREATE', 'TOPIC', topic);
+  authorizeCreate(topic: string): boolean {
+    return this.has('CREATE', 'CLUSTER') || this.authorize('CREATE', 'TOPIC', topic);
   }
 
   /** True when the operation is allowed on at least one resource of the type. */
@@ -90,7 +92,7 @@ export class Access {
 
   /** Throws an {@link authorizationError} when the permission is missing. */
   require(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): void {
-    if (!this.may(operation, resourceType, name)) throw denial(operation, resourceType);
+    if (!this.authorize(operation, resourceType, name)) throw authorizationError(operation, resourceType);
   }
 
   /** The value of a field `authorizedOperations`. */
@@ -112,7 +114,7 @@ export class Access {
 }
 
 /** The error for a missing permission. Only that of the cluster has a message, as in Kafka. */
-function denial(operation: Operation, resourceType: ResourceType): KafkaError {
+function authorizationError(operation: Operation, resourceType: ResourceType): KafkaError {
   if (resourceType === 'CLUSTER') {
     return new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `The request needs ${operation} permission.`);
   }
@@ -120,14 +122,14 @@ function denial(operation: Operation, resourceType: ResourceType): KafkaError {
 }
 
 /** The message of an error, for the APIs in which Kafka does not say which permission on the cluster is missing. */
-export function messageWithoutNeed(error: { readonly name: string; readonly message: string | null }): string | null {
+export function redactedErrorMessage(error: { readonly name: string; readonly message: string | null }): string | null {
   return error.name === 'CLUSTER_AUTHORIZATION_FAILED' ? 'Cluster authorization failed.' : error.message;
 }
 
 /** Splits items into those that pass a check and those that do not. */
-export function split<T>(items: readonly T[], isAllowed: (item: T) => boolean): [allowed: T[], refused: T[]] {
+export function partitionBy<T>(items: readonly T[], isAllowed: (item: T) => boolean): [allowed: T[], denied: T[]] {
   const allowed: T[] = [];
-  const refused: T[] = [];
-  for (const item of items) (isAllowed(item) ? allowed : refused).push(item);
-  return [allowed, refused];
+  const denied: T[] = [];
+  for (const item of items) (isAllowed(item) ? allowed : denied).push(item);
+  return [allowed, denied];
 }

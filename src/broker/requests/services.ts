@@ -19,7 +19,7 @@ import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
-import type { LeniencyNotes } from './leniency-notes.ts';
+import type { LeniencyTracker } from './leniency-notes.ts';
 import type { MissedSubscriptions } from './missed-subscriptions.ts';
 import type { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
@@ -37,7 +37,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
-  readonly listeners: Pick<Listeners, 'memory' | 'turns' | 'problems' | 'httpAcceptor'>;
+  readonly listeners: Pick<Listeners, 'memory' | 'scheduler' | 'problems' | 'httpAcceptor'>;
   readonly dispatch: {
     /** The entries of the ApiVersions response on a type of listener. */
     advertisedApis(listenerType: ListenerType): readonly AdvertisedApi[];
@@ -75,7 +75,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   readonly transactions: Transactions & { readonly producerIds: ProducerIds };
   readonly monitoring: FromNode<'loggers'> & {
     readonly telemetry: ClientTelemetry;
-    readonly leniencyNotes: LeniencyNotes;
+    readonly leniencyTracker: LeniencyTracker;
     readonly rejections: RejectionTracker;
     readonly missedSubscriptions: MissedSubscriptions;
   };

@@ -7,12 +7,12 @@
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { decodeWhole, encodeResponse, readResponseHeader } from '../../protocol/header.ts';
+import { decodeFully, encodeResponse, readResponseHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageSchema } from '../../protocol/schema.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import { RequestMeter } from '../../security/quotas/request-meter.ts';
-import { noteThrottle } from '../listeners/throttled-clients.ts';
+import { recordThrottledClient } from '../listeners/throttled-clients.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -27,11 +27,12 @@ export function meterOf({ security, clock }: BrokerServices, context: RequestCon
   const { quotas } = security;
   if (!quotas.limitsRequests) return undefined;
   const { principal, listener, header, connection } = context;
-  const { login } = connection;
+  const { saslSession } = connection;
   // All clients are ANONYMOUS until they authenticate, so one could otherwise throttle the authentication of all
   // others.
-  const isLoggingIn = login !== undefined && (login.state !== 'complete' || header.apiKey === SASL_HANDSHAKE);
-  if (principal === THIS_NODE || isLoggingIn) return undefined;
+  const isAuthenticating =
+    saslSession !== undefined && (saslSession.state !== 'complete' || header.apiKey === SASL_HANDSHAKE);
+  if (principal === THIS_NODE || isAuthenticating) return undefined;
   const meter = new RequestMeter(quotas, clock, principal.name, context.clientId, context.receivedAtMs);
   meter.isExempt = EXEMPT_KEYS.has(header.apiKey) || (header.apiKey === FETCH && listener.type === 'controller');
   return meter;
@@ -41,18 +42,18 @@ export function meterOf({ security, clock }: BrokerServices, context: RequestCon
 export function throttle(services: BrokerServices, context: RequestContext, meter: RequestMeter, error?: unknown) {
   // A client cannot escape its quota with requests that only nodes may send.
   if (error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED') meter.isExempt = false;
-  if (context.header.apiKey === PRODUCE) meter.produced(context.requestSizeBytes);
-  const pause = meter.settle();
-  if (pause === undefined) return 0;
+  if (context.header.apiKey === PRODUCE) meter.recordProduce(context.requestSizeBytes);
+  const delay = meter.computeThrottle();
+  if (delay === undefined) return 0;
   const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
-  noteThrottle(services.listeners.problems, services.logger, client, context.clientId, pause);
+  recordThrottledClient(services.listeners.problems, services.logger, client, context.clientId, delay);
   // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
-  if (!context.isForwarded) context.link.mute?.(pause.timeMs);
-  return pause.timeMs;
+  if (!context.isForwarded) context.link.mute?.(delay.timeMs);
+  return delay.timeMs;
 }
 
 /** Charges a request without a response: only its bytes count (Produce with acks=0). */
-export function throttleUnanswered(services: BrokerServices, context: RequestContext, meter: RequestMeter): void {
+export function throttleWithoutResponse(services: BrokerServices, context: RequestContext, meter: RequestMeter): void {
   meter.isExempt = true;
   throttle(services, context, meter);
 }
@@ -71,7 +72,7 @@ export function throttleForwarded(
   if (meter === undefined) return undefined;
   const reader = new Reader(responseData);
   readResponseHeader(schema, apiVersion, reader);
-  const response: object = decodeWhole(schema, apiVersion, reader);
+  const response: object = decodeFully(schema, apiVersion, reader);
   const controllerTimeMs = 'throttleTimeMs' in response ? Number(response.throttleTimeMs) : 0;
   const throttleTimeMs = throttle(services, context, meter);
   if (throttleTimeMs > controllerTimeMs) {
@@ -83,5 +84,5 @@ export function throttleForwarded(
 
 /** Charges the partitions that a request creates or deletes. Older versions do not know THROTTLING_QUOTA_EXCEEDED. */
 export function mutationQuota({ meter, apiVersion }: RequestContext, firstVersionWithError: number) {
-  return (partitionCount: number): void => meter?.mutate(partitionCount, apiVersion >= firstVersionWithError);
+  return (partitionCount: number): void => meter?.recordMutation(partitionCount, apiVersion >= firstVersionWithError);
 }

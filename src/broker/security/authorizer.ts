@@ -12,20 +12,20 @@ import type { AuthorizerConfig } from '../config/node-config.ts';
  * The warning for a node whose user at the controllers is no super user. A node does not check its own requests, but Apache
  * Kafka does. Undefined when all is well, or when only a certificate or a token names the user.
  */
-export function powerlessNodeWarning(
+export function notSuperUserWarning(
   { superUsers, allowsWithoutAcl }: AuthorizerConfig,
   controllerProtocol: string,
-  login: Settings | undefined,
+  saslSettings: Settings | undefined,
 ): string | undefined {
-  const jaasConfig = login?.string('sasl.jaas.config');
-  const loginName = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;
-  const name = controllerProtocol === 'PLAINTEXT' ? 'ANONYMOUS' : loginName;
+  const jaasConfig = saslSettings?.string('sasl.jaas.config');
+  const username = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;
+  const name = controllerProtocol === 'PLAINTEXT' ? 'ANONYMOUS' : username;
   if (name === undefined || allowsWithoutAcl || superUsers.has(`User:${name}`)) return undefined;
-  const remedy =
+  const hint =
     name === 'ANONYMOUS'
       ? 'enable authentication on that listener, and add its user to super.users'
       : 'add it to super.users';
-  return `Apache Kafka would not start with these properties: on the controller listener this node is User:${name}, who is not a super user; ${remedy}`;
+  return `Apache Kafka would not start with these properties: on the controller listener this node is User:${name}, who is not a super user; ${hint}`;
 }
 
 /**

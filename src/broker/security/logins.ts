@@ -1,7 +1,7 @@
 /** Reads the SASL configs of a node: the mechanisms that its listeners accept, and its credentials for other nodes. */
 
 import { configError } from '../../base/kafka-error.ts';
-import { readingSettings, withOrigins } from '../../base/setting-origins.ts';
+import { tagErrorsWithSettings, withOrigins } from '../../base/setting-origins.ts';
 import { readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { readJaasFile } from '../../network/login/jaas-file.ts';
@@ -24,19 +24,19 @@ import { ScramMechanism, type ScramUsers } from '../../security/sasl/scram.ts';
 import { unsecuredToken, unsecuredValidator } from '../../security/sasl/unsecured-tokens.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
 import type { FromNode } from '../config/node-context.ts';
-import type { ListenerLogins } from '../listeners/listener-logins.ts';
+import type { ListenerSasl } from '../listeners/listener-logins.ts';
 
-export interface LoginContext extends FromNode<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
+export interface SaslContext extends FromNode<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
   readonly javaOptions: string | undefined;
   readonly users: () => ScramUsers;
 }
 
-export interface NodeLogins {
+export interface NodeSasl {
   /** The settings of each SASL listener, by name. */
-  readonly ofListeners: ReadonlyMap<string, ListenerLogins>;
+  readonly byListener: ReadonlyMap<string, ListenerSasl>;
   /** The SASL client settings for connections to other brokers; undefined when those do not use SASL. */
-  readonly atBrokers: Settings | undefined;
-  readonly atControllers: Settings | undefined;
+  readonly interBrokerSettings: Settings | undefined;
+  readonly controllerSettings: Settings | undefined;
 }
 
 const SECURITY = 'org.apache.kafka.common.security';
@@ -66,37 +66,37 @@ const BUCKETS: Readonly<Record<MechanismName, number>> = {
  * Reads all SASL configs, and the keys of identity providers. Like in Kafka, later changes of the configs do not reach an open
  * listener. Rejects with KafkaError INVALID_CONFIG.
  */
-export async function openLogins(context: LoginContext): Promise<NodeLogins> {
+export async function openSasl(context: SaslContext): Promise<NodeSasl> {
   const { node } = context;
   checkJaasFile(context);
-  const ofListeners = new Map<string, ListenerLogins>();
+  const byListener = new Map<string, ListenerSasl>();
   for (const { name, securityProtocol } of node.listeners) {
-    if (securityProtocol.startsWith('SASL')) ofListeners.set(name, await listenerLogins(context, name));
+    if (securityProtocol.startsWith('SASL')) byListener.set(name, await openListenerSasl(context, name));
   }
-  const ownLogin = (listenerName: string, option: string): Settings => {
-    const mechanism = mechanismIn(context.config.string(option), option, listenerName);
-    if (ofListeners.get(listenerName)?.mechanisms.has(mechanism) === false) {
+  const outboundSettings = (listenerName: string, option: string): Settings => {
+    const mechanism = parseMechanism(context.config.string(option), option, listenerName);
+    if (byListener.get(listenerName)?.mechanisms.has(mechanism) === false) {
       throw configError(
         `${option} must be included in sasl.enabled.mechanisms of listener ${listenerName}, received ${mechanism}`,
         option,
         'sasl.enabled.mechanisms',
       );
     }
-    return loginSettings(context, listenerName, mechanism);
+    return clientSettings(context, listenerName, mechanism);
   };
   return {
-    ofListeners,
-    atBrokers: ofListeners.has(node.interBrokerListenerName)
-      ? ownLogin(node.interBrokerListenerName, 'sasl.mechanism.inter.broker.protocol')
+    byListener,
+    interBrokerSettings: byListener.has(node.interBrokerListenerName)
+      ? outboundSettings(node.interBrokerListenerName, 'sasl.mechanism.inter.broker.protocol')
       : undefined,
-    atControllers: node.controllerProtocol.startsWith('SASL')
-      ? ownLogin(node.controllerListenerName, 'sasl.mechanism.controller.protocol')
+    controllerSettings: node.controllerProtocol.startsWith('SASL')
+      ? outboundSettings(node.controllerListenerName, 'sasl.mechanism.controller.protocol')
       : undefined,
   };
 }
 
 /** Warns of a JAAS file that Kafka would misread, or that cannot be read. With a SASL listener, the latter stops the start. */
-function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
+function checkJaasFile({ javaOptions, logger, node }: SaslContext): void {
   if (javaOptions === undefined) return;
   try {
     readJaasFile(javaOptions, (message) => logger.warn(message));
@@ -106,20 +106,20 @@ function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
   }
 }
 
-function mechanismIn(text: string, option: string, listenerName: string): MechanismName {
+function parseMechanism(text: string, option: string, listenerName: string): MechanismName {
   const mechanism = MECHANISMS.find((name) => name === text);
   if (mechanism !== undefined) return mechanism;
-  const what = text === 'GSSAPI' ? "GSSAPI (Kerberos), which is Kafka's default" : `"${text}"`;
+  const description = text === 'GSSAPI' ? "GSSAPI (Kerberos), which is Kafka's default" : `"${text}"`;
   throw configError(
-    `${option} for listener ${listenerName} names ${what}; ottla does not support it. Choose from ${MECHANISMS.join(', ')}`,
+    `${option} for listener ${listenerName} names ${description}; ottla does not support it. Choose from ${MECHANISMS.join(', ')}`,
     option,
   );
 }
 
-async function listenerLogins(context: LoginContext, listenerName: string): Promise<ListenerLogins> {
+async function openListenerSasl(context: SaslContext, listenerName: string): Promise<ListenerSasl> {
   const settings = listenerSettings(context.config, listenerName);
   const option = 'sasl.enabled.mechanisms';
-  const names = settings.list(option).map((text) => mechanismIn(text, option, listenerName));
+  const names = settings.list(option).map((text) => parseMechanism(text, option, listenerName));
   if (names.length === 0) throw configError(`${option} must name a mechanism for listener ${listenerName}`, option);
   const stop = new AbortController();
   const mechanisms = new Map<string, EnabledMechanism>();
@@ -136,11 +136,7 @@ async function listenerLogins(context: LoginContext, listenerName: string): Prom
   };
 }
 
-async function openMechanism(
-  context: LoginContext,
-  configs: MechanismConfigs,
-  signal: AbortSignal,
-): Promise<Mechanism> {
+async function openMechanism(context: SaslContext, configs: MechanismConfigs, signal: AbortSignal): Promise<Mechanism> {
   const { mechanism, modules, prefix } = configs;
   if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules), outdatedCheck(modules, context.users));
   if (mechanism !== 'OAUTHBEARER') {
@@ -148,7 +144,7 @@ async function openMechanism(
     const tokenSecretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
     return new ScramMechanism(mechanism, { users, tokenSecretKey, clock, random });
   }
-  if (configs.own(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
+  if (configs.prefixed(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
     const { openSignedTokens } = await import('./signed-logins.ts');
     return oauthBearerMechanism(await openSignedTokens(configs, context, signal));
   }
@@ -169,18 +165,18 @@ async function openMechanism(
     );
   }
   // Kafka makes the node's own token at the start when the module has any option, and does not start if that fails.
-  if (options.size > 0 && !configs.asksProvider) unsecuredToken(options, context.clock.nowMs());
+  if (options.size > 0 && !configs.usesTokenEndpoint) unsecuredToken(options, context.clock.nowMs());
   return oauthBearerMechanism(unsecuredValidator(options, context.clock));
 }
 
-function loginSettings(context: LoginContext, listenerName: string, mechanism: MechanismName): Settings {
+function clientSettings(context: SaslContext, listenerName: string, mechanism: MechanismName): Settings {
   const configs = new MechanismConfigs(context, listenerName, mechanism);
   const module = clientModule(configs.modules, mechanism);
   const fixed = new Map([
     ['sasl.mechanism', mechanism],
     ['sasl.jaas.config', module === undefined ? '' : jaasConfigText(module)],
   ]);
-  if (!configs.asksProvider) fixed.set('sasl.oauthbearer.token.endpoint.url', '');
+  if (!configs.usesTokenEndpoint) fixed.set('sasl.oauthbearer.token.endpoint.url', '');
   return { string: (name) => fixed.get(name) ?? configs.string(name), list: (name) => configs.list(name) };
 }
 
@@ -190,14 +186,14 @@ class MechanismConfigs implements Settings {
   readonly prefix: string;
   readonly modules: readonly LoginModule[];
   readonly #properties: ReadonlyMap<string, string>;
-  readonly #ofListener: Settings;
+  readonly #listenerSettings: Settings;
 
   /** Throws KafkaError INVALID_CONFIG when the JAAS configuration is missing, or when a config names an unknown class. */
-  constructor({ config, javaOptions }: LoginContext, listenerName: string, mechanism: MechanismName) {
+  constructor({ config, javaOptions }: SaslContext, listenerName: string, mechanism: MechanismName) {
     this.mechanism = mechanism;
     this.prefix = `listener.name.${listenerName}.${mechanism}.`.toLowerCase();
     this.#properties = config.staticProperties;
-    this.#ofListener = listenerSettings(config, listenerName);
+    this.#listenerSettings = listenerSettings(config, listenerName);
     this.modules = this.#readModules(listenerName.toLowerCase(), javaOptions);
     for (const { className } of this.modules) checkModule(className, listenerName);
     for (const [name, known] of Object.entries(KNOWN_CLASSES)) {
@@ -211,23 +207,23 @@ class MechanismConfigs implements Settings {
   }
 
   /** True when the node's own token comes from `sasl.oauthbearer.token.endpoint.url`. */
-  get asksProvider(): boolean {
-    return this.own('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+  get usesTokenEndpoint(): boolean {
+    return this.prefixed('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
   }
 
   /** The text of a config with the prefix of the mechanism. */
-  own(name: string): string | undefined {
+  prefixed(name: string): string | undefined {
     return this.#properties.get(this.prefix + name)?.trim();
   }
 
   string(name: string): string {
     const definition = BROKER_TABLE.get(name);
-    const text = this.own(name);
+    const text = this.prefixed(name);
     if (definition === undefined) return text ?? this.#properties.get(name) ?? '';
-    if (text === undefined) return this.#ofListener.string(name);
+    if (text === undefined) return this.#listenerSettings.string(name);
     return definition.type === 'CLASS'
       ? text
-      : String(readingSettings([this.prefix + name], () => readConfig(definition, text)) ?? '');
+      : String(tagErrorsWithSettings([this.prefix + name], () => readConfig(definition, text)) ?? '');
   }
 
   list(name: string): readonly string[] {
@@ -236,15 +232,15 @@ class MechanismConfigs implements Settings {
 
   #readModules(listenerName: string, javaOptions: string | undefined): readonly LoginModule[] {
     const name = 'sasl.jaas.config';
-    const text = this.own(name);
+    const text = this.prefixed(name);
     if (text !== undefined)
-      return [readingSettings([this.prefix + name], () => parseJaasConfig(text, this.prefix + name))];
+      return [tagErrorsWithSettings([this.prefix + name], () => parseJaasConfig(text, this.prefix + name))];
     const file = readJaasFile(javaOptions);
-    const ownSection = `${listenerName}.${SERVER_SECTION}`;
-    const modules = file?.sections.get(ownSection) ?? file?.sections.get(SERVER_SECTION);
+    const listenerSection = `${listenerName}.${SERVER_SECTION}`;
+    const modules = file?.sections.get(listenerSection) ?? file?.sections.get(SERVER_SECTION);
     if (modules !== undefined) return modules;
     throw configError(
-      `${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`,
+      `${missingSectionText([SERVER_SECTION, listenerSection], file)}. Set ${this.prefix}${name}`,
       'sasl.enabled.mechanisms',
     );
   }
@@ -253,9 +249,12 @@ class MechanismConfigs implements Settings {
 function checkModule(className: string, listenerName: string): void {
   if ([PLAIN_MODULE, SCRAM_MODULE, OAUTH_BEARER_MODULE].includes(className)) return;
   // Any other word may be a part of a password.
-  const named = /^[\w.]+LoginModule$/.test(className) ? className : 'an unknown login module';
-  const why = className.endsWith('.Krb5LoginModule')
+  const moduleName = /^[\w.]+LoginModule$/.test(className) ? className : 'an unknown login module';
+  const reason = className.endsWith('.Krb5LoginModule')
     ? 'ottla does not support GSSAPI (Kerberos)'
     : `ottla has ${PLAIN_MODULE}, ${SCRAM_MODULE} and ${OAUTH_BEARER_MODULE}`;
-  throw configError(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`, 'sasl.jaas.config');
+  throw configError(
+    `the JAAS configuration of listener ${listenerName} names ${moduleName}; ${reason}`,
+    'sasl.jaas.config',
+  );
 }

@@ -6,33 +6,33 @@ import { withOrigins } from '../../base/setting-origins.ts';
 import type { NodeRoutes } from '../../network/node-network.ts';
 import type { NodeConfig } from '../config/node-config.ts';
 import type { FromNode } from '../config/node-context.ts';
-import { powerlessNodeWarning } from './authorizer.ts';
-import { type LoginContext, type NodeLogins, openLogins } from './logins.ts';
+import { notSuperUserWarning } from './authorizer.ts';
+import { type NodeSasl, openSasl, type SaslContext } from './logins.ts';
 import type { NodeTls } from './tls.ts';
 
 /** The security settings of a node's inbound and outbound connections. */
 export interface NodeSecurity {
   /** Undefined when the node does not use TLS. */
   readonly tls: NodeTls | undefined;
-  readonly logins: NodeLogins['ofListeners'];
+  readonly saslByListener: NodeSasl['byListener'];
   /** The TLS and SASL settings of this node's connections to brokers and to controllers. */
   readonly routes: NodeRoutes;
 }
 
 /** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
-export async function openSecurity(options: LoginContext & FromNode<'loggers'>): Promise<NodeSecurity> {
+export async function openSecurity(options: SaslContext & FromNode<'loggers'>): Promise<NodeSecurity> {
   const { node, config, clock, logger, loggers, origins } = options;
   const names = tlsListenersOf(node);
   const tlsOptions = { node, config, clock, origins, logger: loggers.of('listeners') };
   const tls = names.size === 0 ? undefined : new (await import('./tls.ts')).NodeTls(names, tlsOptions);
-  const { ofListeners, atBrokers, atControllers } = await openLogins(options);
-  const warning = node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, atControllers);
+  const { byListener, interBrokerSettings, controllerSettings } = await openSasl(options);
+  const warning = node.authorizer && notSuperUserWarning(node.authorizer, node.controllerProtocol, controllerSettings);
   if (warning !== undefined) logger.warn(withOrigins(warning, ['super.users'], origins));
   const routes = {
-    broker: { ...tls?.routeTo(node.interBrokerListenerName), login: atBrokers },
-    controller: { ...tls?.routeTo(node.controllerListenerName), login: atControllers },
+    broker: { ...tls?.routeTo(node.interBrokerListenerName), saslConfig: interBrokerSettings },
+    controller: { ...tls?.routeTo(node.controllerListenerName), saslConfig: controllerSettings },
   };
-  return { tls, logins: ofListeners, routes };
+  return { tls, saslByListener: byListener, routes };
 }
 
 /** The names of the listeners with TLS that this node has or connects to. */

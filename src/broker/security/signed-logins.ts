@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { configError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { askProvider, providerUrl } from '../../network/login/identity-provider.ts';
+import { fetchFromProvider, providerUrl } from '../../network/login/identity-provider.ts';
 import type { Settings } from '../../network/settings.ts';
 import { KeySet } from '../../security/sasl/key-set.ts';
 import type { TokenValidator } from '../../security/sasl/oauth-bearer.ts';
@@ -13,7 +13,7 @@ const ISSUER = 'sasl.oauthbearer.expected.issuer';
 /** Authentication waits for the provider, so this is well below the authentication timeout. */
 const TIMEOUT_MS = 10_000;
 /** Anybody can send a token with an unknown key. That makes one request to the provider in this time, at most. */
-const PAUSE_MS = 10_000;
+const MIN_RELOAD_INTERVAL_MS = 10_000;
 
 /** Reads the configs for signed bearer tokens, and the keys of the provider. Rejects with KafkaError INVALID_CONFIG. */
 export async function openSignedTokens(
@@ -42,9 +42,9 @@ export async function openSignedTokens(
   // Kafka picks up a changed file at the next authentication.
   const isFile = url.protocol === 'file:';
   const keySet = await KeySet.open({
-    load: () => askProvider({ ...request, backoffMs, maxBackoffMs }),
+    load: () => fetchFromProvider({ ...request, backoffMs, maxBackoffMs }),
     refreshMs: isFile ? 0 : Number(settings.string('sasl.oauthbearer.jwks.endpoint.refresh.ms')),
-    pauseMs: isFile ? 0 : PAUSE_MS,
+    minReloadIntervalMs: isFile ? 0 : MIN_RELOAD_INTERVAL_MS,
     clock,
     logger,
   }).catch((error: Error) => {

@@ -1,7 +1,7 @@
 import type { SecureContext } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
 import { configError, KafkaError } from '../../base/kafka-error.ts';
-import { settingsIn, withOrigins } from '../../base/setting-origins.ts';
+import { settingsOfError, withOrigins } from '../../base/setting-origins.ts';
 import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { NodeRoute } from '../../network/node-network.ts';
@@ -10,7 +10,7 @@ import { TlsConnector } from '../../network/tls/connector.ts';
 import { tlsContext } from '../../network/tls/context.ts';
 import { clientOptions } from '../../network/tls/handshake.ts';
 import { principalMapping } from '../../security/certificate-users/principal-mapping.ts';
-import { alternativeNames, whyDistrusted } from '../../security/certificate-users/trust.ts';
+import { alternativeNames, trustFailureReason } from '../../security/certificate-users/trust.ts';
 import { subjectName } from '../../security/certificate-users/x500-name.ts';
 import { StoreReader, type Stores, storeWarnings } from '../../security/key-stores/stores.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
@@ -37,7 +37,7 @@ export class NodeTls {
         this.#listeners.set(name, listener);
         if (listener.isServed) this.acceptors.set(name, listener.makeAcceptor());
       } catch (error) {
-        throw configError(`listener ${name}: ${messageOf(error)}`, ...settingsIn(error));
+        throw configError(`listener ${name}: ${messageOf(error)}`, ...settingsOfError(error));
       }
     }
   }
@@ -48,17 +48,18 @@ export class NodeTls {
     if (listener === undefined) return {};
     const connector = new TlsConnector(
       () => listener.clientOptions(),
-      (address, why) => this.#options.logger.warn(`TLS to the listener ${listenerName} at ${address} fails: ${why}`),
+      (address, reason) =>
+        this.#options.logger.warn(`TLS to the listener ${listenerName} at ${address} fails: ${reason}`),
     );
-    return { withTls: connector.over };
+    return { withTls: connector.wrap };
   }
 
   /** Throws KafkaError INVALID_REQUEST when a listener could not take over the stores of these configs. */
   checkChange(changed: BrokerConfig, alteredNames: readonly string[]): void {
     for (const [name, listener] of this.#listeners) {
-      if (!listener.isTouchedBy(changed, alteredNames)) continue;
+      if (!listener.isAffectedBy(changed, alteredNames)) continue;
       try {
-        listener.checkSuccessor(listener.load(changed));
+        listener.validateReplacement(listener.load(changed));
       } catch (error) {
         throw new KafkaError('INVALID_REQUEST', `listener ${name} cannot use the new stores: ${messageOf(error)}`);
       }
@@ -69,7 +70,7 @@ export class NodeTls {
    * Ends the metadata replay. Replayed changes are not validated against the startup stores, which may be many
    * rotations apart.
    */
-  caughtUp(): void {
+  markCaughtUp(): void {
     this.#hasCaughtUp = true;
   }
 
@@ -91,7 +92,7 @@ export class NodeTls {
 }
 
 /** The stores of a listener, ready for use. */
-interface Loaded extends Stores {
+interface LoadedStores extends Stores {
   readonly server: SecureContext;
   readonly client: SecureContext;
 }
@@ -105,7 +106,7 @@ class ListenerTls {
   /** The configs at the start. Only the stores can change later, as in Kafka. */
   readonly #settings: Settings;
   readonly #clientAuth: string;
-  #loaded: Loaded;
+  #loaded: LoadedStores;
 
   constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
     const { config, node, logger } = options;
@@ -130,7 +131,7 @@ class ListenerTls {
     }
     this.#clientAuth = isIgnored ? 'none' : clientAuth;
     this.#loaded = this.load(config);
-    this.#checkBrokersAgree(this.#loaded, this.#loaded);
+    this.#checkInterBrokerTrust(this.#loaded, this.#loaded);
     for (const warning of storeWarnings((config) => this.#settings.string(config))) logger.warn(warning);
   }
 
@@ -158,12 +159,12 @@ class ListenerTls {
   }
 
   /** True when a change concerns the stores. Setting the same path again asks for the new content of the file. */
-  isTouchedBy(changed: BrokerConfig, alteredNames: readonly string[]): boolean {
+  isAffectedBy(changed: BrokerConfig, alteredNames: readonly string[]): boolean {
     const isNamed = [...KEY_STORE_CONFIGS].some((name) => alteredNames.includes(this.#prefix + name));
     return isNamed || this.#sourceOf(changed) !== this.#sourceOf(this.#options.config);
   }
 
-  load(config: BrokerConfig): Loaded {
+  load(config: BrokerConfig): LoadedStores {
     const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#sourceOf(config));
     if (this.isServed && stores.identity === undefined) {
       throw configError(
@@ -178,22 +179,22 @@ class ListenerTls {
   }
 
   /** Returns true when the certificates have changed. */
-  reload(config: BrokerConfig, isNews: boolean): boolean {
+  reload(config: BrokerConfig, shouldValidate: boolean): boolean {
     const next = this.load(config);
     const certificates = ({ identity, trusted }: Stores): string => `${identity?.chain}|${trusted}`;
     if (certificates(next) === certificates(this.#loaded)) return false;
-    if (isNews) this.checkSuccessor(next);
+    if (shouldValidate) this.validateReplacement(next);
     this.#loaded = next;
     return true;
   }
 
   /** Throws when `next` may not replace the present stores (Kafka's SslFactory.createNewSslEngineFactory). */
-  checkSuccessor(next: Stores): void {
-    const present = this.#loaded;
-    if (present.trusted === undefined && next.trusted !== undefined) {
+  validateReplacement(next: Stores): void {
+    const current = this.#loaded;
+    if (current.trusted === undefined && next.trusted !== undefined) {
       throw configError('a trust store cannot be added to a listener that started without one');
     }
-    const [before, after] = [present.identity?.certificate, next.identity?.certificate];
+    const [before, after] = [current.identity?.certificate, next.identity?.certificate];
     if ((before === undefined) !== (after === undefined))
       throw configError('a key store can only be replaced, not added or removed');
     if (before === undefined || after === undefined) return;
@@ -205,25 +206,25 @@ class ListenerTls {
     if (lost.length > 0 && this.#settings.string('ssl.allow.san.changes') !== 'true') {
       throw configError(`the new certificate lacks ${lost.join(', ')}, and ssl.allow.san.changes is false`);
     }
-    this.#checkBrokersAgree(next, next);
+    this.#checkInterBrokerTrust(next, next);
     // The other brokers still have the present stores.
-    this.#checkBrokersAgree(next, present);
+    this.#checkInterBrokerTrust(next, current);
     // An expired certificate is the best reason for a new one, so the time does not count here.
-    this.#checkBrokersAgree(present, next, 0);
+    this.#checkInterBrokerTrust(current, next, 0);
   }
 
   /** Throws when a broker with the stores `verifier` would reject one with the stores `presenter`. */
-  #checkBrokersAgree(shown: Stores, checking: Stores, nowMs = this.#options.clock.nowMs()): void {
-    const { identity } = shown;
+  #checkInterBrokerTrust(presenter: Stores, verifier: Stores, nowMs = this.#options.clock.nowMs()): void {
+    const { identity } = presenter;
     if (this.#name !== this.#options.node.interBrokerListenerName || identity === undefined) return;
-    const why =
-      whyDistrusted(identity, checking.trusted, 'server', nowMs) ??
-      (this.#clientAuth === 'none' ? undefined : whyDistrusted(identity, checking.trusted, 'client', nowMs));
-    if (why === undefined) return;
-    const remedy =
+    const reason =
+      trustFailureReason(identity, verifier.trusted, 'server', nowMs) ??
+      (this.#clientAuth === 'none' ? undefined : trustFailureReason(identity, verifier.trusted, 'client', nowMs));
+    if (reason === undefined) return;
+    const hint =
       "Kafka checks this for a single broker, too. The trust store must also accept the broker's own certificate; or name another listener in inter.broker.listener.name";
     throw configError(
-      `brokers use this listener and could not connect to each other: ${why}. ${remedy}`,
+      `brokers use this listener and could not connect to each other: ${reason}. ${hint}`,
       'ssl.keystore.location',
       'ssl.truststore.location',
     );

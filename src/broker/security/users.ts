@@ -16,7 +16,7 @@ import {
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
-import { recordedPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
+import { parseTokenPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
 import { outdatedPasswordCheck, type ScramUsers } from '../../security/sasl/scram.ts';
 import { SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
 import { passwordResetText } from '../../security/setup/choice.ts';
@@ -30,7 +30,7 @@ import { encodePrincipal } from '../peers/forwarder.ts';
 
 const POLL_MS = 5;
 /** The changes are sent again when they have not arrived in this time. */
-const REPEAT_MS = 5000;
+const RETRY_MS = 5000;
 const SIZE_BYTES = 4;
 const LOOPBACK = Buffer.from([127, 0, 0, 1]);
 
@@ -47,14 +47,14 @@ const expireToken: ControllerCall<{ hmac: Buffer; owner: string }, object> = {
   local: (controller: ControllerApi, { hmac, owner }, reply) =>
     controller.expireToken(
       { hmac, expiryTimePeriodMs: -1, unknownTaggedFields: undefined },
-      recordedPrincipal(owner),
+      parseTokenPrincipal(owner),
       reply,
     ),
   remote(link, { hmac, owner }, timeoutMs, reply) {
     const frame = encodeRequest(expireDelegationTokenRequest, 2, 0, null, { hmac, expiryTimePeriodMs: -1 });
     const envelope = {
       requestData: Buffer.concat(frame).subarray(SIZE_BYTES),
-      requestPrincipal: encodePrincipal(recordedPrincipal(owner)),
+      requestPrincipal: encodePrincipal(parseTokenPrincipal(owner)),
       clientHostAddress: LOOPBACK,
     };
     link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, ({ response, error }) =>
@@ -63,8 +63,8 @@ const expireToken: ControllerCall<{ hmac: Buffer; owner: string }, object> = {
   },
 };
 
-function hasCredential(known: ScramUsers, name: string): boolean {
-  return Object.values(SCRAM_HASHES).some(({ id }) => known.scramCredential(name, id) !== undefined);
+function hasCredential(storedUsers: ScramUsers, name: string): boolean {
+  return Object.values(SCRAM_HASHES).some(({ id }) => storedUsers.scramCredential(name, id) !== undefined);
 }
 
 /** Resolves when this node's metadata has the changes, or when `isStopped` returns true. Throws KafkaError. */
@@ -74,8 +74,8 @@ export async function storeUserChanges(
   { channel, raft }: { readonly channel: ControllerChannel; readonly raft: RaftNode },
   isStopped: () => boolean,
 ): Promise<void> {
-  const known = (): ScramUsers => loader.image.security;
-  const isOutdated = outdatedPasswordCheck(known);
+  const storedUsers = (): ScramUsers => loader.image.security;
+  const isOutdated = outdatedPasswordCheck(storedUsers);
   // The last password for a credential counts.
   const users = [
     ...new Map(changes.users.flatMap(byMechanism).map((user) => [`${user.mechanism} ${user.name}`, user])).values(),
@@ -85,9 +85,9 @@ export async function storeUserChanges(
   const send = <Q, P extends object>(call: ControllerCall<Q, P>, request: Q): Promise<P> =>
     new Promise((resolve, reject) => {
       const reply: Callback<P> = (result) => (result instanceof KafkaError ? reject(result) : resolve(result));
-      channel.ask<P>({
-        local: (controller, answered) => call.local(controller, request, answered),
-        remote: (answered, timeoutMs) => call.remote(link, request, timeoutMs, answered),
+      channel.send<P>({
+        local: (controller, onResult) => call.local(controller, request, onResult),
+        remote: (onResult, timeoutMs) => call.remote(link, request, timeoutMs, onResult),
         reply,
         timeoutMs: undefined,
       });
@@ -98,8 +98,8 @@ export async function storeUserChanges(
       // A node that is only a controller has not waited for the metadata yet.
       if (raft.highWatermark === undefined || loader.lastAppliedOffset + 1 < raft.highWatermark) continue;
       const outdated = users.filter(({ name, password, mechanism }) => isOutdated(name, password, mechanism));
-      const dropped = changes.droppedNames.filter((name) => hasCredential(known(), name));
-      const tokens = [...known().delegationTokens.values()].filter(
+      const dropped = changes.droppedNames.filter((name) => hasCredential(storedUsers(), name));
+      const tokens = [...storedUsers().delegationTokens.values()].filter(
         ({ owner, expirationTimestamp, maxTimestamp }) =>
           secretKey !== '' &&
           Math.min(expirationTimestamp, maxTimestamp) > clock.nowMs() &&
@@ -118,13 +118,13 @@ export async function storeUserChanges(
         outdated,
         dropped,
         random,
-        (name, mechanism) => known().scramCredential(name, mechanism)?.iterations,
+        (name, mechanism) => storedUsers().scramCredential(name, mechanism)?.iterations,
         (request) => send(alterCredentials, request),
       );
       // Another node may have just expired a token. The next iteration handles the remaining ones.
       for (const { tokenId, owner } of tokens)
         await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});
-      sendAtMs = clock.monotonicMs() + REPEAT_MS;
+      sendAtMs = clock.monotonicMs() + RETRY_MS;
     }
     const { clientUser: user } = changes;
     if (user && !isStopped() && isOutdated(user.name, user.password, CLIENT_MECHANISM))

@@ -3,7 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
-import { DeadLetters, type DeadRecords } from '../../share/partition/dead-letters.ts';
+import { DeadLetterBatchBuilder, type DeadLetterRange } from '../../share/partition/dead-letters.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -18,9 +18,9 @@ export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config
 }
 
 /** All dead letters that were queued when the previous task ended. */
-interface Shipment {
+interface SendTask {
   readonly topic: string;
-  readonly letters: DeadLetters;
+  readonly deadLetters: DeadLetterBatchBuilder;
   readonly end: (problem?: Problem) => void;
 }
 
@@ -46,7 +46,7 @@ export class DeadLetterSender {
   readonly #groupId: string;
   readonly #partition: Partition;
   readonly #settings: () => DeliverySettings;
-  readonly #waiting: { readonly records: readonly DeadRecords[]; readonly done: () => void }[] = [];
+  readonly #waiting: { readonly records: readonly DeadLetterRange[]; readonly done: () => void }[] = [];
   /** The timer of the next step. It stays set until nothing is left to send. */
   #timer: Timer | undefined;
   #lastProblem: Problem | undefined;
@@ -64,17 +64,17 @@ export class DeadLetterSender {
     return this.#lastProblem;
   }
 
-  send(records: readonly DeadRecords[], done: () => void): void {
+  send(records: readonly DeadLetterRange[], done: () => void): void {
     this.#waiting.push({ records, done });
-    if (this.#timer === undefined) this.#later(0, () => this.#ship());
+    if (this.#timer === undefined) this.#schedule(0, () => this.#flush());
   }
 
-  #later(delayMs: number, step: () => void): void {
+  #schedule(delayMs: number, step: () => void): void {
     if (!this.#isClosed) this.#timer = this.#options.clock.schedule(delayMs, step);
   }
 
-  #ship(): void {
-    const taken = this.#waiting.splice(0);
+  #flush(): void {
+    const pending = this.#waiting.splice(0);
     const { deadLetterTopic: topic = '', copiesRecords } = this.#settings();
     const end = (problem?: Problem): void => {
       if (this.#isClosed) return;
@@ -84,34 +84,34 @@ export class DeadLetterSender {
       }
       this.#lastProblem = problem;
       this.#timer = undefined;
-      if (this.#waiting.length > 0) this.#later(0, () => this.#ship());
-      for (const { done } of taken) done();
+      if (this.#waiting.length > 0) this.#schedule(0, () => this.#flush());
+      for (const { done } of pending) done();
     };
-    const shipment = {
+    const task = {
       topic,
       end,
-      letters: this.#lettersOf(
-        taken.flatMap(({ records }) => records),
+      deadLetters: this.#deadLettersOf(
+        pending.flatMap(({ records }) => records),
         copiesRecords,
       ),
     };
-    const problem = this.#problemWith(topic);
+    const problem = this.#validateTopic(topic);
     if (problem !== undefined) end(problem);
-    else if (this.#options.image.topic(topic) === undefined) this.#createTopic(shipment);
-    else this.#sendNext(shipment);
+    else if (this.#options.image.topic(topic) === undefined) this.#createTopic(task);
+    else this.#sendNext(task);
   }
 
-  #lettersOf(records: readonly DeadRecords[], copiesRecords: boolean): DeadLetters {
+  #deadLettersOf(records: readonly DeadLetterRange[], copiesRecords: boolean): DeadLetterBatchBuilder {
     const { topic, partition, log } = this.#partition;
     const readBatch = (offset: number) => log.read(offset, 0, log.logEndOffset, true).chunks[0];
-    return new DeadLetters(
+    return new DeadLetterBatchBuilder(
       { groupId: this.#groupId, topic, partition, readBatch: copiesRecords ? readBatch : undefined },
       // Stored state can name any offsets.
       records.map((range) => ({ ...range, lastOffset: Math.min(range.lastOffset, log.logEndOffset - 1) })),
     );
   }
 
-  #problemWith(topic: string): Problem | undefined {
+  #validateTopic(topic: string): Problem | undefined {
     const { config, image } = this.#options;
     const prefix = config.string('errors.deadletterqueue.topic.name.prefix');
     const subject = `topic ${JSON.stringify(topic)}`;
@@ -128,29 +128,29 @@ export class DeadLetterSender {
     return isEnabled ? undefined : missing(`${subject} does not have the config ${ENABLE}=true`);
   }
 
-  #createTopic(shipment: Shipment): void {
+  #createTopic(task: SendTask): void {
     createInitialTopics(
       this.#options.channel,
-      [{ name: shipment.topic, configs: { [ENABLE]: 'true', 'message.timestamp.type': 'CreateTime' } }],
-      () => this.#later(0, () => this.#sendNext(shipment)),
-      (error) => shipment.end({ text: `the topic was not created: ${JSON.stringify(String(error))}` }),
+      [{ name: task.topic, configs: { [ENABLE]: 'true', 'message.timestamp.type': 'CreateTime' } }],
+      () => this.#schedule(0, () => this.#sendNext(task)),
+      (error) => task.end({ text: `the topic was not created: ${JSON.stringify(String(error))}` }),
     );
   }
 
-  #sendNext(shipment: Shipment): void {
+  #sendNext(task: SendTask): void {
     const { clock, config, image } = this.#options;
-    const maxBytes = image.configs(RESOURCE_TOPIC, shipment.topic).get('max.message.bytes');
-    const batch = shipment.letters.nextBatch(clock.nowMs(), Number(maxBytes ?? config.number('message.max.bytes')));
-    if (batch === undefined) shipment.end();
-    else this.#sendBatch(shipment, batch, 0);
+    const maxBytes = image.configs(RESOURCE_TOPIC, task.topic).get('max.message.bytes');
+    const batch = task.deadLetters.nextBatch(clock.nowMs(), Number(maxBytes ?? config.number('message.max.bytes')));
+    if (batch === undefined) task.end();
+    else this.#sendBatch(task, batch, 0);
   }
 
-  #sendBatch(shipment: Shipment, batch: Buffer, attempt: number): void {
-    this.#produce(shipment.topic, batch, (code) => {
+  #sendBatch(task: SendTask, batch: Buffer, attempt: number): void {
+    this.#produce(task.topic, batch, (code) => {
       const backoffMs = errorInfo(code).retriable ? BACKOFFS_MS[attempt] : undefined;
-      if (code === ErrorCode.NONE) this.#later(0, () => this.#sendNext(shipment));
-      else if (backoffMs !== undefined) this.#later(backoffMs, () => this.#sendBatch(shipment, batch, attempt + 1));
-      else shipment.end({ text: `topic ${shipment.topic} rejects them with ${errorNameOf(code)}` });
+      if (code === ErrorCode.NONE) this.#schedule(0, () => this.#sendNext(task));
+      else if (backoffMs !== undefined) this.#schedule(backoffMs, () => this.#sendBatch(task, batch, attempt + 1));
+      else task.end({ text: `topic ${task.topic} rejects them with ${errorNameOf(code)}` });
     });
   }
 

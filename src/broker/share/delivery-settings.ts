@@ -12,9 +12,9 @@ export function deliverySettings(config: BrokerConfig, image: MetadataImage, gro
   const configs = image.configs(RESOURCE_GROUP, groupId);
   const text = (name: string): string => configs.get(name)?.trim() ?? '';
   const bounded = (name: string): number => {
-    const own = text(`share.${name}`);
-    if (own === '') return config.number(`group.share.${name}`);
-    const atLeastMin = Math.max(config.number(`group.share.min.${name}`), Number(own));
+    const override = text(`share.${name}`);
+    if (override === '') return config.number(`group.share.${name}`);
+    const atLeastMin = Math.max(config.number(`group.share.min.${name}`), Number(override));
     return Math.min(config.number(`group.share.max.${name}`), atLeastMin);
   };
   const reset = text('share.auto.offset.reset');

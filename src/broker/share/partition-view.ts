@@ -1,20 +1,20 @@
 import type { DeliverySettings } from '../../share/partition/settings.ts';
-import { isDone, type RecordRange, sizeOf } from '../../share/partition/window.ts';
+import { isTerminal, type RecordRange, sizeOf } from '../../share/partition/window.ts';
 import type { ShareLeader } from './share-leader.ts';
 
-export type SharePartitionView = NonNullable<ReturnType<typeof viewOf>>;
+export type SharePartitionView = NonNullable<ReturnType<typeof describeSharePartition>>;
 
 /** The first ranges block the others, so they matter most. */
 const MAX_RANGES = 50;
 
 /** A snapshot of a share partition's state, for display; undefined while it loads. `nowMs` is monotonic. */
-export function viewOf(leader: ShareLeader, settings: DeliverySettings, nowMs: number) {
+export function describeSharePartition(leader: ShareLeader, settings: DeliverySettings, nowMs: number) {
   const { share, partition, endOffset } = leader;
   if (share === undefined) return undefined;
   const { window } = share;
   const count = (state: RecordRange['state']): number =>
     window.ranges.reduce((sum, range) => (range.state === state ? sum + sizeOf(range) : sum), 0);
-  const open = window.ranges.filter(({ state, deliveryCount }) => !isDone(state) && deliveryCount > 0);
+  const open = window.ranges.filter(({ state, deliveryCount }) => !isTerminal(state) && deliveryCount > 0);
   const newCount = Math.max(0, endOffset - Math.max(window.endOffset, partition.log.logStartOffset));
   return {
     topic: partition.topic,
@@ -27,13 +27,15 @@ export function viewOf(leader: ShareLeader, settings: DeliverySettings, nowMs: n
     deliveryCountLimit: settings.deliveryCountLimit,
     deadLetterProblem: leader.deadLetters.lastProblem?.text ?? null,
     isDeadLetterConfigMissing: leader.deadLetters.lastProblem?.isMissingConfig ?? false,
-    ranges: open.slice(0, MAX_RANGES).map(({ firstOffset, lastOffset, deliveryCount, state, memberId, lockEndMs }) => ({
-      firstOffset,
-      lastOffset,
-      deliveryCount,
-      state,
-      lock: state === 'acquired' ? { memberId, remainingMs: Math.max(0, Math.round(lockEndMs - nowMs)) } : null,
-    })),
+    ranges: open
+      .slice(0, MAX_RANGES)
+      .map(({ firstOffset, lastOffset, deliveryCount, state, memberId, lockDeadlineMs }) => ({
+        firstOffset,
+        lastOffset,
+        deliveryCount,
+        state,
+        lock: state === 'acquired' ? { memberId, remainingMs: Math.max(0, Math.round(lockDeadlineMs - nowMs)) } : null,
+      })),
     omittedRangeCount: Math.max(0, open.length - MAX_RANGES),
   };
 }

@@ -1,5 +1,5 @@
 import type { Callback } from '../../base/callback.ts';
-import { soon } from '../../base/clock.ts';
+import { scheduleMicrotask } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
@@ -99,11 +99,11 @@ function batched<Q, R>(send: Send<Q, R>): (key: SharePartitionKey, fields: Q, do
         else if (result.errorCode === ErrorCode.NONE) done(result);
         else done(new KafkaError(errorNameOf(result.errorCode), result.errorMessage ?? undefined));
       }
-      soon(() => sendNext(groupId));
+      scheduleMicrotask(() => sendNext(groupId));
     });
   };
   return (key, fields, done) => {
-    if (!waiting.has(key.groupId)) soon(() => sendNext(key.groupId));
+    if (!waiting.has(key.groupId)) scheduleMicrotask(() => sendNext(key.groupId));
     getOrInsert(waiting, key.groupId, () => []).push({ key, fields, done });
   };
 }

@@ -7,9 +7,9 @@ import type { PeerLink } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { deliverySettings } from './delivery-settings.ts';
-import { type SharePartitionView, viewOf } from './partition-view.ts';
+import { describeSharePartition, type SharePartitionView } from './partition-view.ts';
 import { type LeaderOwner, ShareLeader, type ShareLeaderOptions } from './share-leader.ts';
-import { ShareRuns } from './share-runs.ts';
+import { ShareConsumedRanges } from './share-runs.ts';
 import { FINAL_EPOCH, ShareSession } from './share-session.ts';
 
 export interface ShareDeliveryOptions extends ShareLeaderOptions {
@@ -28,7 +28,7 @@ interface DeliveryGroup extends LeaderOwner {
  * state.
  */
 export class ShareDelivery {
-  readonly runs = new ShareRuns();
+  readonly consumedRanges = new ShareConsumedRanges();
   readonly #options: ShareDeliveryOptions;
   readonly #groups = new Map<string, DeliveryGroup>();
   #sessionCount = 0;
@@ -46,7 +46,7 @@ export class ShareDelivery {
     const group = this.#groups.get(groupId);
     if (group === undefined) return [];
     const nowMs = this.#options.clock.monotonicMs();
-    return [...group.leaders.values()].flatMap((leader) => viewOf(leader, group.settings, nowMs) ?? []);
+    return [...group.leaders.values()].flatMap((leader) => describeSharePartition(leader, group.settings, nowMs) ?? []);
   }
 
   /**
@@ -104,7 +104,7 @@ export class ShareDelivery {
       const group: DeliveryGroup = {
         groupId,
         settings: this.settings(groupId),
-        runs: this.runs,
+        consumedRanges: this.consumedRanges,
         sessions: new Map(),
         leaders: new Map(),
         changed: (leader) => this.#changed(group, leader),
@@ -118,18 +118,18 @@ export class ShareDelivery {
       leader.share?.releaseAll(memberId);
       this.#changed(group, leader);
     }
-    this.#forgetIfEmpty(group);
+    this.#removeIfEmpty(group);
   }
 
   #changed(group: DeliveryGroup, leader: ShareLeader): void {
     this.#options.purgatory.touch(leader);
     if (leader.error !== undefined) {
       group.leaders.delete(leader.partition);
-      this.#forgetIfEmpty(group);
+      this.#removeIfEmpty(group);
     } else if (group.sessions.size === 0 && leader.share?.isSettled !== false) leader.close();
   }
 
-  #forgetIfEmpty({ groupId, sessions, leaders }: DeliveryGroup): void {
+  #removeIfEmpty({ groupId, sessions, leaders }: DeliveryGroup): void {
     if (sessions.size + leaders.size === 0) this.#groups.delete(groupId);
   }
 

@@ -3,30 +3,30 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { LATEST_TIMESTAMP, type ReadResult } from '../../log/partition-log-types.ts';
 import { errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
 import * as batch from '../../records/record-batch.ts';
-import { type AcquiredRecords, type Demand, lastNeededOffset } from '../../share/partition/acquisition.ts';
+import { type AcquiredRecords, type AcquireRequest, lastNeededOffset } from '../../share/partition/acquisition.ts';
 import { LogBatches } from '../../share/partition/log-batches.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import { SharePartition, type SharePartitionHost } from '../../share/partition/share-partition.ts';
-import { type OffsetRange, sizeOf, Window } from '../../share/partition/window.ts';
+import { InFlightWindow, type OffsetRange, sizeOf } from '../../share/partition/window.ts';
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
 import type { BufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
-import type { ShareRun, ShareRuns } from './share-runs.ts';
+import type { ShareConsumedRange, ShareConsumedRanges } from './share-runs.ts';
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
   readonly buffers: BufferPool;
   readonly recent: RecentTraffic;
-  readonly cutsLastBatch: boolean;
+  readonly includesPartialBatch: boolean;
 }
 
 /** The group of a share partition. */
 export interface LeaderOwner {
   readonly groupId: string;
   readonly settings: DeliverySettings;
-  readonly runs: ShareRuns;
+  readonly consumedRanges: ShareConsumedRanges;
   /** Called when the share partition is loaded, has written its state, or is closed. */
   changed(leader: ShareLeader): void;
 }
@@ -70,7 +70,7 @@ export class ShareLeader {
   readonly #progress: ShareProgress;
   #leaderEpoch: number;
   #stateEpoch = 0;
-  #run: ShareRun | undefined;
+  #consumedRange: ShareConsumedRange | undefined;
   #share: SharePartition | undefined;
   #error: KafkaError | undefined;
   /** True while the start offset depends on the time of loading, and only this broker knows it. */
@@ -86,7 +86,7 @@ export class ShareLeader {
     this.#options = options;
     this.#group = group;
     this.#key = { groupId: group.groupId, topicId: partition.topicId, partition: partition.partition };
-    this.#progress = { ...this.#key, notedStep: 0, position: -1 };
+    this.#progress = { ...this.#key, sampledStep: 0, position: -1 };
     this.#leaderEpoch = partition.leaderEpoch;
     options.persister.read(this.#key, this.#leaderEpoch, (stored) => {
       if (stored instanceof KafkaError) this.close(clientError(stored));
@@ -115,21 +115,21 @@ export class ShareLeader {
       settings: () => this.#group.settings,
       write: (state, done) => this.#write(state, done),
       sendDeadLetters: (records, done) => this.deadLetters.send(records, done),
-      dropped: (records) => this.#noteDrop(records),
-      changed: () => this.#changed(),
+      onDropped: (records) => this.#recordDrop(records),
+      onStateChanged: () => this.#changed(),
     };
     try {
       this.#stateEpoch = stateEpoch;
-      const offset = startOffset < 0 ? this.#chooseStart() : startOffset;
+      const offset = startOffset < 0 ? this.#resetStartOffset() : startOffset;
       const { logStartOffset } = this.partition.log;
-      this.#run = this.#group.runs.begin({
+      this.#consumedRange = this.#group.consumedRanges.begin({
         ...this.#key,
         stateEpoch,
         offset,
         logStartOffset,
         isChosen: startOffset < 0,
       });
-      this.#share = new SharePartition(host, new Window(offset, stateBatches));
+      this.#share = new SharePartition(host, new InFlightWindow(offset, stateBatches));
       this.#changed();
     } catch (error) {
       this.close(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
@@ -138,15 +138,16 @@ export class ShareLeader {
 
   #changed(): void {
     const window = this.#share?.window;
-    if (window !== undefined) this.#options.recent.shareMoved(this.#progress, window.startOffset + window.doneCount);
+    if (window !== undefined)
+      this.#options.recent.updateShareProgress(this.#progress, window.startOffset + window.deliveryCompleteCount);
     this.#group.changed(this);
   }
 
-  #noteDrop(records: OffsetRange): void {
+  #recordDrop(records: OffsetRange): void {
     // A lock can outlast the test whose record it holds.
-    if (this.#run === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
-    const { offset = records.firstOffset, count = 0 } = this.#run.drops ?? {};
-    this.#run.drops = {
+    if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
+    const { offset = records.firstOffset, count = 0 } = this.#consumedRange.drops ?? {};
+    this.#consumedRange.drops = {
       offset: Math.min(offset, records.firstOffset),
       count: count + sizeOf(records),
       deliveryLimit: this.#group.settings.deliveryCountLimit,
@@ -154,7 +155,7 @@ export class ShareLeader {
     };
   }
 
-  #chooseStart(): number {
+  #resetStartOffset(): number {
     const reset = this.#group.settings.autoOffsetReset;
     if (reset === 'earliest') return this.partition.log.logStartOffset;
     const timestamp = reset === 'latest' ? LATEST_TIMESTAMP : Math.max(0, this.#options.clock.nowMs() - reset);
@@ -192,13 +193,13 @@ export class ShareLeader {
     const { endOffset, partition } = this;
     if (fetchOffset === undefined || fetchOffset >= endOffset) return 0;
     if (enoughBytes <= 1) return 1;
-    const start = partition.log.placeOf(fetchOffset);
-    const end = partition.log.placeOf(endOffset);
+    const start = partition.log.positionOf(fetchOffset);
+    const end = partition.log.positionOf(endOffset);
     return start.segmentBaseOffset === end.segmentBaseOffset ? end.position - start.position : enoughBytes;
   }
 
   /** Reads records and locks them. Throws the errors of the log. */
-  deliver(demand: Demand, maxBytes: number, minOneBatch: boolean): DeliveredRecords | undefined {
+  deliver(demand: AcquireRequest, maxBytes: number, minOneBatch: boolean): DeliveredRecords | undefined {
     const share = this.#share;
     const fetchOffset = this.fetchOffset();
     if (share === undefined || fetchOffset === undefined) return undefined;
@@ -219,12 +220,12 @@ export class ShareLeader {
     const [first] = acquiredRecords;
     const last = acquiredRecords.at(-1);
     if (first === undefined || last === undefined) {
-      this.#options.buffers.giveBack(bytes);
+      this.#options.buffers.release(bytes);
       return undefined;
     }
     const records = batches.slice(first.firstOffset, last.lastOffset);
     traffic.bytesOut += records.length;
-    this.partition.consumed(
+    this.partition.recordConsumed(
       acquiredRecords.reduce((sum, range) => sum + sizeOf(range), 0),
       records.length,
     );
@@ -233,30 +234,30 @@ export class ShareLeader {
 
   // Clients allow 50 MB and take 500 records. So the size of a read is guessed from the last one, and grows if necessary.
   #read(fetchOffset: number, neededEnd: number, maxBytes: number, minOneBatch: boolean) {
-    const { buffers, cutsLastBatch } = this.#options;
+    const { buffers, includesPartialBatch } = this.#options;
     const { log, traffic } = this.partition;
     traffic.reads++;
-    const endOffset = this.#group.settings.readsCommitted ? log.stableEndFrom(fetchOffset) : log.highWatermark;
-    const guess = Math.ceil((neededEnd - fetchOffset) * this.#recordBytes + this.#batchBytes);
-    for (let sizeBytes = Math.max(0, guess) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH) {
+    const endOffset = this.#group.settings.readsCommitted ? log.readCommittedEndOffset(fetchOffset) : log.highWatermark;
+    const estimate = Math.ceil((neededEnd - fetchOffset) * this.#recordBytes + this.#batchBytes);
+    for (let sizeBytes = Math.max(0, estimate) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH) {
       const read = log.read(
         fetchOffset,
         Math.min(sizeBytes, maxBytes),
         endOffset,
         minOneBatch,
-        buffers.take,
-        cutsLastBatch,
+        buffers.allocate,
+        includesPartialBatch,
       );
       // Only the client's limit may truncate a batch that is sent, not the estimate.
-      if ((read.nextOffset >= neededEnd && !isCutAfterOneBatch(read)) || sizeBytes >= maxBytes) return read;
-      for (const chunk of read.chunks) buffers.giveBack(chunk);
+      if ((read.nextOffset >= neededEnd && !isTruncatedAfterOneBatch(read)) || sizeBytes >= maxBytes) return read;
+      for (const chunk of read.chunks) buffers.release(chunk);
     }
   }
 
   // Kafka stores the start with the first acknowledgement. A new leader before that would skip the delivered records.
-  #storeStart({ startOffset, doneCount }: Window): void {
+  #storeStart({ startOffset, deliveryCompleteCount }: InFlightWindow): void {
     this.#mustStoreStart = false;
-    this.#write({ startOffset, deliveryCompleteCount: doneCount, stateBatches: [] }, (error) => {
+    this.#write({ startOffset, deliveryCompleteCount, stateBatches: [] }, (error) => {
       this.#mustStoreStart = error !== undefined;
     });
   }
@@ -265,7 +266,8 @@ export class ShareLeader {
   close(error = new KafkaError('NOT_LEADER_OR_FOLLOWER')): void {
     if (this.#error !== undefined) return;
     this.#error = error;
-    if (this.#run !== undefined) this.#run.endOffset = this.#share?.window.startOffset ?? this.#run.offset;
+    if (this.#consumedRange !== undefined)
+      this.#consumedRange.endOffset = this.#share?.window.startOffset ?? this.#consumedRange.offset;
     this.#share?.close();
     this.#share = undefined;
     this.deadLetters.close();
@@ -273,7 +275,7 @@ export class ShareLeader {
   }
 }
 
-function isCutAfterOneBatch({ chunks: [bytes], nextOffset }: ReadResult): boolean {
+function isTruncatedAfterOneBatch({ chunks: [bytes], nextOffset }: ReadResult): boolean {
   if (bytes === undefined) return false;
   return batch.lastOffset(bytes, 0) + 1 === nextOffset && batch.batchSizeBytes(bytes, 0) < bytes.length;
 }

@@ -3,7 +3,7 @@
  */
 import type { SharePartitionKey } from '../../share/persister.ts';
 
-const MAX_RUNS = 10_000;
+const MAX_RANGES = 10_000;
 
 /** The records that a group has dropped at its delivery limit. */
 interface ShareDrops {
@@ -16,7 +16,7 @@ interface ShareDrops {
 }
 
 /** The offsets of a partition that a share group has consumed without a reset. */
-export interface ShareRun extends SharePartitionKey {
+export interface ShareConsumedRange extends SharePartitionKey {
   /** A reset raises it. */
   readonly stateEpoch: number;
   /** The start offsets of the group and of the log at the beginning. */
@@ -30,28 +30,33 @@ export interface ShareRun extends SharePartitionKey {
   drops?: ShareDrops | undefined;
 }
 
-export class ShareRuns {
+export class ShareConsumedRanges {
   /** In load order. */
-  readonly #runs = new Map<string, ShareRun>();
+  readonly #ranges = new Map<string, ShareConsumedRange>();
 
   /** Called when a share partition is loaded. Extends the earlier range if the group continues where that ended. */
-  begin(loaded: Omit<ShareRun, 'endOffset'>): ShareRun {
+  begin(loaded: Omit<ShareConsumedRange, 'endOffset'>): ShareConsumedRange {
     const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
-    const earlier = this.#runs.get(key);
+    const earlier = this.#ranges.get(key);
     const isSameState = earlier?.stateEpoch === loaded.stateEpoch && !loaded.isChosen;
-    const goesOn = isSameState && loaded.logStartOffset <= loaded.offset && loaded.offset <= (earlier.endOffset ?? -1);
-    const run = { ...(goesOn ? earlier : loaded), endOffset: null, drops: isSameState ? earlier.drops : undefined };
-    this.#runs.delete(key);
-    this.#runs.set(key, run);
-    if (this.#runs.size > MAX_RUNS) this.#runs.delete(this.#runs.keys().next().value ?? '');
-    return run;
+    const isContinuation =
+      isSameState && loaded.logStartOffset <= loaded.offset && loaded.offset <= (earlier.endOffset ?? -1);
+    const range = {
+      ...(isContinuation ? earlier : loaded),
+      endOffset: null,
+      drops: isSameState ? earlier.drops : undefined,
+    };
+    this.#ranges.delete(key);
+    this.#ranges.set(key, range);
+    if (this.#ranges.size > MAX_RANGES) this.#ranges.delete(this.#ranges.keys().next().value ?? '');
+    return range;
   }
 
-  forgetDrops(): void {
-    for (const run of this.#runs.values()) run.drops = undefined;
+  clearDrops(): void {
+    for (const range of this.#ranges.values()) range.drops = undefined;
   }
 
-  of(groupIds: ReadonlySet<string>): ShareRun[] {
-    return [...this.#runs.values()].filter(({ groupId }) => groupIds.has(groupId));
+  of(groupIds: ReadonlySet<string>): ShareConsumedRange[] {
+    return [...this.#ranges.values()].filter(({ groupId }) => groupIds.has(groupId));
   }
 }

@@ -17,7 +17,7 @@ export interface SessionPartition {
   /** Undefined until this broker knows the topic. */
   topicName: string | undefined;
   /** True when the next response names the partition even without records: it is new, or it had an error. */
-  mustAnswer: boolean;
+  mustRespond: boolean;
 }
 
 /** The partitions that one member fetches from this broker. */
@@ -60,7 +60,7 @@ export class ShareSession {
       for (const { partitionIndex: partition } of partitions) {
         const key = `${topicId}:${partition}`;
         if (this.#partitions.has(key)) continue;
-        this.#partitions.set(key, { key, topicId, partition, topicName: undefined, mustAnswer: !isInitial });
+        this.#partitions.set(key, { key, topicId, partition, topicName: undefined, mustRespond: !isInitial });
       }
     }
     for (const { topicId, partitions } of isInitial ? [] : forgottenTopicsData) {
@@ -78,7 +78,7 @@ export class ShareSession {
   }
 
   /** Moves a partition that has delivered records to the end, so that a busy one cannot starve the others. */
-  served(entry: SessionPartition): void {
+  markServed(entry: SessionPartition): void {
     if (this.#partitions.delete(entry.key)) this.#partitions.set(entry.key, entry);
   }
 

@@ -13,7 +13,7 @@ import { remoteShareCoordinator } from './remote-share-coordinator.ts';
 
 const CREATION_INTERVAL_MS = 1000;
 
-export interface ShareStateParts {
+export interface ShareStateDependencies {
   readonly coordinators: CoordinatorHost;
   readonly autoTopics: AutoTopics;
   readonly channel: BrokerChannel;
@@ -24,17 +24,17 @@ export class ShareState {
   readonly coordinator: ShareCoordinator;
   readonly persister: RoutingPersister;
   readonly #clock: Clock;
-  readonly #parts: ShareStateParts;
+  readonly #dependencies: ShareStateDependencies;
   /** The coordinators by broker id. The one of this broker is called directly, without a request. */
   readonly #coordinators = new Map<number, Persister>();
   #nextCreationMs = 0;
 
-  constructor({ nodeId, clock, loggers, config, image }: NodeContext, parts: ShareStateParts) {
-    const { coordinators } = parts;
+  constructor({ nodeId, clock, loggers, config, image }: NodeContext, dependencies: ShareStateDependencies) {
+    const { coordinators } = dependencies;
     const exists = ({ topicId, partition }: SharePartitionKey): boolean =>
       image.topicById(topicId)?.partitions[partition] !== undefined;
     this.#clock = clock;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.coordinator = new ShareCoordinator({
       clock,
       logger: loggers.of('shareState'),
@@ -66,7 +66,7 @@ export class ShareState {
   }
 
   #coordinatorOf(name: string): Persister | undefined {
-    const { channel, autoTopics } = this.#parts;
+    const { channel, autoTopics } = this.#dependencies;
     const leader = channel.leaderOf(SHARE_STATE_TOPIC, this.coordinator.runtime.partitionFor(name));
     if (leader !== undefined)
       return getOrInsert(this.#coordinators, leader, () => remoteShareCoordinator(channel, leader));

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { configError, KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { randomUuid } from '../../base/random.ts';
-import { aboutSettings, withOrigins } from '../../base/setting-origins.ts';
+import { tagWithSettings, withOrigins } from '../../base/setting-origins.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import { TextError } from '../../base/text/decode.ts';
@@ -17,7 +17,7 @@ import type { FromNode } from '../config/node-context.ts';
 
 export const METADATA_DIRECTORY = '__cluster_metadata-0';
 const META_PROPERTIES = 'meta.properties';
-const OR_MOVE = 'or move the directory away to start with an empty one';
+const MOVE_AWAY_HINT = 'or move the directory away to start with an empty one';
 
 /** The content of a data dir's meta.properties. */
 export interface MetaProperties {
@@ -50,8 +50,8 @@ function escapeValue(value: string): string {
 function readMetaProperties(fileSystem: FileSystem, directory: string, logger: Logger): MetaProperties | undefined {
   const path = join(directory, META_PROPERTIES);
   if (!fileSystem.exists(path)) return undefined;
-  const corrupt = (what: string): KafkaError =>
-    new KafkaError('INVALID_CONFIG', `${path} is corrupt: ${what}. Restore it from a backup, ${OR_MOVE}`);
+  const corrupt = (problem: string): KafkaError =>
+    new KafkaError('INVALID_CONFIG', `${path} is corrupt: ${problem}. Restore it from a backup, ${MOVE_AWAY_HINT}`);
   if (fileSystem.isDirectory(path)) throw corrupt('it is a directory');
   let properties: Properties;
   try {
@@ -142,7 +142,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
       return undefined;
     }
   };
-  checkMetadataPlace(fileSystem, directories);
+  checkMetadataLocation(fileSystem, directories);
   const found = new Map<string, MetaProperties>();
   for (const directory of directories) {
     const properties = attempt(directory, () => {
@@ -207,7 +207,7 @@ function hasMetadataLog(fileSystem: FileSystem, directory: string): boolean {
 }
 
 // With a new, empty metadata log, all partitions would look like strays.
-function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string[]): void {
+function checkMetadataLocation(fileSystem: FileSystem, directories: readonly string[]): void {
   const holder = directories.find((directory) => fileSystem.exists(join(directory, METADATA_DIRECTORY)));
   if (holder === undefined || holder === directories[0]) return;
   const problem = `the metadata log is in ${holder}, not in ${directories[0]}`;
@@ -222,7 +222,7 @@ function checkIsNew(fileSystem: FileSystem, directory: string): void {
   if (!hasMetadataLog(fileSystem, directory)) return;
   throw new KafkaError(
     'INVALID_CONFIG',
-    `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a backup, ${OR_MOVE}`,
+    `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a backup, ${MOVE_AWAY_HINT}`,
   );
 }
 
@@ -232,7 +232,7 @@ function makeDirectory(fileSystem: FileSystem, directory: string): void {
     if (!fileSystem.isDirectory(directory))
       throw new KafkaError('KAFKA_STORAGE_ERROR', `${directory} is not a directory`);
   } catch (error) {
-    throw aboutSettings(storageError(directory, error), 'metadata.log.dir', 'log.dirs', 'log.dir');
+    throw tagWithSettings(storageError(directory, error), 'metadata.log.dir', 'log.dirs', 'log.dir');
   }
 }
 
@@ -244,32 +244,32 @@ function checkIdentity(
 ): void {
   const { directoryId } = options;
   if (holdsMetadata && directoryId !== undefined && properties.directoryId !== directoryId) {
-    const theirs = `${directory} has the directory id ${properties.directoryId}`;
+    const actual = `${directory} has the directory id ${properties.directoryId}`;
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${theirs}, but the given id is ${directoryId}. Use the directory's id, ${OR_MOVE}`,
+      `${actual}, but the given id is ${directoryId}. Use the directory's id, ${MOVE_AWAY_HINT}`,
     );
   }
   if (properties.nodeId !== options.nodeId) {
-    const theirs = `${directory} belongs to node ${properties.nodeId}`;
+    const actual = `${directory} belongs to node ${properties.nodeId}`;
     throw configError(
-      `${theirs}, but node.id is ${options.nodeId}. Use the directory's id, ${OR_MOVE}`,
+      `${actual}, but node.id is ${options.nodeId}. Use the directory's id, ${MOVE_AWAY_HINT}`,
       'node.id',
       'broker.id',
     );
   }
   if (options.clusterId !== undefined && properties.clusterId !== options.clusterId) {
-    const theirs = `${directory} belongs to cluster ${properties.clusterId}`;
+    const actual = `${directory} belongs to cluster ${properties.clusterId}`;
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${theirs}, but the given cluster id is ${options.clusterId}. Use the directory's id, ${OR_MOVE}`,
+      `${actual}, but the given cluster id is ${options.clusterId}. Use the directory's id, ${MOVE_AWAY_HINT}`,
     );
   }
 }
 
 function format(options: OpenDataDirsOptions, directory: string, clusterId: string, holdsMetadata: boolean): Uuid {
   const { fileSystem, clock, random, nodeId, newQuorum } = options;
-  const directoryId = (holdsMetadata ? ownDirectoryId(options) : undefined) ?? randomUuid(random);
+  const directoryId = (holdsMetadata ? requiredDirectoryId(options) : undefined) ?? randomUuid(random);
   const nowMs = clock.nowMs();
   try {
     if (holdsMetadata && newQuorum.kind !== 'none') writeBootstrap(options, directory, directoryId);
@@ -300,19 +300,19 @@ function votersOf(newQuorum: NewQuorum, nodeId: number, directoryId: Uuid): read
 }
 
 /** The required directory id of a new metadata directory; undefined = any. Throws KafkaError INVALID_CONFIG. */
-function ownDirectoryId({ nodeId, directoryId, newQuorum }: OpenDataDirsOptions): Uuid | undefined {
+function requiredDirectoryId({ nodeId, directoryId, newQuorum }: OpenDataDirsOptions): Uuid | undefined {
   if (newQuorum.kind !== 'dynamic' || newQuorum.voters === undefined) return directoryId;
-  const own = newQuorum.voters.find(({ id }) => id === nodeId);
-  if (own === undefined) {
+  const localVoter = newQuorum.voters.find(({ id }) => id === nodeId);
+  if (localVoter === undefined) {
     const ids = newQuorum.voters.map(({ id }) => id).join(', ');
     throw configError(`the initial controllers are ${ids}, but this node is ${nodeId}`, 'node.id', 'broker.id');
   }
-  if (directoryId !== undefined && own.directoryId !== directoryId) {
-    const given = `the directory id given is ${directoryId}`;
+  if (directoryId !== undefined && localVoter.directoryId !== directoryId) {
+    const requested = `the directory id given is ${directoryId}`;
     throw new KafkaError(
       'INVALID_CONFIG',
-      `${given}, but the initial controllers have ${own.directoryId} for this node`,
+      `${requested}, but the initial controllers have ${localVoter.directoryId} for this node`,
     );
   }
-  return own.directoryId;
+  return localVoter.directoryId;
 }

@@ -46,7 +46,7 @@ export function openLogs(
     producerIdExpirationMs: () => config.number('producer.id.expiration.ms'),
     verifyTransactions: () => config.boolean('transaction.partition.verification.enable'),
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
-    whileDiskIsFull: (makeRoom) => reserves.whileShort(makeRoom),
+    setLowSpaceHandler: (freeSpace) => reserves.setLowSpaceHandler(freeSpace),
     initialTaskDelayMs: config.number('log.initial.task.delay.ms'),
     flushSchedulerIntervalMs: config.number('log.flush.scheduler.interval.ms'),
     recoveryPointCheckpointIntervalMs: Math.min(
@@ -68,23 +68,23 @@ export function openLogs(
 
 /** Returns the log configuration of a topic. Topics with equal configs get the same object, which is computed once. */
 function sharedLogConfigs(image: MetadataImage, config: BrokerConfig): (topic: string) => LogConfig {
-  const known = new Map<string, LogConfig>();
+  const cache = new Map<string, LogConfig>();
   // Each change of the broker's configs replaces this map.
   let brokerProperties = config.dynamicBrokerProperties;
   return (topic) => {
-    if (brokerProperties !== config.dynamicBrokerProperties || known.size >= MAX_SHARED_CONFIGS) known.clear();
+    if (brokerProperties !== config.dynamicBrokerProperties || cache.size >= MAX_SHARED_CONFIGS) cache.clear();
     brokerProperties = config.dynamicBrokerProperties;
     const key = JSON.stringify([topic === SCHEMAS_TOPIC, ...image.configs(RESOURCE_TOPIC, topic)]);
-    return getOrInsert(known, key, () => topicLogConfig(topic, image, config));
+    return getOrInsert(cache, key, () => topicLogConfig(topic, image, config));
   };
 }
 
 /** The log configuration of a topic. An option comes from the topic, then from the broker, then from Kafka's default. */
 function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfig): LogConfig {
-  const own = image.configs(RESOURCE_TOPIC, topic);
+  const overrides = image.configs(RESOURCE_TOPIC, topic);
   const options = new Map<string, string>();
   for (const name of TOPIC_TABLE.keys()) {
-    const { value } = effectiveTopicConfig(name, own, config);
+    const { value } = effectiveTopicConfig(name, overrides, config);
     if (value !== null) options.set(name, value);
   }
   // Retention must not run in an old directory before the controller has corrected the policy.

@@ -7,7 +7,12 @@ import { buildEndTransactionMarker } from '../../records/control-record.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP, isPrepared, type Transaction } from '../../transactions/transaction.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
-import { type PastTransaction, type ProducerHistory, previousMarkerMs, readHistories } from './transaction-history.ts';
+import {
+  type PastTransaction,
+  previousMarkerMs,
+  readHistories,
+  type TransactionHistory,
+} from './transaction-history.ts';
 
 type Context = FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
 
@@ -39,7 +44,7 @@ export class LostMarkers {
     const stateLogs = logs.filter(({ topic }) => topic === TRANSACTIONS_TOPIC);
     try {
       const histories = readHistories(stateLogs, new Set(ongoing.map(({ open }) => open.producerId)));
-      const isIntact = logManager.damage.all.length === 0 && logManager.lost.names.length === 0;
+      const isIntact = logManager.damage.all.length === 0 && logManager.lostLogs.names.length === 0;
       if (isIntact && logManager.previousBrokerEpoch >= 0) return;
       for (const { log, open } of ongoing) {
         const outcome = this.#outcomeOf(log, open, histories.get(open.producerId));
@@ -51,31 +56,37 @@ export class LostMarkers {
   }
 
   /** Returns undefined when the coordinator may still end the transaction. */
-  #outcomeOf(log: PartitionLog, open: OngoingTransaction, history: ProducerHistory | undefined): Outcome | undefined {
+  #outcomeOf(
+    log: PartitionLog,
+    open: OngoingTransaction,
+    history: TransactionHistory | undefined,
+  ): Outcome | undefined {
     if (history === undefined) return this.#hasAllState ? 'unknown' : undefined;
-    let candidates = history.transactions.filter((past) => mayBe(past, log, open));
+    let candidates = history.transactions.filter((past) => isCandidate(past, log, open));
     // Behind damage, the open range may consist of several transactions.
-    const isWhole = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
+    const isUndamaged = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
-    const isTimed = this.#hasOneClock && !wasClockSetBack(candidates);
-    const needsMarker = isWhole && isTimed && candidates.some(({ record }) => isPrepared(record));
+    const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(candidates);
+    const needsMarker = isUndamaged && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
     const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
     if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBy(past, markerMs));
     const [first] = candidates;
-    if (isWhole && first?.isComplete === true && isPrepared(first.record)) {
+    if (isUndamaged && first?.isComplete === true && isPrepared(first.record)) {
       if (isCertain(first, open, history, markerMs)) return first.record;
     }
     // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
     // another.
-    const mayBeEarlier = first?.isComplete === true && this.#hasLostEnd(log);
+    const mayBeEarlier = first?.isComplete === true && this.#hasLostTail(log);
     if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
     return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
   }
 
-  #hasLostEnd(log: PartitionLog): boolean {
-    const { lost, damage } = this.#logManager;
-    if (lost.endOffsetOf(log.topicPartition) !== undefined) return true;
-    return damage.of(log).some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
+  #hasLostTail(log: PartitionLog): boolean {
+    const { lostLogs, damage } = this.#logManager;
+    if (lostLogs.endOffsetOf(log.topicPartition) !== undefined) return true;
+    return damage
+      .entriesOf(log)
+      .some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
   }
 
   /** True when no other broker has a part of `__transaction_state`. */
@@ -87,7 +98,7 @@ export class LostMarkers {
   }
 
   /** True when all brokers are on one host, so that the timestamps of markers and coordinators can be compared. */
-  get #hasOneClock(): boolean {
+  get #hasSharedClock(): boolean {
     const hosts = [...this.#context.image.brokers.values()].map(({ listeners }) =>
       listeners.map(({ host }) => host).join(),
     );
@@ -106,7 +117,7 @@ export class LostMarkers {
         else this.#rewrite(partition, open, outcome, logEndOffset);
       } catch (error) {
         this.#context.logger.error(`a lost transaction marker cannot be written to ${partition}`, error);
-        log.markUndecided(open);
+        log.markUnknownOutcome(open);
       }
     }
     this.#lost.delete(log);
@@ -133,7 +144,7 @@ export class LostMarkers {
     const isReplicated = registration.replicas.length > 1;
     // Damage has its own in-doubt range, which a repair removes.
     const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
-    if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUndecided(open);
+    if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
     if (this.#logManager.damage.save() && !isReplicated) this.#append(partition, open, false);
   }
 
@@ -148,7 +159,7 @@ export class LostMarkers {
   }
 }
 
-function mayBe({ producerEpoch, record }: PastTransaction, log: PartitionLog, open: OngoingTransaction): boolean {
+function isCandidate({ producerEpoch, record }: PastTransaction, log: PartitionLog, open: OngoingTransaction): boolean {
   // A Prepare record may have the next epoch.
   const epochs = producerEpoch === undefined ? [record.producerEpoch, record.producerEpoch - 1] : [producerEpoch];
   if (!epochs.includes(open.producerEpoch)) return false;
@@ -167,7 +178,7 @@ function hasEndedBy({ record }: PastTransaction, timeMs: number): boolean {
 function isCertain(
   { record, producerEpoch }: PastTransaction,
   open: OngoingTransaction,
-  { contiguousFrom }: ProducerHistory,
+  { contiguousFrom }: TransactionHistory,
   markerMs: number | undefined,
 ): boolean {
   if (contiguousFrom === undefined || producerEpoch === undefined) return false;

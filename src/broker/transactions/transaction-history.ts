@@ -20,7 +20,7 @@ export interface PastTransaction {
   isComplete: boolean;
 }
 
-export interface ProducerHistory {
+export interface TransactionHistory {
   readonly transactions: PastTransaction[];
   latest: Transaction;
   /** The first record after the last gap in the log. Compaction or damage may have removed earlier ones. */
@@ -31,12 +31,12 @@ export interface ProducerHistory {
 export function readHistories(
   logs: readonly PartitionLog[],
   producerIds: ReadonlySet<number>,
-): Map<number, ProducerHistory> {
+): Map<number, TransactionHistory> {
   return new Map(logs.flatMap((log) => [...historiesIn(log, producerIds)]));
 }
 
-function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<number, ProducerHistory> {
-  const histories = new Map<number, ProducerHistory>();
+function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<number, TransactionHistory> {
+  const histories = new Map<number, TransactionHistory>();
   let nextOffset = log.logStartOffset;
   for (const bytes of batchesOf(log, nextOffset, log.logEndOffset)) {
     forEachRecord(bytes, (cursor) => {
@@ -45,14 +45,14 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
       const key = cursor.key();
       const record = key && attempt(() => decodeTransaction({ key, value: cursor.value() }).transaction);
       if (!record || !producerIds.has(record.producerId)) return;
-      const start = (): ProducerHistory => ({ transactions: [], latest: record, contiguousFrom: undefined });
+      const start = (): TransactionHistory => ({ transactions: [], latest: record, contiguousFrom: undefined });
       add(getOrInsert(histories, record.producerId, start), record);
     });
   }
   return histories;
 }
 
-function add(history: ProducerHistory, record: Transaction): void {
+function add(history: TransactionHistory, record: Transaction): void {
   history.latest = record;
   history.contiguousFrom ??= record;
   const last = history.transactions.at(-1);

@@ -5,7 +5,7 @@ import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts'
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
 import { buildEndTransactionMarker } from '../../records/control-record.ts';
-import type { Marker, MarkerReport } from '../../transactions/types.ts';
+import type { Marker, MarkerCallback } from '../../transactions/types.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -35,7 +35,7 @@ export class TransactionMarkers {
   }
 
   /** Has a marker written by the leader of each partition. */
-  send(marker: Marker, topics: readonly TopicPartitions[], report: MarkerReport): void {
+  send(marker: Marker, topics: readonly TopicPartitions[], report: MarkerCallback): void {
     const { nodeId, channel } = this.#options;
     const byLeader = new Map<number, PartitionSet>();
     for (const { name, partitions } of topics) {
@@ -46,8 +46,8 @@ export class TransactionMarkers {
         else getOrInsert(byLeader, leader, () => new PartitionSet()).add(name, index);
       }
     }
-    for (const [leader, ofLeader] of byLeader) {
-      const item = { marker, topics: ofLeader.toTopics() };
+    for (const [leader, leaderPartitions] of byLeader) {
+      const item = { marker, topics: leaderPartitions.toTopics() };
       this.#queue.add(leader, marker.producerId, item, (errorOf) => {
         for (const { name, partitions } of item.topics) {
           for (const index of partitions) report(name, index, errorOf(name, index));
@@ -57,7 +57,7 @@ export class TransactionMarkers {
   }
 
   /** Writes a marker to a partition that this broker leads, and waits for the replicas. */
-  write(marker: Marker, topic: string, index: number, report: MarkerReport): void {
+  write(marker: Marker, topic: string, index: number, report: MarkerCallback): void {
     const { replicaManager, requestTimeoutMs, logger } = this.#options;
     const partition = replicaManager.get(topic, index);
     let requiredOffset: number;
@@ -83,7 +83,7 @@ export class TransactionMarkers {
     const { replicaManager, coordinators, clock } = this.#options;
     const { producerId, isCommit, transactionVersion } = marker;
     const batch = buildEndTransactionMarker(clock.nowMs(), marker);
-    const { lastOffset } = replicaManager.appendOwn(partition, [batch], { transactionVersion });
+    const { lastOffset } = replicaManager.appendInternal(partition, [batch], { transactionVersion });
     coordinators.markerAppended(partition, producerId, isCommit);
     return lastOffset + 1;
   }

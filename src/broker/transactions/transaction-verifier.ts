@@ -9,7 +9,7 @@ import {
 } from '../../protocol/messages/24-add-partitions-to-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import {
-  fencedAs,
+  downgradeFencedError,
   type PartitionsToAdd,
   type TransactionalProducer,
   type TransactionCoordinator,
@@ -37,7 +37,7 @@ export interface TransactionalRequest extends TransactionalProducer {
   /** True when the request's version adds partitions to the transaction. Older clients must have added them before. */
   readonly addsPartitions: boolean;
   /** True when the request's version has the error TRANSACTION_ABORTABLE. */
-  readonly knowsAbortable: boolean;
+  readonly supportsAbortable: boolean;
   readonly sizeBytes: number;
 }
 
@@ -68,7 +68,7 @@ export class TransactionVerifier {
   /** Verifies writes. Calls `done` before it returns, unless it has to wait for another broker or for markers. */
   verify(request: TransactionalRequest, writes: readonly WriteToVerify[], done: () => void): void {
     const { config, clock } = this.#options;
-    const { transactionalId, producerId, producerEpoch, addsPartitions, knowsAbortable } = request;
+    const { transactionalId, producerId, producerEpoch, addsPartitions, supportsAbortable } = request;
     const isNeeded = addsPartitions || config.boolean('transaction.partition.verification.enable');
     const guarded = isNeeded ? writes.filter((write) => takeGuard(request, write)) : [];
     if (guarded.length === 0 || this.#waitingBytes > MAX_WAITING_BYTES) {
@@ -78,7 +78,7 @@ export class TransactionVerifier {
     }
     const partitions = new PartitionSet();
     for (const { partition } of guarded) partitions.add(partition.topic, partition.partition);
-    const question = {
+    const transaction = {
       transactionalId,
       producerId,
       producerEpoch,
@@ -87,20 +87,23 @@ export class TransactionVerifier {
     };
     const sizeBytes = request.sizeBytes + OVERHEAD_BYTES;
     const retryUntilMs = clock.monotonicMs() + config.number('add.partitions.to.txn.retry.backoff.max.ms');
-    const onAnswer = (errorOf: PartitionErrors): void => {
+    const onResponse = (errorOf: PartitionErrors): void => {
       for (const write of guarded) {
-        write.errorCode = writerErrorCode(errorOf(write.partition.topic, write.partition.partition), knowsAbortable);
+        write.errorCode = producerErrorCode(
+          errorOf(write.partition.topic, write.partition.partition),
+          supportsAbortable,
+        );
       }
       const isEnding = guarded[0]?.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS;
       if (addsPartitions && isEnding && clock.monotonicMs() < retryUntilMs) {
-        this.#afterBackoff(() => this.#askCoordinator(question, onAnswer));
+        this.#afterBackoff(() => this.#sendToCoordinator(transaction, onResponse));
         return;
       }
       this.#waitingBytes -= sizeBytes;
       done();
     };
     this.#waitingBytes += sizeBytes;
-    this.#askCoordinator(question, onAnswer);
+    this.#sendToCoordinator(transaction, onResponse);
   }
 
   // The purgatory ends the wait when the broker stops.
@@ -110,12 +113,12 @@ export class TransactionVerifier {
     purgatory.waitOrComplete({ isReady: () => false, complete }, [this], backoffMs);
   }
 
-  #askCoordinator(question: PartitionsToAdd, done: (errors: PartitionErrors) => void): void {
+  #sendToCoordinator(transaction: PartitionsToAdd, done: (errors: PartitionErrors) => void): void {
     const { nodeId, coordinator, channel } = this.#options;
-    const leader = channel.leaderOf(TRANSACTIONS_TOPIC, coordinator.runtime.partitionFor(question.transactionalId));
+    const leader = channel.leaderOf(TRANSACTIONS_TOPIC, coordinator.runtime.partitionFor(transaction.transactionalId));
     if (leader === undefined) done(() => ErrorCode.COORDINATOR_NOT_AVAILABLE);
-    else if (leader === nodeId) coordinator.addOrVerify(question, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
-    else this.#queue.add(leader, question.transactionalId, question, done);
+    else if (leader === nodeId) coordinator.addOrVerify(transaction, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
+    else this.#queue.add(leader, transaction.transactionalId, transaction, done);
   }
 
   #sendBatch(
@@ -154,9 +157,9 @@ function takeGuard({ producerId, producerEpoch, addsPartitions }: TransactionalR
 }
 
 /** Translates the error of the coordinator into one that the producer understands. */
-function writerErrorCode(errorCode: number, knowsAbortable: boolean): number {
-  if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable) return ErrorCode.INVALID_TXN_STATE;
+function producerErrorCode(errorCode: number, supportsAbortable: boolean): number {
+  if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !supportsAbortable) return ErrorCode.INVALID_TXN_STATE;
   // The coordinator does not know another partition of the request yet. The producer should retry.
   if (errorCode === ErrorCode.OPERATION_NOT_ATTEMPTED) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-  return fencedAs(errorCode, false);
+  return downgradeFencedError(errorCode, false);
 }

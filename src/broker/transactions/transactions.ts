@@ -16,7 +16,7 @@ const MARKER_DELAY_MS = 20;
 
 type SendMarkers = TransactionMarkers['send'];
 
-export interface TransactionsParts {
+export interface TransactionsDependencies {
   readonly coordinators: CoordinatorHost;
   readonly replicaManager: ReplicaManager;
   readonly producerIds: ProducerIds;
@@ -31,9 +31,12 @@ export class Transactions {
   readonly markers: TransactionMarkers;
   readonly verifier: TransactionVerifier;
 
-  constructor({ nodeId, clock, loggers, config, image, leniencies }: NodeContext, parts: TransactionsParts) {
+  constructor(
+    { nodeId, clock, loggers, config, image, leniencies }: NodeContext,
+    dependencies: TransactionsDependencies,
+  ) {
     const logger = loggers.of('transactions');
-    const { coordinators, replicaManager, producerIds } = parts;
+    const { coordinators, replicaManager, producerIds } = dependencies;
     const requestTimeoutMs = config.number('request.timeout.ms');
     this.markers = new TransactionMarkers({
       nodeId,
@@ -42,7 +45,7 @@ export class Transactions {
       requestTimeoutMs,
       replicaManager,
       coordinators,
-      channel: parts.markerChannel,
+      channel: dependencies.markerChannel,
     });
     const isInstant = leniencies.has('instant-transactions');
     const sendNow: SendMarkers = (marker, topics, report) => this.markers.send(marker, topics, report);
@@ -67,7 +70,7 @@ export class Transactions {
       partitionExists: (topic, partition) => replicaManager.exists(topic, partition),
       nextProducerId: (reply) => producerIds.next(reply),
       sendMarkers: isInstant ? sendNow : sendLater,
-      onTimeout: parts.onTimeout,
+      onTimeout: dependencies.onTimeout,
     });
     this.verifier = new TransactionVerifier({
       nodeId,
@@ -75,7 +78,7 @@ export class Transactions {
       config,
       coordinator: this.coordinator,
       purgatory: replicaManager.purgatory,
-      channel: parts.verifierChannel,
+      channel: dependencies.verifierChannel,
     });
     coordinators.add(TRANSACTIONS_TOPIC, this.coordinator.runtime, {
       readBytes: config.number('transaction.state.log.load.buffer.size'),

@@ -75,10 +75,10 @@ export interface AlterConfigOp {
 
 // Only a broker itself knows its configs and loggers. Any broker knows the rest.
 function nodeFor(resource: ConfigResource): NodeChoice {
-  const isOfOneBroker =
+  const isBrokerSpecific =
     resource.type === ConfigResourceType.BROKER_LOGGER ||
     (resource.type === ConfigResourceType.BROKER && resource.name !== '');
-  return isOfOneBroker ? Number(resource.name) : 'any';
+  return isBrokerSpecific ? Number(resource.name) : 'any';
 }
 
 function resourceKey(resource: ConfigResource): string {
@@ -102,20 +102,26 @@ export async function describeConfigs(
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions = {},
 ): Promise<DescribedConfigs[]> {
-  const answers = [...groupBy(resources, (resource) => options.node ?? nodeFor(resource))].map(async ([node, own]) => {
-    const answer = await resultOf(describeAt(client, node, own, options));
-    return answer instanceof KafkaError ? own.map((resource) => ({ resource, error: answer, entries: [] })) : answer;
-  });
-  const described = new Map((await Promise.all(answers)).flat().map((one) => [resourceKey(one.resource), one]));
-  return resources.map((resource) => described.get(resourceKey(resource)) ?? unanswered(resource));
+  const pendingResults = [...groupBy(resources, (resource) => options.node ?? nodeFor(resource))].map(
+    async ([node, nodeResources]) => {
+      const nodeResult = await resultOf(describeOnNode(client, node, nodeResources, options));
+      return nodeResult instanceof KafkaError
+        ? nodeResources.map((resource) => ({ resource, error: nodeResult, entries: [] }))
+        : nodeResult;
+    },
+  );
+  const described = new Map(
+    (await Promise.all(pendingResults)).flat().map((config) => [resourceKey(config.resource), config]),
+  );
+  return resources.map((resource) => described.get(resourceKey(resource)) ?? missingResult(resource));
 }
 
-function unanswered(resource: ConfigResource): DescribedConfigs {
+function missingResult(resource: ConfigResource): DescribedConfigs {
   const text = 'The broker response did not contain a result for the config resource.';
   return { resource, error: namedError('UNKNOWN_SERVER_ERROR', text), entries: [] };
 }
 
-async function describeAt(
+async function describeOnNode(
   client: KafkaClient,
   node: NodeChoice,
   resources: readonly ConfigResource[],
@@ -176,22 +182,23 @@ export async function incrementalAlterConfigs(
     client.config.usesControllers && resource.type !== ConfigResourceType.BROKER_LOGGER
       ? 'controller'
       : nodeFor(resource);
-  const answers = [...groupBy(alterations, nodeOf)].map(async ([node, own]) => {
-    const answer = await resultOf(alterAt(client, node, own, options));
-    if (answer instanceof KafkaError) for (const { resource } of own) results.set(resourceKey(resource), answer);
+  const pendingResults = [...groupBy(alterations, nodeOf)].map(async ([node, nodeAlterations]) => {
+    const nodeResult = await resultOf(alterOnNode(client, node, nodeAlterations, options));
+    if (nodeResult instanceof KafkaError)
+      for (const { resource } of nodeAlterations) results.set(resourceKey(resource), nodeResult);
     else {
-      for (const { resourceType: type, resourceName: name, errorCode, errorMessage } of answer.responses) {
+      for (const { resourceType: type, resourceName: name, errorCode, errorMessage } of nodeResult.responses) {
         results.set(resourceKey({ type, name }), errorOf(errorCode, errorMessage));
       }
     }
   });
-  await Promise.all(answers);
+  await Promise.all(pendingResults);
   return alterations.map(({ resource }) =>
-    results.has(resourceKey(resource)) ? results.get(resourceKey(resource)) : unanswered(resource).error,
+    results.has(resourceKey(resource)) ? results.get(resourceKey(resource)) : missingResult(resource).error,
   );
 }
 
-function alterAt(
+function alterOnNode(
   client: KafkaClient,
   node: NodeChoice,
   alterations: readonly ConfigAlteration[],

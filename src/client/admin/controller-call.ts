@@ -12,7 +12,7 @@ type ControllerCall<Q extends Fields, P extends Fields> = Omit<RequestCall<Q, P>
  * Sends a request to the controller. Any broker forwards it. An inactive controller, and a broker of an old cluster,
  * respond with NOT_CONTROLLER. The request is then retried with the controller in the new metadata.
  */
-export function requestOfController<Q extends Fields, P extends Fields>(
+export function sendToController<Q extends Fields, P extends Fields>(
   client: KafkaClient,
   call: ControllerCall<Q, P>,
 ): Promise<DecodedFields<P>> {

@@ -1,6 +1,6 @@
 import type { Timer } from '../../base/clock.ts';
 import type { KafkaClient } from '../client.ts';
-import { isSnapshot } from './snapshot.ts';
+import { isSnapshotMode } from './snapshot.ts';
 
 const CHECK_INTERVAL_MS = 500;
 
@@ -9,28 +9,28 @@ const CHECK_INTERVAL_MS = 500;
  * broker leaves the cluster before it responds, others take over as coordinators, so all are queried again. Kafka's
  * Admin client waits for the timeout.
  */
-export async function askEveryBroker<T>(
+export async function queryAllBrokers<T>(
   client: KafkaClient,
-  ask: (brokerId: number) => Promise<T>,
+  query: (brokerId: number) => Promise<T>,
 ): Promise<Map<number, T>> {
-  if (!isSnapshot(client) || !client.metadata.isReady) await client.refreshNodes();
+  if (!isSnapshotMode(client) || !client.metadata.isReady) await client.refreshNodes();
   for (;;) {
-    const answers = await askUnlessOneLeaves(client, ask);
-    if (answers !== undefined) return answers;
+    const results = await queryUnlessBrokerLeaves(client, query);
+    if (results !== undefined) return results;
   }
 }
 
-function askUnlessOneLeaves<T>(
+function queryUnlessBrokerLeaves<T>(
   client: KafkaClient,
-  ask: (brokerId: number) => Promise<T>,
+  query: (brokerId: number) => Promise<T>,
 ): Promise<Map<number, T> | undefined> {
   const awaitedIds = new Set(client.metadata.brokers.keys());
-  const answers = [...awaitedIds].map(async (brokerId) => {
-    const answer = await ask(brokerId).finally(() => awaitedIds.delete(brokerId));
-    return [brokerId, answer] as const;
+  const results = [...awaitedIds].map(async (brokerId) => {
+    const result = await query(brokerId).finally(() => awaitedIds.delete(brokerId));
+    return [brokerId, result] as const;
   });
   let timer: Timer | undefined;
-  const oneHasLeft = new Promise<undefined>((resolve) => {
+  const brokerLeft = new Promise<undefined>((resolve) => {
     const check = async (): Promise<void> => {
       // A failure is left to the calls themselves.
       await client.refreshNodes().catch(() => {});
@@ -39,5 +39,5 @@ function askUnlessOneLeaves<T>(
     };
     timer = client.schedule(CHECK_INTERVAL_MS, check);
   });
-  return Promise.race([Promise.all(answers).then((all) => new Map(all)), oneHasLeft]).finally(() => timer?.cancel());
+  return Promise.race([Promise.all(results).then((all) => new Map(all)), brokerLeft]).finally(() => timer?.cancel());
 }

@@ -1,5 +1,5 @@
 import type { ExactInt64 } from '../../base/java/exact-int64.ts';
-import { errorOf, finalError, namedError } from '../../network/errors.ts';
+import { asNonRetriable, errorOf, namedError } from '../../network/errors.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
 import { callLeaders } from '../lookups.ts';
@@ -44,7 +44,7 @@ export function describeProducers(
           let error = errorOf(errorCode, errorMessage);
           // The chosen broker has no replica, so a retry would not help.
           if (brokerId !== undefined && error?.errorName === 'NOT_LEADER_OR_FOLLOWER') {
-            error = finalError(
+            error = asNonRetriable(
               namedError(
                 error.errorName,
                 `Failed to describe active producers for partition ${name} on brokerId ${brokerId}`,

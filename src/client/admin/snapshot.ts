@@ -7,11 +7,11 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { KafkaClient } from '../client.ts';
 
 interface Snapshot {
-  readonly answers: Map<string, Promise<unknown>>;
+  readonly cache: Map<string, Promise<unknown>>;
   /** The broker id of each group's coordinator. */
   readonly coordinators: Map<string, number>;
   /** The lower bound for all timeouts. */
-  leastTimeoutMs: number;
+  minTimeoutMs: number;
 }
 
 const snapshots = new WeakMap<KafkaClient, Snapshot>();
@@ -19,12 +19,12 @@ const snapshots = new WeakMap<KafkaClient, Snapshot>();
 /** @param settings the user's own settings, without ottla's defaults. Their timeouts also apply to optional requests. */
 export function beginSnapshot(client: KafkaClient, settings: ReadonlyMap<string, string>): void {
   const { defaultApiTimeoutMs, requestTimeoutMs } = client.config;
-  const givenMs = settings.has('request.timeout.ms') ? requestTimeoutMs : 0;
-  const leastTimeoutMs = settings.has('default.api.timeout.ms') ? defaultApiTimeoutMs : givenMs;
-  snapshots.set(client, { answers: new Map(), coordinators: new Map(), leastTimeoutMs });
+  const configuredMs = settings.has('request.timeout.ms') ? requestTimeoutMs : 0;
+  const minTimeoutMs = settings.has('default.api.timeout.ms') ? defaultApiTimeoutMs : configuredMs;
+  snapshots.set(client, { cache: new Map(), coordinators: new Map(), minTimeoutMs });
 }
 
-export function isSnapshot(client: KafkaClient): boolean {
+export function isSnapshotMode(client: KafkaClient): boolean {
   return snapshots.has(client);
 }
 
@@ -34,26 +34,26 @@ export function knownCoordinators(client: KafkaClient): Map<string, number> | un
 }
 
 /** In snapshot mode, runs `request` once for each key; otherwise every time. Failures are not cached. */
-export function askOnce<T>(client: KafkaClient, key: string, ask: () => Promise<T>): Promise<T> {
-  const answers = snapshots.get(client)?.answers;
-  if (answers === undefined) return ask();
-  return getOrInsert(answers, key, () => {
-    const answer = ask();
-    answer.catch(() => answers.delete(key));
-    return answer;
+export function cachedRequest<T>(client: KafkaClient, key: string, request: () => Promise<T>): Promise<T> {
+  const cache = snapshots.get(client)?.cache;
+  if (cache === undefined) return request();
+  return getOrInsert(cache, key, () => {
+    const result = request();
+    result.catch(() => cache.delete(key));
+    return result;
   }) as Promise<T>;
 }
 
 /** Raises the timeouts of a snapshot, for a cluster whose first responses were slow. */
-export function allowAtLeast(client: KafkaClient, timeoutMs: number): void {
+export function raiseMinTimeout(client: KafkaClient, timeoutMs: number): void {
   const snapshot = snapshots.get(client);
-  if (snapshot !== undefined) snapshot.leastTimeoutMs = Math.max(snapshot.leastTimeoutMs, Math.round(timeoutMs));
+  if (snapshot !== undefined) snapshot.minTimeoutMs = Math.max(snapshot.minTimeoutMs, Math.round(timeoutMs));
 }
 
 /**
  * The timeout of a request that a nearby cluster serves within `defaultMs`, adjusted for observed latency and the
  * user's timeouts.
  */
-export function timeLimitMs(client: KafkaClient, usualMs: number): number {
-  return Math.max(usualMs, snapshots.get(client)?.leastTimeoutMs ?? 0);
+export function effectiveTimeoutMs(client: KafkaClient, defaultMs: number): number {
+  return Math.max(defaultMs, snapshots.get(client)?.minTimeoutMs ?? 0);
 }

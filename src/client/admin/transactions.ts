@@ -11,7 +11,7 @@ import type { KafkaClient } from '../client.ts';
 import { callCoordinators, callLeaders } from '../lookups.ts';
 import { resultOf } from '../results.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
-import { askEveryBroker } from './every-broker.ts';
+import { queryAllBrokers } from './every-broker.ts';
 
 export interface TransactionListing {
   readonly transactionalId: string;
@@ -32,10 +32,10 @@ export function listTransactions(
   client: KafkaClient,
   options: ListTransactionsOptions = {},
 ): Promise<Results<number, TransactionListing[]>> {
-  return askEveryBroker(client, (brokerId) => resultOf(listAt(client, brokerId, options)));
+  return queryAllBrokers(client, (brokerId) => resultOf(listOnBroker(client, brokerId, options)));
 }
 
-async function listAt(
+async function listOnBroker(
   client: KafkaClient,
   brokerId: number,
   options: ListTransactionsOptions,

@@ -7,30 +7,30 @@
 import { connect } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { within } from '../../base/waiting/deadline.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
 import { connectError } from '../../network/addresses.ts';
-import { type ClientError, disconnectError, finalError, withReason } from '../../network/errors.ts';
+import { asNonRetriable, type ClientError, disconnectError, withReason } from '../../network/errors.ts';
 import { hostPortText, type Tunnel, tunnelTo } from '../../network/tunnels.ts';
 import type { NodeAddress } from '../environment.ts';
 import { resolveHost } from './bootstrap.ts';
-import { isSamePlace } from './link.ts';
+import { isSameAddress } from './link.ts';
 
 /**
  * Unresponsive addresses are reported after this time, plus a multiple of the slowest successful DNS lookup or connect.
  */
-const QUIET_MS = 2000;
-const SETUP_TIMES_FOR_SILENCE = 3;
+const BASE_PROBE_TIMEOUT_MS = 2000;
+const SETUP_TIME_MULTIPLIER = 3;
 /** The same as Java's DNS cache. */
-const LOOKUP_KEPT_MS = 30_000;
+const DNS_CACHE_TTL_MS = 30_000;
 /** A command that has done its work waits this long for the lookup of a name that it did not need. */
-const LAST_LOOKUP_MS = 500;
+const FINAL_LOOKUP_TIMEOUT_MS = 500;
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/i;
 const MAX_SHOWN = 6;
-export const REFUSED = 'connection refused';
+export const CONNECTION_REFUSED = 'connection refused';
 export const UNKNOWN_HOST = 'unknown host';
-const SILENT = 'no answer';
+const NO_RESPONSE = 'no answer';
 const FAILURES: Readonly<Record<string, string>> = {
-  ECONNREFUSED: REFUSED,
+  ECONNREFUSED: CONNECTION_REFUSED,
   ENOTFOUND: UNKNOWN_HOST,
   EAI_AGAIN: UNKNOWN_HOST,
   EHOSTUNREACH: 'no route',
@@ -38,13 +38,13 @@ const FAILURES: Readonly<Record<string, string>> = {
 };
 
 /** An advertised address that does not accept connections. */
-interface Unreached extends NodeAddress {
+interface UnreachableAddress extends NodeAddress {
   /** Such as `connection refused`. */
-  readonly why: string;
+  readonly reason: string;
 }
 
-export interface CutOff {
-  readonly brokers: readonly Unreached[];
+export interface UnreachableBrokers {
+  readonly brokers: readonly UnreachableAddress[];
   /** True when no broker is left, and no attempt is still waiting. */
   readonly isFinal: boolean;
   /** The error message, without a trailing period. */
@@ -66,36 +66,36 @@ export interface ClusterView extends ClusterAddresses {
   /** Aborts when the client closes. */
   readonly signal: AbortSignal;
   /** Asks a bootstrap address for the advertised addresses again. */
-  askAgain(bootstrap: NodeAddress): Promise<readonly NodeAddress[] | undefined>;
+  refetchBrokers(bootstrap: NodeAddress): Promise<readonly NodeAddress[] | undefined>;
 }
 
-export class AddressWatch {
+export class ReachabilityTracker {
   /**
    * Set to fail a command at once when every bootstrap address refuses the connection, and none has ever accepted one.
    */
-  endsOnRefusal = false;
+  failsOnConnectionRefused = false;
   /** The last diagnosis, until one of its addresses accepts a connection. */
-  cutOff: CutOff | undefined;
+  unreachable: UnreachableBrokers | undefined;
   readonly #clock: Clock;
-  readonly #onCutOff: (cutOff: CutOff) => void;
+  readonly #onUnreachable: (diagnosis: UnreachableBrokers) => void;
   readonly #resolveHost: typeof resolveHost;
   readonly #accepted = new Set<string>();
   readonly #lookups = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();
   /** The bootstrap address that responded last. */
-  #entry: NodeAddress | undefined;
+  #lastBootstrap: NodeAddress | undefined;
   /** The last list of brokers from a bootstrap address. */
   #advertised: ClusterAddresses | undefined;
   #slowestSetupMs = 0;
-  #examining: Promise<void> | undefined;
+  #probing: Promise<void> | undefined;
 
-  constructor(clock: Clock, onCutOff: (cutOff: CutOff) => void, resolve = resolveHost) {
+  constructor(clock: Clock, onUnreachable: (diagnosis: UnreachableBrokers) => void, resolve = resolveHost) {
     this.#resolveHost = resolve;
-    this.#onCutOff = onCutOff;
+    this.#onUnreachable = onUnreachable;
     this.#clock = clock;
   }
 
-  get quietMs(): number {
-    return QUIET_MS + SETUP_TIMES_FOR_SILENCE * this.#slowestSetupMs;
+  get probeTimeoutMs(): number {
+    return BASE_PROBE_TIMEOUT_MS + SETUP_TIME_MULTIPLIER * this.#slowestSetupMs;
   }
 
   /** True when the address, or without one any address, has accepted a connection. */
@@ -103,40 +103,40 @@ export class AddressWatch {
     return address === undefined ? this.#accepted.size > 0 : this.#accepted.has(hostPortText(address));
   }
 
-  isCutOff(address: NodeAddress): boolean {
-    return this.cutOff?.brokers.some((broker) => isSamePlace(broker, address)) === true;
+  isUnreachable(address: NodeAddress): boolean {
+    return this.unreachable?.brokers.some((broker) => isSameAddress(broker, address)) === true;
   }
 
   /** Does the same as {@link resolveHost}, once for all connections, because a VPN can make each lookup take seconds. */
   resolve(host: string): Promise<string[]> {
     const nowMs = this.#clock.monotonicMs();
-    const known = this.#lookups.get(host);
-    if (known !== undefined && nowMs < known.untilMs) return known.addresses;
+    const cached = this.#lookups.get(host);
+    if (cached !== undefined && nowMs < cached.untilMs) return cached.addresses;
     const addresses = this.#resolveHost(host);
-    this.#lookups.set(host, { untilMs: nowMs + LOOKUP_KEPT_MS, addresses });
+    this.#lookups.set(host, { untilMs: nowMs + DNS_CACHE_TTL_MS, addresses });
     addresses.then(
-      () => this.#tookSince(nowMs),
-      () => this.forgetLookup(host),
+      () => this.#recordSetupTime(nowMs),
+      () => this.evictLookup(host),
     );
     return addresses;
   }
 
-  forgetLookup(host: string): void {
+  evictLookup(host: string): void {
     this.#lookups.delete(host);
   }
 
-  #tookSince(startedMs: number): void {
+  #recordSetupTime(startedMs: number): void {
     this.#slowestSetupMs = Math.max(this.#slowestSetupMs, this.#clock.monotonicMs() - startedMs);
   }
 
   onAccepted(address: NodeAddress, startedMs: number): void {
-    if (!this.hasAccepted(address)) this.#tookSince(startedMs);
+    if (!this.hasAccepted(address)) this.#recordSetupTime(startedMs);
     this.#accepted.add(hostPortText(address));
-    if (this.isCutOff(address)) this.cutOff = undefined;
+    if (this.isUnreachable(address)) this.unreachable = undefined;
   }
 
   onBootstrapServed(address: NodeAddress): void {
-    this.#entry = address;
+    this.#lastBootstrap = address;
   }
 
   onAdvertised(addresses: ClusterAddresses): void {
@@ -148,28 +148,32 @@ export class AddressWatch {
    * served it. When neither they nor the bootstrap address are local, a connection would cost a round trip, so only DNS
    * is checked. Never rejects.
    */
-  async examineUnused(): Promise<void> {
-    const [entry, cluster] = [this.#entry, this.#advertised];
-    if (entry === undefined || cluster === undefined || this.cutOff !== undefined) return;
+  async probeUnused(): Promise<void> {
+    const [bootstrapAddress, cluster] = [this.#lastBootstrap, this.#advertised];
+    if (bootstrapAddress === undefined || cluster === undefined || this.unreachable !== undefined) return;
     const { brokers, bootstrap, tunnels } = cluster;
     const dialed = (address: NodeAddress): NodeAddress => tunnelTo(tunnels, address) ?? address;
-    const named = bootstrap.map((address) => placeOf(dialed(address)));
-    if (brokers.length === 0 || brokers.some((one) => this.hasAccepted(one) || named.includes(placeOf(dialed(one)))))
+    const bootstrapKeys = bootstrap.map((address) => canonicalAddress(dialed(address)));
+    if (
+      brokers.length === 0 ||
+      brokers.some((one) => this.hasAccepted(one) || bootstrapKeys.includes(canonicalAddress(dialed(one))))
+    )
       return;
     const lookups = Promise.any(brokers.map((broker) => this.resolve(dialed(broker).host)));
-    const isKnown = await within(
+    const isResolved = await withTimeout(
       this.#clock,
-      LAST_LOOKUP_MS,
+      FINAL_LOOKUP_TIMEOUT_MS,
       lookups.then(Boolean, () => false),
     );
-    const isLocal = [entry, ...brokers].some((address) => LOOPBACK.test(dialed(address).host));
-    if (isKnown === undefined || (isKnown && !isLocal)) return;
+    const isLocal = [bootstrapAddress, ...brokers].some((address) => LOOPBACK.test(dialed(address).host));
+    if (isResolved === undefined || (isResolved && !isLocal)) return;
     const done = new AbortController();
     const { signal } = done;
     // The clients are closed, so only a connection can show that the cluster is still there.
-    const askAgain = async () => ((await this.#probe(dialed(entry), signal)) === undefined ? brokers : undefined);
-    const view = { ...cluster, setupTimeoutMs: this.quietMs, signal, askAgain };
-    await within(this.#clock, 2 * this.quietMs, this.#examine(entry, brokers, view));
+    const refetchBrokers = async () =>
+      (await this.#probe(dialed(bootstrapAddress), signal)) === undefined ? brokers : undefined;
+    const view = { ...cluster, setupTimeoutMs: this.probeTimeoutMs, signal, refetchBrokers };
+    await withTimeout(this.#clock, 2 * this.probeTimeoutMs, this.#probeBrokers(bootstrapAddress, brokers, view));
     done.abort();
   }
 
@@ -177,53 +181,69 @@ export class AddressWatch {
    * Probes the brokers that are reached like this one: through tunnels, or directly. Sets {@link unreachable}, and
    * never rejects.
    */
-  examine(broker: NodeAddress, view: ClusterView): Promise<void> {
+  probeAdvertised(broker: NodeAddress, view: ClusterView): Promise<void> {
     const hasTunnel = (address: NodeAddress): boolean => tunnelTo(view.tunnels, address) !== undefined;
-    const alike = view.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
-    const named = view.bootstrap.map(hostPortText);
-    const isRight = (other: NodeAddress): boolean => this.hasAccepted(other) || named.includes(hostPortText(other));
-    if (this.#entry === undefined || alike.length === 0 || alike.some(isRight) || this.cutOff?.isFinal === true)
+    const sameRoute = view.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
+    const bootstrapKeys = view.bootstrap.map(hostPortText);
+    const isKnownGood = (other: NodeAddress): boolean =>
+      this.hasAccepted(other) || bootstrapKeys.includes(hostPortText(other));
+    if (
+      this.#lastBootstrap === undefined ||
+      sameRoute.length === 0 ||
+      sameRoute.some(isKnownGood) ||
+      this.unreachable?.isFinal === true
+    )
       return Promise.resolve();
-    this.#examining ??= this.#examine(this.#entry, alike, view).finally(() => {
-      this.#examining = undefined;
+    this.#probing ??= this.#probeBrokers(this.#lastBootstrap, sameRoute, view).finally(() => {
+      this.#probing = undefined;
     });
-    return this.#examining;
+    return this.#probing;
   }
 
-  async #examine(entry: NodeAddress, brokers: readonly NodeAddress[], view: ClusterView): Promise<void> {
+  async #probeBrokers(
+    bootstrapAddress: NodeAddress,
+    brokers: readonly NodeAddress[],
+    view: ClusterView,
+  ): Promise<void> {
     const startedMs = this.#clock.monotonicMs();
     const dialed = (broker: NodeAddress): NodeAddress => tunnelTo(view.tunnels, broker) ?? broker;
     const done = new AbortController();
-    const whys = new Map<NodeAddress, string>();
+    const reasons = new Map<NodeAddress, string>();
     const probes = brokers.map(async (broker) => {
-      const why = await this.#probe(dialed(broker), done.signal);
-      if (why === undefined) this.onAccepted(broker, startedMs);
-      else throw whys.set(broker, why);
+      const reason = await this.#probe(dialed(broker), done.signal);
+      if (reason === undefined) this.onAccepted(broker, startedMs);
+      else throw reasons.set(broker, reason);
     });
     const settled = new Promise<true>((resolve) => {
       const end = (): void => resolve(true);
       view.signal.addEventListener('abort', end, { once: true, signal: done.signal });
       Promise.any(probes).then(end, end);
     });
-    const report = async (isOver: boolean): Promise<void> => {
-      const isMoot = (): boolean => view.signal.aborted || brokers.some((broker) => this.hasAccepted(broker));
+    const report = async (isComplete: boolean): Promise<void> => {
+      const isObsolete = (): boolean => view.signal.aborted || brokers.some((broker) => this.hasAccepted(broker));
       // The whole cluster may have stopped or moved since its first response.
-      const advertised = isMoot() ? undefined : await view.askAgain(entry).catch(() => undefined);
+      const advertised = isObsolete() ? undefined : await view.refetchBrokers(bootstrapAddress).catch(() => undefined);
       const tried = view.brokers.map(hostPortText);
-      if (!advertised?.length || isMoot() || !advertised.every((one) => tried.includes(hostPortText(one)))) return;
-      const unreached = brokers.map((one) => ({ host: one.host, port: one.port, why: whys.get(one) ?? SILENT }));
-      const isFinal = isOver && brokers.length === view.brokers.length;
-      const cutOff = { brokers: unreached, isFinal, ...describe(entry, unreached, view) };
-      this.cutOff = cutOff;
-      this.#onCutOff(cutOff);
+      if (!advertised?.length || isObsolete() || !advertised.every((one) => tried.includes(hostPortText(one)))) return;
+      const unreachable = brokers.map((one) => ({
+        host: one.host,
+        port: one.port,
+        reason: reasons.get(one) ?? NO_RESPONSE,
+      }));
+      const isFinal = isComplete && brokers.length === view.brokers.length;
+      const diagnosis = { brokers: unreachable, isFinal, ...describe(bootstrapAddress, unreachable, view) };
+      this.unreachable = diagnosis;
+      this.#onUnreachable(diagnosis);
     };
     // An address does not count as unresponsive during its DNS lookup.
     const lookups = Promise.allSettled(brokers.map((broker) => this.resolve(dialed(broker).host)));
-    await within(this.#clock, view.setupTimeoutMs, Promise.race([lookups, settled]), true);
-    if ((await within(this.#clock, Math.min(this.quietMs, view.setupTimeoutMs), settled, true)) === undefined) {
+    await withTimeout(this.#clock, view.setupTimeoutMs, Promise.race([lookups, settled]), true);
+    if (
+      (await withTimeout(this.#clock, Math.min(this.probeTimeoutMs, view.setupTimeoutMs), settled, true)) === undefined
+    ) {
       await report(false);
-      const leftMs = startedMs + view.setupTimeoutMs - this.#clock.monotonicMs();
-      await within(this.#clock, Math.max(0, leftMs), settled, true);
+      const remainingMs = startedMs + view.setupTimeoutMs - this.#clock.monotonicMs();
+      await withTimeout(this.#clock, Math.max(0, remainingMs), settled, true);
     }
     await report(true);
     done.abort();
@@ -235,7 +255,7 @@ export class AddressWatch {
       await Promise.any((await this.resolve(host)).map((address) => tryConnect({ host: address, port }, signal)));
       return undefined;
     } catch (error) {
-      return failureText(connectError(error)) ?? SILENT;
+      return connectFailureText(connectError(error)) ?? NO_RESPONSE;
     }
   }
 }
@@ -252,40 +272,46 @@ function tryConnect(address: NodeAddress, signal: AbortSignal): Promise<void> {
 }
 
 /** Brokers advertise 127.0.0.1 where people type localhost. */
-function placeOf({ host, port }: NodeAddress): string {
+function canonicalAddress({ host, port }: NodeAddress): string {
   return `${/^(?:127\.0\.0\.1|::1)$/.test(host) ? 'localhost' : host.toLowerCase()}:${port}`;
 }
 
 /** Describes an error with which the system has rejected a connection; undefined for any other, such as a timeout. */
-export function failureText(error: unknown): string | undefined {
+export function connectFailureText(error: unknown): string | undefined {
   const { code = '', cause } = Object(error) as NodeJS.ErrnoException;
-  return FAILURES[code] ?? (cause === undefined ? undefined : failureText(cause));
+  return FAILURES[code] ?? (cause === undefined ? undefined : connectFailureText(cause));
 }
 
-function describe(entry: NodeAddress, unreached: readonly Unreached[], { tunnels, brokers }: ClusterView) {
-  const shown = unreached.slice(0, MAX_SHOWN);
-  const more = unreached.length > shown.length ? `, and ${unreached.length - shown.length} more` : '';
+function describe(
+  bootstrapAddress: NodeAddress,
+  unreachable: readonly UnreachableAddress[],
+  { tunnels, brokers }: ClusterView,
+) {
+  const shown = unreachable.slice(0, MAX_SHOWN);
+  const more = unreachable.length > shown.length ? `, and ${unreachable.length - shown.length} more` : '';
   const addresses = shown.map((broker) => {
     const local = tunnelTo(tunnels, broker);
-    return `${hostPortText(broker)} (${broker.why}${local === undefined ? '' : ` at ${hostPortText(local)}`})`;
+    return `${hostPortText(broker)} (${broker.reason}${local === undefined ? '' : ` at ${hostPortText(local)}`})`;
   });
-  const these = unreached.length === 1 ? 'an address that cannot' : 'addresses that cannot';
-  const text = `${hostPortText(entry)} answers, but the cluster advertises ${these} be reached from here: ${addresses.join(', ')}${more}`;
+  const subject = unreachable.length === 1 ? 'an address that cannot' : 'addresses that cannot';
+  const text = `${hostPortText(bootstrapAddress)} answers, but the cluster advertises ${subject} be reached from here: ${addresses.join(', ')}${more}`;
   // The only broker is the one behind the bootstrap address.
-  const isAlone = brokers.length === 1;
+  const isSingleBroker = brokers.length === 1;
   const options = shown.map((broker, i) => {
-    const local = isAlone ? hostPortText(tunnelTo(tunnels, entry) ?? entry) : `localhost:PORT${i + 1}`;
+    const local = isSingleBroker
+      ? hostPortText(tunnelTo(tunnels, bootstrapAddress) ?? bootstrapAddress)
+      : `localhost:PORT${i + 1}`;
     return `--connect-to ${hostPortText(broker)}=${local}`;
   });
   const hint = shown.some((broker) => tunnelTo(tunnels, broker) !== undefined)
     ? 'Start the tunnels, or correct the local addresses in --connect-to'
-    : `Fix advertised.listeners, or for a tunnel (kubectl port-forward, ssh -L) ${isAlone ? '' : 'forward a port to each broker and '}add: ${options.join(' ')}`;
+    : `Fix advertised.listeners, or for a tunnel (kubectl port-forward, ssh -L) ${isSingleBroker ? '' : 'forward a port to each broker and '}add: ${options.join(' ')}`;
   return { text: safeLine(text), hint: safeLine(hint) };
 }
 
 /** The non-retriable error of a connection to an unreachable broker. The full diagnosis has been reported before. */
-export function cutOffError({ brokers }: CutOff, address: NodeAddress, cause?: unknown): ClientError {
-  const why = brokers.find((broker) => isSamePlace(broker, address))?.why ?? SILENT;
-  const text = `the advertised address ${hostPortText(address)} cannot be reached from here (${why}); see --connect-to`;
-  return withReason(finalError(disconnectError(safeLine(text), cause)), 'advertised-unreachable');
+export function unreachableError({ brokers }: UnreachableBrokers, address: NodeAddress, cause?: unknown): ClientError {
+  const reason = brokers.find((broker) => isSameAddress(broker, address))?.reason ?? NO_RESPONSE;
+  const text = `the advertised address ${hostPortText(address)} cannot be reached from here (${reason}); see --connect-to`;
+  return withReason(asNonRetriable(disconnectError(safeLine(text), cause)), 'advertised-unreachable');
 }

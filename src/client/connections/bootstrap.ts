@@ -9,7 +9,7 @@ import type { ClientLogger } from '../environment.ts';
 const HOST_PORT = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+)$/;
 
 /** The dotted form of an IPv4 address as Java reads it: all parts are decimal, and the last one fills the remaining bytes. */
-function ipv4In(host: string): string | undefined {
+function parseIpv4(host: string): string | undefined {
   const parts = /^(?:::ffff:(?=.*\.))?(\d+(?:\.\d+){0,3})$/i.exec(host)?.[1]?.split('.').map(Number) ?? [];
   const last = parts.pop();
   if (last === undefined || last >= 256 ** (4 - parts.length) || parts.some((part) => part > 255)) return undefined;
@@ -20,7 +20,7 @@ function ipv4In(host: string): string | undefined {
 export function parseHostPort(url: string): { host: string; port: number } | undefined {
   const [, host, port] = HOST_PORT.exec(url.trim()) ?? [];
   if (host === undefined) return undefined;
-  return { host: /^(?:localhost)?$/i.test(host) ? 'localhost' : (ipv4In(host) ?? host), port: Number(port) };
+  return { host: /^(?:localhost)?$/i.test(host) ? 'localhost' : (parseIpv4(host) ?? host), port: Number(port) };
 }
 
 /**
@@ -58,7 +58,7 @@ export async function bootstrapNodes(
   setting: string,
   logger: ClientLogger,
   tunnels: readonly Tunnel[] = [],
-  names?: { readonly resolve: typeof resolveHost },
+  resolver?: { readonly resolve: typeof resolveHost },
 ): Promise<Node[]> {
   if (urls.length === 0) {
     throw configError(`Configuration '${setting}' must not be empty. Valid values include: any non-empty value`, [
@@ -70,7 +70,7 @@ export async function bootstrapNodes(
   const resolvable = await Promise.all(
     addresses.map(async ({ url, host, port }) => {
       try {
-        await (names ?? { resolve: resolveHost }).resolve(tunnelTo(tunnels, { host, port })?.host ?? host);
+        await (resolver ?? { resolve: resolveHost }).resolve(tunnelTo(tunnels, { host, port })?.host ?? host);
         return { host, port };
       } catch {
         logger.warn(

@@ -36,7 +36,7 @@ export async function isOtherBroker(
   timeoutMs: number,
 ): Promise<boolean> {
   const { versions } = connection;
-  if (clusterId && versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID) {
+  if (clusterId && versions.requestVersion >= FIRST_VERSION_WITH_NODE_ID) {
     const body = { ...softwareFields(connection), clusterId, nodeId };
     const { errorCode } = await connection.send(apiVersionsRequest, apiVersionsResponse, body, { timeoutMs });
     return errorCode === ErrorCode.REBOOTSTRAP_REQUIRED;

@@ -16,9 +16,9 @@ import { metadataRequest, metadataResponse } from '../../protocol/messages/03-me
 import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { NodeAddress } from '../environment.ts';
-import { changeBy } from '../read-only.ts';
-import type { AddressWatch } from './address-watch.ts';
-import { VersionMemory } from './version-memory.ts';
+import { describeMutation } from '../read-only.ts';
+import type { ReachabilityTracker } from './address-watch.ts';
+import { ApiVersionsCache } from './version-memory.ts';
 
 /** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster responds. */
 export const CLUSTER_CHECK_SETTING = 'metadata.cluster.check.enable';
@@ -26,7 +26,7 @@ export const CONTROLLER_ENDPOINT = 2;
 const FIRST_METADATA_VERSION_WITH_CLUSTER_ID = 2;
 
 /** What a node reports about its cluster. */
-export interface ClusterAnswer {
+export interface ClusterIdentity {
   /** Some services have none. */
   readonly clusterId: string | undefined;
   /** The advertised addresses. */
@@ -34,7 +34,7 @@ export interface ClusterAnswer {
 }
 
 export interface GuardOptions {
-  readonly addresses?: AddressWatch;
+  readonly addresses?: ReachabilityTracker;
   /** Without it, the first response pins the cluster id. */
   readonly clusterId?: string | undefined;
   /** Returns the name by which the user knows a cluster, such as `the local broker shop`. */
@@ -47,7 +47,7 @@ export interface GuardOptions {
    * Returns the process that listens on an address instead of the cluster's own node; `clusterId` is undefined for an
    * unknown process.
    */
-  readonly strangerAt?: ((address: NodeAddress) => { readonly clusterId?: string } | undefined) | undefined;
+  readonly otherProcessAt?: ((address: NodeAddress) => { readonly clusterId?: string } | undefined) | undefined;
 }
 
 /** The cluster of all clients that share this object. */
@@ -56,17 +56,17 @@ export class ClusterGuard {
   /** The last rejection of an address, until the cluster is back there. */
   lastRejection: PeerError | undefined;
   /** When set, no connection is used until this has resolved for its cluster. */
-  approve: ((answer: ClusterAnswer) => Promise<void>) | undefined;
+  approve: ((identity: ClusterIdentity) => Promise<void>) | undefined;
   /** When set, the cluster at the bootstrap address replaces the former one, and this is called with its description. */
   onReplaced: ((cluster: string) => void) | undefined;
   /** Set for the clients of a command. */
-  readonly addresses: AddressWatch | undefined;
+  readonly addresses: ReachabilityTracker | undefined;
   /** The brokers whose addresses have last led to another broker, by id. */
   readonly misrouted = new Map<number, Node>();
-  readonly versions = new VersionMemory();
+  readonly versions = new ApiVersionsCache();
   readonly #options: GuardOptions;
   /** The addresses at which the cluster has responded. They were advertised correctly. */
-  readonly #proven = new Set<string>();
+  readonly #verifiedAddresses = new Set<string>();
 
   constructor(options: GuardOptions = {}) {
     this.#options = options;
@@ -79,7 +79,7 @@ export class ClusterGuard {
   }
 
   /** Pins the cluster id at the first response. Returns the error for a later response from another cluster. */
-  admit(address: NodeAddress, clusterId: string, isAdvertised: boolean): PeerError | undefined {
+  checkClusterId(address: NodeAddress, clusterId: string, isAdvertised: boolean): PeerError | undefined {
     if (this.clusterId === undefined) {
       this.clusterId = clusterId;
       this.#options.onIdentified?.(clusterId);
@@ -96,27 +96,27 @@ export class ClusterGuard {
    * id.
    */
   checkOwner(address: NodeAddress): PeerError | undefined {
-    const stranger = this.#options.strangerAt?.(address);
-    if (stranger === undefined) return this.#accept(address);
-    if (stranger.clusterId !== undefined) return this.#otherCluster(address, stranger.clusterId, false);
+    const otherProcess = this.#options.otherProcessAt?.(address);
+    if (otherProcess === undefined) return this.#accept(address);
+    if (otherProcess.clusterId !== undefined) return this.#otherCluster(address, otherProcess.clusterId, false);
     // The node itself may be starting there, so this is not reported, and never final.
-    const what = `is not a running node of ${this.#describe(this.clusterId ?? '')}, so nothing was sent to it`;
-    this.lastRejection = new PeerError(address, what, 'gone');
+    const problem = `is not a running node of ${this.#describe(this.clusterId ?? '')}, so nothing was sent to it`;
+    this.lastRejection = new PeerError(address, problem, 'gone');
     return this.lastRejection;
   }
 
   #accept({ host, port }: NodeAddress): undefined {
-    this.#proven.add(`${host}:${port}`);
+    this.#verifiedAddresses.add(`${host}:${port}`);
     if (this.lastRejection?.address === `${host}:${port}`) this.lastRejection = undefined;
   }
 
-  #otherCluster(address: NodeAddress, found: string, isAdvertised: boolean): PeerError {
+  #otherCluster(address: NodeAddress, actualId: string, isAdvertised: boolean): PeerError {
     const cause =
-      isAdvertised && !this.#proven.has(`${address.host}:${address.port}`)
+      isAdvertised && !this.#verifiedAddresses.has(`${address.host}:${address.port}`)
         ? `the cluster's advertised.listeners are wrong for this machine, or another broker has reused the port; for a tunnel, add --connect-to ${hostPortText(address)}=localhost:PORT`
         : 'another broker has reused the port, or the data was deleted';
-    const what = `belongs to ${this.#describe(found)}, but this command works on ${this.#describe(this.clusterId ?? '')}: ${cause}`;
-    this.lastRejection = new PeerError(address, what, 'wrong answer', { reason: 'other-cluster' });
+    const problem = `belongs to ${this.#describe(actualId)}, but this command works on ${this.#describe(this.clusterId ?? '')}: ${cause}`;
+    this.lastRejection = new PeerError(address, problem, 'wrong answer', { reason: 'other-cluster' });
     this.warn(this.lastRejection.message);
     return this.lastRejection;
   }
@@ -128,15 +128,18 @@ export class ClusterGuard {
 }
 
 /** False for brokers before 0.10.1 and controllers before 3.7. */
-export function tellsCluster({ versions }: Connection, { usesControllers }: ClientConfig): boolean {
+export function reportsClusterId({ versions }: Connection, { usesControllers }: ClientConfig): boolean {
   const { apiKey } = usesControllers ? describeClusterRequest : metadataRequest;
   const maxVersion = versions.apiVersions.get(apiKey)?.maxVersion ?? -1;
   return maxVersion >= (usesControllers ? 1 : FIRST_METADATA_VERSION_WITH_CLUSTER_ID);
 }
 
 /** A read-only request. Resolves to undefined for a controller that does not report its cluster id. */
-export async function askCluster(connection: Connection, config: ClientConfig): Promise<ClusterAnswer | undefined> {
-  if (config.usesControllers && !tellsCluster(connection, config)) return undefined;
+export async function fetchClusterIdentity(
+  connection: Connection,
+  config: ClientConfig,
+): Promise<ClusterIdentity | undefined> {
+  if (config.usesControllers && !reportsClusterId(connection, config)) return undefined;
   const options = { timeoutMs: config.requestTimeoutMs };
   const { clusterId, brokers } = await (config.usesControllers
     ? connection.send(describeClusterRequest, describeClusterResponse, { endpointType: CONTROLLER_ENDPOINT }, options)
@@ -145,7 +148,7 @@ export async function askCluster(connection: Connection, config: ClientConfig): 
 }
 
 /** The ids and names of all topics, by which a cluster without an id is recognized. */
-export async function askTopics(connection: Connection, { requestTimeoutMs: timeoutMs }: ClientConfig) {
+export async function fetchTopicIdsAndNames(connection: Connection, { requestTimeoutMs: timeoutMs }: ClientConfig) {
   const { topics } = await connection.send(metadataRequest, metadataResponse, { topics: null }, { timeoutMs });
   return {
     ids: topics.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID),
@@ -162,24 +165,25 @@ export function clusterCheck(
   connection: Connection,
   config: ClientConfig,
   guard: ClusterGuard,
-  judge: (clusterId: string) => KafkaError | undefined,
+  verify: (clusterId: string) => KafkaError | undefined,
 ): PeerCheck {
-  let isAsked = false;
+  let isRequested = false;
   return {
-    holds(apiName, version, body) {
+    mustWait(apiName, version, body) {
       // With a single bootstrap address and no pinned id, any cluster is the right one.
-      const isOpen = guard.clusterId === undefined && config.bootstrapServers.length === 1;
-      const mustWait = !isOpen && (apiName === 'FindCoordinator' || changeBy(apiName, version, body) !== undefined);
-      if (isAsked) return mustWait;
-      isAsked = true;
+      const isUnpinned = guard.clusterId === undefined && config.bootstrapServers.length === 1;
+      const mustWait =
+        !isUnpinned && (apiName === 'FindCoordinator' || describeMutation(apiName, version, body) !== undefined);
+      if (isRequested) return mustWait;
+      isRequested = true;
       // A failure closes the connection, and so reaches the caller's own request.
       if (mustWait || !['Metadata', 'DescribeCluster'].includes(apiName))
-        askCluster(connection, config).catch(() => {});
+        fetchClusterIdentity(connection, config).catch(() => {});
       return mustWait;
     },
-    judge: (response) =>
+    verify: (response) =>
       'clusterId' in response && typeof response.clusterId === 'string' && response.clusterId !== ''
-        ? judge(response.clusterId)
+        ? verify(response.clusterId)
         : undefined,
   };
 }

@@ -2,10 +2,10 @@ import type { KafkaError } from '../../base/kafka-error.ts';
 import type { Connection, Node } from '../../network/connection.ts';
 import type { NodeAddress } from '../environment.ts';
 
-export type Suspicion = 'TLS' | 'login' | 'certificate';
+export type SuspectedCause = 'TLS' | 'login' | 'certificate';
 
 /** The state of the connection to one node. */
-export interface Link {
+export interface NodeConnectionState {
   node: Node;
   connection: Connection | undefined;
   opening: Promise<Connection> | undefined;
@@ -16,29 +16,29 @@ export interface Link {
   /** Monotonic time before which no new attempt is made. */
   retryAtMs: number;
   /** Monotonic time since which the node has accepted connections without responding to a request. */
-  uselessSinceMs: number | undefined;
+  unresponsiveSinceMs: number | undefined;
   lastError: KafkaError | undefined;
   /** True when the node has accepted the connection that is being opened. */
   isAccepted: boolean;
   /** The security setting that may have caused the node to disconnect. The next attempt probes it. */
-  suspicion?: Suspicion | undefined;
+  suspectedCause?: SuspectedCause | undefined;
   /** The number of attempts that were disconnected after the client presented its certificate. */
-  hangUps?: number;
+  certificateDisconnects?: number;
 }
 
-export function newLink(node: Node): Link {
+export function newConnectionState(node: Node): NodeConnectionState {
   return {
     node,
     connection: undefined,
     opening: undefined,
     failures: 0,
     retryAtMs: 0,
-    uselessSinceMs: undefined,
+    unresponsiveSinceMs: undefined,
     lastError: undefined,
     isAccepted: false,
   };
 }
 
-export function isSamePlace(a: NodeAddress, b: NodeAddress): boolean {
+export function isSameAddress(a: NodeAddress, b: NodeAddress): boolean {
   return a.host === b.host && a.port === b.port;
 }

@@ -1,10 +1,10 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { within } from '../../base/waiting/deadline.ts';
-import { type Connection, type Node, silentPeer } from '../../network/connection.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
+import { type Connection, type Node, unresponsivePeerError } from '../../network/connection.ts';
 import {
+  asNonRetriable,
   closedError,
   disconnectError,
-  finalError,
   hasReason,
   isRetriable,
   PeerError,
@@ -12,12 +12,18 @@ import {
 } from '../../network/errors.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
-import type { ClientEnvironment, NodeNews } from '../environment.ts';
+import type { ClientEnvironment, ConnectionEvent } from '../environment.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
-import { cutOffError, failureText } from './address-watch.ts';
-import { askCluster, type ClusterAnswer, type ClusterGuard, clusterCheck, tellsCluster } from './cluster-guard.ts';
-import { isSamePlace, type Link, newLink, type Suspicion } from './link.ts';
-import type { Attempt } from './open-connection.ts';
+import { connectFailureText, unreachableError } from './address-watch.ts';
+import {
+  type ClusterGuard,
+  type ClusterIdentity,
+  clusterCheck,
+  fetchClusterIdentity,
+  reportsClusterId,
+} from './cluster-guard.ts';
+import { isSameAddress, type NodeConnectionState, newConnectionState, type SuspectedCause } from './link.ts';
+import type { ConnectAttempt } from './open-connection.ts';
 import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
 import { Throttle } from './throttle.ts';
 
@@ -25,7 +31,7 @@ import { Throttle } from './throttle.ts';
  * A broker that does not trust a certificate may disconnect without a TLS alert. A single disconnect can have other
  * causes.
  */
-const HANG_UPS_FOR_CERTIFICATE = 3;
+const CERTIFICATE_DISCONNECT_THRESHOLD = 3;
 /**
  * A hung broker accepts connections and never responds. After this time, a call that any broker can serve tries another
  * one.
@@ -44,11 +50,11 @@ export class Network {
   readonly #environment: ClientEnvironment;
   readonly #reconnectBackoff: ExponentialBackoff;
   readonly #setupTimeout: ExponentialBackoff;
-  readonly #links = new Map<number, Link>();
+  readonly #states = new Map<number, NodeConnectionState>();
   /** Running attempts to connect. */
   readonly #attempts = new Set<AbortController>();
   /** The suspected causes that were ruled out. Each is probed once; none is after a node has served the client. */
-  readonly #cleared = new Set<Suspicion>();
+  readonly #ruledOut = new Set<SuspectedCause>();
   readonly #closing = new AbortController();
   #isClosed = false;
 
@@ -70,56 +76,56 @@ export class Network {
 
   /** The open connection to a node, if there is one. */
   ready(node: Node): Connection | undefined {
-    const link = this.#links.get(node.id);
-    if (link === undefined || !isSamePlace(link.node, node)) return undefined;
-    return this.#usable(link);
+    const state = this.#states.get(node.id);
+    if (state === undefined || !isSameAddress(state.node, node)) return undefined;
+    return this.#usable(state);
   }
 
   /** Closes a connection after `connections.max.idle.ms`, because a load balancer may have dropped it silently. */
-  #usable(link: Link): Connection | undefined {
-    const { connection } = link;
+  #usable(state: NodeConnectionState): Connection | undefined {
+    const { connection } = state;
     const { maxIdleMs } = this.#config;
     if (connection === undefined || maxIdleMs < 0 || !connection.hasServed || connection.idleMs <= maxIdleMs)
       return connection;
-    link.connection = undefined;
-    link.uselessSinceMs = undefined;
+    state.connection = undefined;
+    state.unresponsiveSinceMs = undefined;
     connection.close();
     return undefined;
   }
 
   /** Time until the next attempt to connect to the node, in ms; 0 when it can be tried now. */
   backoffMs(node: Node): number {
-    const link = this.#links.get(node.id);
-    if (link === undefined || link.connection !== undefined) return 0;
-    return Math.max(0, link.retryAtMs - this.#environment.clock.monotonicMs());
+    const state = this.#states.get(node.id);
+    if (state === undefined || state.connection !== undefined) return 0;
+    return Math.max(0, state.retryAtMs - this.#environment.clock.monotonicMs());
   }
 
   /** Closes the connections to all brokers but these. Their requests fail with a retriable error. */
   disconnectOthers(brokers: readonly Node[]): void {
-    for (const { node, connection } of this.#links.values())
-      if (node.id >= 0 && !brokers.some((broker) => isSamePlace(broker, node))) connection?.close();
+    for (const { node, connection } of this.#states.values())
+      if (node.id >= 0 && !brokers.some((broker) => isSameAddress(broker, node))) connection?.close();
   }
 
   /** True while attempts to connect to the node are being made, and fail or hang. */
   isUnreachable(node: Node): boolean {
-    const link = this.#links.get(node.id);
-    if (link === undefined || link.connection !== undefined) return false;
+    const state = this.#states.get(node.id);
+    if (state === undefined || state.connection !== undefined) return false;
     const nowMs = this.#environment.clock.monotonicMs();
-    if (link.opening !== undefined) return link.failures > 0 || nowMs > (link.slowFromMs ?? nowMs);
-    return link.failures > 1 && nowMs < link.retryAtMs + 2 * this.#config.retryBackoffMaxMs;
+    if (state.opening !== undefined) return state.failures > 0 || nowMs > (state.slowFromMs ?? nowMs);
+    return state.failures > 1 && nowMs < state.retryAtMs + 2 * this.#config.retryBackoffMaxMs;
   }
 
   /** True when the last attempt to connect to the node found another broker at its address. */
   isMisrouted(node: Node): boolean {
-    return this.backoffMs(node) > 0 && hasReason(this.#links.get(node.id)?.lastError, 'other-broker', 'other-cluster');
+    return this.backoffMs(node) > 0 && hasReason(this.#states.get(node.id)?.lastError, 'other-broker', 'other-cluster');
   }
 
   /** True when the node's address last belonged to another cluster, or is unreachable from here. */
-  isForeign(node: Node): boolean {
-    if (this.#guard.addresses?.isCutOff(node) === true) return true;
-    const link = this.#links.get(node.id);
-    if (link === undefined || link.connection !== undefined || !isSamePlace(link.node, node)) return false;
-    return hasReason(link.lastError, 'other-cluster');
+  isUnusable(node: Node): boolean {
+    if (this.#guard.addresses?.isUnreachable(node) === true) return true;
+    const state = this.#states.get(node.id);
+    if (state === undefined || state.connection !== undefined || !isSameAddress(state.node, node)) return false;
+    return hasReason(state.lastError, 'other-cluster');
   }
 
   /**
@@ -128,11 +134,11 @@ export class Network {
    */
   connect(node: Node): Promise<Connection> {
     if (this.#isClosed) return Promise.reject(closedError());
-    const link = this.#link(node);
-    const connection = this.#usable(link);
+    const state = this.#stateOf(node);
+    const connection = this.#usable(state);
     if (connection !== undefined) return Promise.resolve(connection);
-    link.opening ??= this.#open(link);
-    return link.opening;
+    state.opening ??= this.#open(state);
+    return state.opening;
   }
 
   /** The node whose open connection has the fewest pending requests; else one that is connecting, or can be tried; else undefined. */
@@ -146,9 +152,9 @@ export class Network {
     if (best !== undefined) return best;
     const triable = nodes.filter((node) => this.backoffMs(node) === 0);
     const nowMs = this.#environment.clock.monotonicMs();
-    const quick = triable.filter(({ id }) => nowMs < (this.#links.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY));
+    const quick = triable.filter(({ id }) => nowMs < (this.#states.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY));
     // Calls that start together share one connection.
-    const opening = quick.find(({ id }) => this.#links.get(id)?.opening !== undefined);
+    const opening = quick.find(({ id }) => this.#states.get(id)?.opening !== undefined);
     if (opening !== undefined) return opening;
     const candidates = quick.length > 0 ? quick : triable;
     return candidates[this.#environment.random.int(Math.max(candidates.length, 1))];
@@ -156,15 +162,15 @@ export class Network {
 
   /** Assigns the connection of a bootstrap address to the broker that has this address. */
   adopt(bootstrap: Node, node: Node): void {
-    const from = this.#links.get(bootstrap.id);
+    const from = this.#states.get(bootstrap.id);
     const connection = from?.connection;
-    if (from === undefined || connection === undefined || this.#links.get(node.id)?.connection !== undefined) return;
+    if (from === undefined || connection === undefined || this.#states.get(node.id)?.connection !== undefined) return;
     if (this.#verifier.brokerToVerify(node) !== undefined) return;
-    this.#links.delete(bootstrap.id);
-    const link: Link = { ...from, node };
-    this.#links.set(node.id, link);
+    this.#states.delete(bootstrap.id);
+    const state: NodeConnectionState = { ...from, node };
+    this.#states.set(node.id, state);
     connection.node = node;
-    connection.onClose = (error) => this.#lost(link, connection, error);
+    connection.onClose = (error) => this.#handleDisconnect(state, connection, error);
   }
 
   close(): void {
@@ -172,19 +178,19 @@ export class Network {
     this.#isClosed = true;
     this.#closing.abort();
     for (const attempt of this.#attempts) attempt.abort();
-    for (const link of this.#links.values()) link.connection?.close(closedError());
-    this.#links.clear();
+    for (const state of this.#states.values()) state.connection?.close(closedError());
+    this.#states.clear();
   }
 
-  #link(node: Node): Link {
-    const known = this.#links.get(node.id);
+  #stateOf(node: Node): NodeConnectionState {
+    const known = this.#states.get(node.id);
     if (known !== undefined) {
-      if (isSamePlace(known.node, node)) return known;
+      if (isSameAddress(known.node, node)) return known;
       known.connection?.close(disconnectError(`node ${node.id} moved to ${node.host}:${node.port}`));
     }
-    const link = newLink(node);
-    this.#links.set(node.id, link);
-    return link;
+    const state = newConnectionState(node);
+    this.#states.set(node.id, state);
+    return state;
   }
 
   /**
@@ -192,85 +198,87 @@ export class Network {
    * responding for a whole request timeout (with `isExpired`, for any time). Undefined when a retry makes sense. An
    * unreachable node is retried, because it may be starting.
    */
-  hopelessness(node: Node, isOver: boolean): KafkaError | undefined {
-    const link = this.#links.get(node.id);
-    if (link === undefined || link.connection !== undefined) return undefined;
-    const { uselessSinceMs, lastError, slowFromMs = 0 } = link;
+  fatalErrorOf(node: Node, isExpired: boolean): KafkaError | undefined {
+    const state = this.#states.get(node.id);
+    if (state === undefined || state.connection !== undefined) return undefined;
+    const { unresponsiveSinceMs, lastError, slowFromMs = 0 } = state;
     // An attempt that has only begun says less about the node than the one that failed before it.
-    const knowsMore = lastError instanceof PeerError && this.#environment.clock.monotonicMs() < slowFromMs;
-    if (isOver && link.isAccepted) return finalError(knowsMore ? lastError : silentPeer(node));
-    if (uselessSinceMs === undefined || !(lastError instanceof PeerError)) return undefined;
+    const preferLastError = lastError instanceof PeerError && this.#environment.clock.monotonicMs() < slowFromMs;
+    if (isExpired && state.isAccepted) return asNonRetriable(preferLastError ? lastError : unresponsivePeerError(node));
+    if (unresponsiveSinceMs === undefined || !(lastError instanceof PeerError)) return undefined;
     // The request timeout of kafka-console-producer is only 1.5 s; a broker may need more time to start.
-    const patienceMs = Math.max(this.#config.requestTimeoutMs, this.#config.setupTimeoutMs);
-    const hasWaited = this.#environment.clock.monotonicMs() - uselessSinceMs >= patienceMs;
-    return isOver || hasWaited || lastError.kind === 'wrong answer' ? finalError(lastError) : undefined;
+    const timeoutMs = Math.max(this.#config.requestTimeoutMs, this.#config.setupTimeoutMs);
+    const hasWaited = this.#environment.clock.monotonicMs() - unresponsiveSinceMs >= timeoutMs;
+    return isExpired || hasWaited || lastError.kind === 'wrong answer' ? asNonRetriable(lastError) : undefined;
   }
 
-  async #open(link: Link): Promise<Connection> {
+  async #open(state: NodeConnectionState): Promise<Connection> {
     const startedMs = this.#environment.clock.monotonicMs();
     const abort = new AbortController();
     this.#attempts.add(abort);
-    link.slowFromMs = startedMs + SLOW_CONNECTION_MS;
-    this.#report(link.node, 'connecting', { setupTimeoutMs: this.#config.setupTimeoutMs });
-    const watch = this.#guard.addresses;
-    const isBootstrap = link.node.id < 0;
-    const isNew = !isBootstrap && watch?.hasAccepted(link.node) === false;
-    const examine = (): void => void this.examineAddress(link.node);
-    const slow = isNew ? this.#environment.clock.schedule(SLOW_CONNECTION_MS, examine, true) : undefined;
+    state.slowFromMs = startedMs + SLOW_CONNECTION_MS;
+    this.#report(state.node, 'connecting', { setupTimeoutMs: this.#config.setupTimeoutMs });
+    const tracker = this.#guard.addresses;
+    const isBootstrap = state.node.id < 0;
+    const isNew = !isBootstrap && tracker?.hasAccepted(state.node) === false;
+    const probe = (): void => void this.probeAddress(state.node);
+    const slowTimer = isNew ? this.#environment.clock.schedule(SLOW_CONNECTION_MS, probe, true) : undefined;
     try {
-      const setupTimeoutMs = this.#setupTimeout.delayMs(link.failures);
-      const onTaken = (): void => {
-        link.isAccepted = true;
-        watch?.onAccepted(link.node, startedMs);
-        this.#report(link.node, 'accepted');
+      const setupTimeoutMs = this.#setupTimeout.delayMs(state.failures);
+      const onAccepted = (): void => {
+        state.isAccepted = true;
+        tracker?.onAccepted(state.node, startedMs);
+        this.#report(state.node, 'accepted');
       };
       const attempt = {
         setupTimeoutMs,
-        onTaken,
+        onAccepted,
         signal: abort.signal,
-        clusterId: this.#verifier.clusterToName(link.node),
+        clusterId: this.#verifier.clusterIdToSend(state.node),
       };
-      if (link.suspicion !== undefined) await unlessAborted(abort.signal, this.#examine(link, link.suspicion, attempt));
-      const connection = await unlessAborted(abort.signal, this.#openGuarded(link, attempt));
+      if (state.suspectedCause !== undefined)
+        await unlessAborted(abort.signal, this.#probeSecurityMismatch(state, state.suspectedCause, attempt));
+      const connection = await unlessAborted(abort.signal, this.#openGuarded(state, attempt));
       connection.onResponse = (apiName, request, response) => {
-        if (isBootstrap && 'brokers' in response) this.#verifier.noteAdvertised(response as ClusterAnswer);
+        if (isBootstrap && 'brokers' in response) this.#verifier.recordAdvertised(response as ClusterIdentity);
         this.onResponse?.(apiName, request, response);
       };
-      connection.onThrottle = (apiName, timeMs) => this.throttle.record(link.node, apiName, timeMs);
+      connection.onThrottle = (apiName, timeMs) => this.throttle.record(state.node, apiName, timeMs);
       if (this.#config.kind === 'admin') connection.maxThrottleMs = this.#config.throttledTimeoutMs;
       const profile = readOnlyProfile(this.#config);
       if (profile !== undefined) connection.gate = readOnlyGate(profile, this.#environment);
-      link.failures = 0;
-      link.connection = connection;
-      link.uselessSinceMs ??= startedMs;
-      connection.onClose = (error) => this.#lost(link, connection, error);
+      state.failures = 0;
+      state.connection = connection;
+      state.unresponsiveSinceMs ??= startedMs;
+      connection.onClose = (error) => this.#handleDisconnect(state, connection, error);
       // With SASL the node has already responded to requests.
-      if (connection.hasServed) this.#report(link.node, 'serving');
-      else connection.onServed = () => this.#report(link.node, 'serving');
+      if (connection.hasServed) this.#report(state.node, 'serving');
+      else connection.onServed = () => this.#report(state.node, 'serving');
       return connection;
     } catch (failure) {
-      const error = link.isAccepted ? failure : await this.#explained(link, failure);
+      const error = state.isAccepted ? failure : await this.#classifyConnectError(state, failure);
       if (hasReason(error, 'other-cluster', 'other-broker')) {
-        this.#backOff(link, error);
-        throw error.reason === 'other-broker' ? error : this.#finalIfLast(link.node, error);
+        this.#backOff(state, error);
+        throw error.reason === 'other-broker' ? error : this.#fatalIfNoBrokerLeft(state.node, error);
       }
-      this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
-      link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
+      this.#report(state.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
+      state.unresponsiveSinceMs = error instanceof PeerError ? (state.unresponsiveSinceMs ?? startedMs) : undefined;
       // With TLS 1.2, a broker that rejects a certificate disconnects before the client's handshake is done.
       const usesTls = this.#config.securityProtocol.endsWith('SSL');
-      const agreesOnTls = (usesTls && link.isAccepted) || hasReason(error, 'lost-in-tls');
-      if (agreesOnTls && this.#config.showsCertificate) {
-        link.hangUps = (link.hangUps ?? 0) + 1;
-        if (link.hangUps >= HANG_UPS_FOR_CERTIFICATE) this.#suspect(link, 'certificate', error);
-      } else if (!agreesOnTls && (link.isAccepted || isLostHandshake(error))) this.#suspect(link, 'TLS', error);
-      this.#backOff(link, error);
+      const agreesOnTls = (usesTls && state.isAccepted) || hasReason(error, 'lost-in-tls');
+      if (agreesOnTls && this.#config.usesClientCertificate) {
+        state.certificateDisconnects = (state.certificateDisconnects ?? 0) + 1;
+        if (state.certificateDisconnects >= CERTIFICATE_DISCONNECT_THRESHOLD)
+          this.#suspect(state, 'certificate', error);
+      } else if (!agreesOnTls && (state.isAccepted || isLostHandshake(error))) this.#suspect(state, 'TLS', error);
+      this.#backOff(state, error);
       throw error instanceof KafkaError ? error : disconnectError(String(error), error);
     } finally {
-      slow?.cancel();
+      slowTimer?.cancel();
       this.#attempts.delete(abort);
-      link.opening = undefined;
-      link.slowFromMs = undefined;
-      link.isAccepted = false;
+      state.opening = undefined;
+      state.slowFromMs = undefined;
+      state.isAccepted = false;
     }
   }
 
@@ -278,17 +286,17 @@ export class Network {
    * Checks whether all advertised addresses are unreachable, not only this broker's. The guard's `addresses` then has
    * the result.
    */
-  async examineAddress(broker: Node): Promise<void> {
+  async probeAddress(broker: Node): Promise<void> {
     const { bootstrap } = this.#nodes;
-    await this.#guard.addresses?.examine(broker, {
+    await this.#guard.addresses?.probeAdvertised(broker, {
       bootstrap,
       brokers: [...this.#nodes.metadata.brokers.values()],
       tunnels: this.#config.tunnels,
       setupTimeoutMs: this.#config.setupTimeoutMs,
       signal: this.#closing.signal,
-      askAgain: async (address) => {
-        const node = bootstrap.find((named) => isSamePlace(named, address));
-        return node && (await askCluster(await this.connect(node), this.#config))?.brokers;
+      refetchBrokers: async (address) => {
+        const node = bootstrap.find((candidate) => isSameAddress(candidate, address));
+        return node && (await fetchClusterIdentity(await this.connect(node), this.#config))?.brokers;
       },
     });
   }
@@ -296,99 +304,107 @@ export class Network {
   /**
    * Makes a connection failure non-retriable when waiting cannot help. Kafka's tools keep trying, as scripts expect.
    */
-  async #explained({ node }: Link, error: unknown): Promise<unknown> {
-    const watch = this.#guard.addresses;
-    if (watch === undefined || this.#isClosed || !(error instanceof KafkaError) || isLostHandshake(error)) return error;
+  async #classifyConnectError({ node }: NodeConnectionState, error: unknown): Promise<unknown> {
+    const tracker = this.#guard.addresses;
+    if (tracker === undefined || this.#isClosed || !(error instanceof KafkaError) || isLostHandshake(error))
+      return error;
     if (node.id < 0) {
       const { bootstrap } = this.#nodes;
-      const refuses = (other: Node) => failureText(other.id === node.id ? error : this.#links.get(other.id)?.lastError);
-      if (!watch.endsOnRefusal || watch.hasAccepted() || !bootstrap.every(refuses)) return error;
+      const connectFailureOf = (other: Node) =>
+        connectFailureText(other.id === node.id ? error : this.#states.get(other.id)?.lastError);
+      if (!tracker.failsOnConnectionRefused || tracker.hasAccepted() || !bootstrap.every(connectFailureOf))
+        return error;
       return withReason(
-        finalError(disconnectError(`no broker at ${this.#config.bootstrapServers}`, error)),
+        asNonRetriable(disconnectError(`no broker at ${this.#config.bootstrapServers}`, error)),
         'no-broker',
       );
     }
     if (!isRetriable(error)) return error;
     // For addresses already reported as unresponsive, wait for the rest of the setup timeout.
-    const patienceMs = watch.isCutOff(node) ? this.#config.setupTimeoutMs : watch.quietMs;
-    await within(this.#environment.clock, patienceMs, this.examineAddress(node));
-    const { cutOff } = watch;
-    return cutOff?.isFinal === true && this.#environment.hasKafkaTexts !== true
-      ? cutOffError(cutOff, node, error)
+    const timeoutMs = tracker.isUnreachable(node) ? this.#config.setupTimeoutMs : tracker.probeTimeoutMs;
+    await withTimeout(this.#environment.clock, timeoutMs, this.probeAddress(node));
+    const { unreachable } = tracker;
+    return unreachable?.isFinal === true && this.#environment.usesKafkaMessages !== true
+      ? unreachableError(unreachable, node, error)
       : error;
   }
 
   /** Opens a connection on which no write can reach another cluster. */
-  async #openGuarded(link: Link, attempt: Attempt): Promise<Connection> {
+  async #openGuarded(state: NodeConnectionState, attempt: ConnectAttempt): Promise<Connection> {
     const [config, guard] = [this.#config, this.#guard];
-    const { connection, isProven } = await this.#verifier.openToBroker(link.node, attempt);
-    if (guard.approve !== undefined) return this.#verifier.verified(connection);
-    if (isProven) return connection;
-    if (!config.values.boolean('metadata.cluster.check.enable') || !tellsCluster(connection, config)) return connection;
-    if (hasReason(link.lastError, 'other-cluster')) return this.#verifier.verified(connection);
+    const { connection, isVerified } = await this.#verifier.openToBroker(state.node, attempt);
+    if (guard.approve !== undefined) return this.#verifier.verifyCluster(connection);
+    if (isVerified) return connection;
+    if (!config.values.boolean('metadata.cluster.check.enable') || !reportsClusterId(connection, config))
+      return connection;
+    if (hasReason(state.lastError, 'other-cluster')) return this.#verifier.verifyCluster(connection);
     connection.peerCheck = clusterCheck(connection, config, guard, (clusterId) => {
-      const error = this.#verifier.admit(connection.node, clusterId);
-      return error && this.#finalIfLast(connection.node, error);
+      const error = this.#verifier.checkClusterId(connection.node, clusterId);
+      return error && this.#fatalIfNoBrokerLeft(connection.node, error);
     });
     return connection;
   }
 
   /** A dead broker whose port was reused may come back, or leave the metadata. Nothing helps when all lead to another cluster. */
-  #finalIfLast(node: Node, error: KafkaError): KafkaError {
+  #fatalIfNoBrokerLeft(node: Node, error: KafkaError): KafkaError {
     const brokers = [...this.#nodes.metadata.brokers.values()];
     const all = brokers.length > 0 ? brokers : this.#nodes.bootstrap;
-    return all.every((other) => isSamePlace(other, node) || this.isForeign(other)) ? finalError(error) : error;
+    return all.every((other) => isSameAddress(other, node) || this.isUnusable(other)) ? asNonRetriable(error) : error;
   }
 
-  #lost(link: Link, connection: Connection, error: KafkaError): void {
-    if (link.connection !== connection) return;
-    link.connection = undefined;
-    if (connection.hasServed || hasReason(error, 'other-cluster')) link.uselessSinceMs = undefined;
+  #handleDisconnect(state: NodeConnectionState, connection: Connection, error: KafkaError): void {
+    if (state.connection !== connection) return;
+    state.connection = undefined;
+    if (connection.hasServed || hasReason(error, 'other-cluster')) state.unresponsiveSinceMs = undefined;
     else {
-      this.#report(link.node, 'failed', { error, isBroker: true });
-      this.#suspect(link, 'login', error);
+      this.#report(state.node, 'failed', { error, isBroker: true });
+      this.#suspect(state, 'login', error);
     }
-    this.#backOff(link, error);
+    this.#backOff(state, error);
   }
 
-  #suspect(link: Link, suspicion: Suspicion, error: unknown): void {
-    const hasHungUp = error instanceof PeerError ? error.kind === 'gone' : isLostHandshake(error);
-    if (hasHungUp && link.node.id < 0 && !this.#cleared.has(suspicion)) link.suspicion = suspicion;
+  #suspect(state: NodeConnectionState, cause: SuspectedCause, error: unknown): void {
+    const isDisconnect = error instanceof PeerError ? error.kind === 'gone' : isLostHandshake(error);
+    if (isDisconnect && state.node.id < 0 && !this.#ruledOut.has(cause)) state.suspectedCause = cause;
   }
 
   /** Rejects when the listener has another security protocol than the client. */
-  async #examine(link: Link, suspicion: Suspicion, attempt: Attempt): Promise<void> {
-    const { missingLogin, tlsMismatch } = await import('../refusals/listener-probe.ts');
+  async #probeSecurityMismatch(
+    state: NodeConnectionState,
+    cause: SuspectedCause,
+    attempt: ConnectAttempt,
+  ): Promise<void> {
+    const { detectSaslRequired, detectTlsMismatch } = await import('../refusals/listener-probe.ts');
     if (attempt.signal.aborted) return;
-    link.suspicion = undefined;
-    if (suspicion === 'certificate') {
+    state.suspectedCause = undefined;
+    if (cause === 'certificate') {
       const text = 'hangs up after the TLS handshake; it may not trust the certificate of this client';
-      throw new PeerError(link.node, text, 'wrong answer', { reason: 'client-certificate-suspected' });
+      throw new PeerError(state.node, text, 'wrong answer', { reason: 'client-certificate-suspected' });
     }
     const [config, environment] = [this.#config, this.#environment];
     const error =
-      suspicion === 'TLS'
-        ? await tlsMismatch(link.node, config, environment, attempt.signal)
-        : await missingLogin(link.node, config, environment, attempt);
-    if (error === undefined) this.#cleared.add(suspicion);
+      cause === 'TLS'
+        ? await detectTlsMismatch(state.node, config, environment, attempt.signal)
+        : await detectSaslRequired(state.node, config, environment, attempt);
+    if (error === undefined) this.#ruledOut.add(cause);
     else {
-      link.suspicion = suspicion;
+      state.suspectedCause = cause;
       throw error;
     }
   }
 
-  #report({ id, host, port }: Node, state: NodeNews['state'], more: Partial<NodeNews> = {}): void {
+  #report({ id, host, port }: Node, state: ConnectionEvent['state'], more: Partial<ConnectionEvent> = {}): void {
     if (this.#isClosed) return;
-    if (state === 'serving') this.#cleared.add('TLS').add('login').add('certificate');
+    if (state === 'serving') this.#ruledOut.add('TLS').add('login').add('certificate');
     if (state === 'serving' && id < 0) this.#guard.addresses?.onBootstrapServed({ host, port });
     const isTls = this.#config.securityProtocol.endsWith('SSL');
-    this.#environment.logger.nodeNews?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
+    this.#environment.logger.onConnectionEvent?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
   }
 
-  #backOff(link: Link, error: unknown): void {
-    link.lastError = error instanceof KafkaError ? error : undefined;
-    link.retryAtMs = this.#environment.clock.monotonicMs() + this.#reconnectBackoff.delayMs(link.failures);
-    link.failures++;
+  #backOff(state: NodeConnectionState, error: unknown): void {
+    state.lastError = error instanceof KafkaError ? error : undefined;
+    state.retryAtMs = this.#environment.clock.monotonicMs() + this.#reconnectBackoff.delayMs(state.failures);
+    state.failures++;
   }
 }
 

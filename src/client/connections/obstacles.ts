@@ -5,28 +5,32 @@ import type { KafkaClient } from '../client.ts';
 import type { Wait } from '../waits.ts';
 import { routeText, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 
-interface Obstacle {
+interface ClientSideCause {
   readonly text: string;
   readonly hint: string;
 }
 
 const QUOTA_HINT = 'Raise the quota, or allow more time with default.api.timeout.ms';
 
-export function obstacleOf(client: KafkaClient, { subject, refusal, loss }: Wait): Obstacle | undefined {
+export function findClientSideCause(
+  client: KafkaClient,
+  { subject, brokerError, connectionError }: Wait,
+): ClientSideCause | undefined {
   const { metadata, config, network, environment } = client;
   const node = subject.node ?? metadata.topics.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leaderId;
   const ids = node === undefined ? subject.brokers : [node];
   const broker = metadata.brokers.get(ids?.[0] ?? -1);
-  if (refusal !== undefined && refusal.errorName !== 'REQUEST_TIMED_OUT') {
+  if (brokerError !== undefined && brokerError.errorName !== 'REQUEST_TIMED_OUT') {
     const isMisdirected =
-      loss === undefined && ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'].includes(refusal.errorName);
+      connectionError === undefined && ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'].includes(brokerError.errorName);
     if (!isMisdirected || broker === undefined || tunnelTo(config.tunnels, broker) === undefined) return undefined;
-    const text = `${routeText(broker, config.tunnels)} may not lead to broker ${broker.id}: the response is ${refusal.errorName}`;
+    const text = `${routeText(broker, config.tunnels)} may not lead to broker ${broker.id}: the response is ${brokerError.errorName}`;
     return { text, hint: WRONG_BROKER_HINT };
   }
   const misrouted = [...(environment.guard?.misrouted.values() ?? [])].find(({ id }) => ids?.includes(id) ?? true);
   if (misrouted !== undefined) return { text: wrongBrokerText(misrouted, config.tunnels), hint: WRONG_BROKER_HINT };
-  const isConnected = loss === undefined || (loss instanceof PeerError && loss.kind === 'silent');
+  const isConnected =
+    connectionError === undefined || (connectionError instanceof PeerError && connectionError.kind === 'silent');
   const text =
     isConnected && (ids === undefined || broker !== undefined) ? network.throttle.describe(broker) : undefined;
   return text === undefined ? undefined : { text, hint: QUOTA_HINT };

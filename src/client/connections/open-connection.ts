@@ -2,7 +2,7 @@ import { connect as connectTcp, isIP, type OnReadOpts, type Socket } from 'node:
 import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { Connection, type Node } from '../../network/connection.ts';
-import { KEEP_ALIVE, readingInto } from '../../network/connector.ts';
+import { KEEP_ALIVE, sharedReadBuffer } from '../../network/connector.ts';
 import { closedError, disconnectError, isRetriable } from '../../network/errors.ts';
 import { reusingAllocator } from '../../network/frame-splitter.ts';
 import { negotiateVersions } from '../../network/negotiation.ts';
@@ -10,9 +10,9 @@ import { Pacer, stallsOnBufferedRequests } from '../../network/pacer.ts';
 import { serverNameOf, tunnelTo } from '../../network/tunnels.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
-import { failureText, REFUSED } from './address-watch.ts';
+import { CONNECTION_REFUSED, connectFailureText } from './address-watch.ts';
 import { addressText, resolveHost } from './bootstrap.ts';
-import { fallbackVersion, VersionMemory } from './version-memory.ts';
+import { ApiVersionsCache, fallbackVersion } from './version-memory.ts';
 
 /** True for a failure that a retry cannot fix: a wrong password, an unknown certificate, a mechanism that is not enabled. */
 export function isAuthenticationFailure(error: unknown): error is KafkaError {
@@ -32,8 +32,8 @@ const FALLBACK_TIMEOUT_MS = 1000;
  * The minimum timeout for a new version of ApiVersions before SASL. The fallback to version 0 gets the whole request
  * timeout.
  */
-const NEW_VERSION_PATIENCE_MS = 1500;
-const SETUP_TIMES_FOR_ANSWER = 3;
+const NEW_VERSION_TIMEOUT_MS = 1500;
+const SETUP_TIME_MULTIPLIER = 3;
 
 /** The address at which a node is reached from here. Every socket of a client is opened to it. */
 export function dialAddress(node: NodeAddress, config: ClientConfig, environment: ClientEnvironment): NodeAddress {
@@ -41,12 +41,12 @@ export function dialAddress(node: NodeAddress, config: ClientConfig, environment
 }
 
 /** One attempt to connect to a node. */
-export interface Attempt {
+export interface ConnectAttempt {
   readonly setupTimeoutMs: number;
   /** Aborts the attempt. */
   readonly signal: AbortSignal;
   /** Called when the node has accepted the connection. */
-  readonly onTaken: () => void;
+  readonly onAccepted: () => void;
   /** The cluster to which the node must belong. */
   readonly clusterId?: string | undefined;
   /** Replaces the configured `client.id`. */
@@ -61,27 +61,27 @@ export async function openConnection(
   node: Node,
   config: ClientConfig,
   environment: ClientEnvironment,
-  attempt: Attempt,
+  attempt: ConnectAttempt,
   olderVersion?: number,
 ): Promise<Connection> {
   const startedMs = environment.clock.monotonicMs();
-  const memory = environment.guard?.versions ?? new VersionMemory();
+  const versionCache = environment.guard?.versions ?? new ApiVersionsCache();
   const { host, reusesMemory, pool } = environment;
   let onBytes = (_chunk: Buffer): void => {};
   const isHost = host !== undefined && (node.id < 0 || node.id === host.nodeId);
   const opened = isHost
     ? { socket: host.connect(), address: 'this broker' }
     : await connectToAny(node, config, environment, attempt, (chunk) => onBytes(chunk));
-  const ownLogin = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
-  const login = isHost ? undefined : (host?.route.login ?? ownLogin);
+  const clientSaslConfig = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
+  const saslConfig = isHost ? undefined : (host?.route.saslConfig ?? clientSaslConfig);
   // Check after connecting, so that another process cannot take the port in between.
   const rejection =
-    login === undefined ? undefined : environment.guard?.checkOwner(tunnelTo(config.tunnels, node) ?? node);
+    saslConfig === undefined ? undefined : environment.guard?.checkOwner(tunnelTo(config.tunnels, node) ?? node);
   if (rejection !== undefined) {
     opened.socket.on('error', () => {}).destroy();
     throw rejection;
   }
-  attempt.onTaken();
+  attempt.onAccepted();
   const connection = new Connection({
     node,
     clientId: attempt.clientId ?? config.clientId,
@@ -93,24 +93,32 @@ export async function openConnection(
     ...(pool && { allocate: pool.take, copiesAll: true }),
     ...(reusesMemory && { allocate: reusingAllocator() }),
   });
-  const version = olderVersion ?? memory.firstFor(node);
-  const mayFallBack = !isHost && version > 0 && memory.isInDoubt(node);
-  const patienceMs = NEW_VERSION_PATIENCE_MS + SETUP_TIMES_FOR_ANSWER * (environment.clock.monotonicMs() - startedMs);
-  const timeoutMs = Math.min(config.requestTimeoutMs, mayFallBack && login ? patienceMs : Number.POSITIVE_INFINITY);
-  const unanswered = await new Promise<KafkaError | undefined>((resolve) =>
+  const version = olderVersion ?? versionCache.initialVersionFor(node);
+  const mayFallBack = !isHost && version > 0 && versionCache.isUnknown(node);
+  const newVersionTimeoutMs =
+    NEW_VERSION_TIMEOUT_MS + SETUP_TIME_MULTIPLIER * (environment.clock.monotonicMs() - startedMs);
+  const timeoutMs = Math.min(
+    config.requestTimeoutMs,
+    mayFallBack && saslConfig ? newVersionTimeoutMs : Number.POSITIVE_INFINITY,
+  );
+  const negotiationError = await new Promise<KafkaError | undefined>((resolve) =>
     negotiateVersions(connection, timeoutMs, resolve, attempt.clusterId, version),
   );
-  const fallback = mayFallBack ? fallbackVersion(version, unanswered, login !== undefined) : undefined;
-  if (fallback !== undefined && !attempt.signal.aborted && (await tlsFailureIn(unanswered, config)) === undefined) {
+  const fallback = mayFallBack ? fallbackVersion(version, negotiationError, saslConfig !== undefined) : undefined;
+  if (
+    fallback !== undefined &&
+    !attempt.signal.aborted &&
+    (await tlsFailureIn(negotiationError, config)) === undefined
+  ) {
     connection.close();
     return openConnection(node, config, environment, attempt, fallback);
   }
   try {
-    if (unanswered !== undefined) throw unanswered;
-    memory.learn(node, connection.versions.askedVersion);
-    if (login !== undefined) {
+    if (negotiationError !== undefined) throw negotiationError;
+    versionCache.record(node, connection.versions.requestVersion);
+    if (saslConfig !== undefined) {
       const { authenticate } = await import('../../network/login/sasl.ts');
-      await authenticate(connection, login, config.requestTimeoutMs, environment);
+      await authenticate(connection, saslConfig, config.requestTimeoutMs, environment);
     }
   } catch (error) {
     if (attempt.signal.aborted) connection.close(closedError());
@@ -164,53 +172,53 @@ async function connectToAny(
   node: Node,
   config: ClientConfig,
   environment: ClientEnvironment,
-  { signal, setupTimeoutMs }: Attempt,
+  { signal, setupTimeoutMs }: ConnectAttempt,
   receive: (chunk: Buffer) => void,
 ): Promise<OpenedSocket> {
   const { host: name, port } = dialAddress(node, config, environment);
   if (environment.connector !== undefined) return { socket: environment.connector(name, port), address: name };
   const addresses = await resolve(name, environment);
-  let last: KafkaError = disconnectError(`${name} has no address`);
+  let lastError: KafkaError = disconnectError(`${name} has no address`);
   const withTls = environment.host?.route.withTls;
   const isPlain = withTls === undefined && !config.securityProtocol.endsWith('SSL');
-  const reading = isPlain && (environment.reusesMemory || environment.pool) ? readingInto(receive) : {};
+  const readOptions = isPlain && (environment.reusesMemory || environment.pool) ? sharedReadBuffer(receive) : {};
   const unreachable: string[] = [];
   for (const host of addresses) {
     // Java's clients try only one address family. The other one is a fallback here, and is not reported when it is unreachable.
     const isFallback = isIP(host) !== isIP(addresses[0] ?? host);
     if (isFallback && unreachable.length === 0) break;
-    const isRefused = isFallback && failureText(last) === REFUSED;
+    const isRefused = isFallback && connectFailureText(lastError) === CONNECTION_REFUSED;
     const timeoutMs = isRefused ? Math.min(setupTimeoutMs, FALLBACK_TIMEOUT_MS) : setupTimeoutMs;
     const address = addressText(name, host, port);
     let socket: Socket | undefined;
     try {
-      socket = await connectTo({ host, port, signal, ...reading }, config, environment, timeoutMs);
+      socket = await connectTo({ host, port, signal, ...readOptions }, config, environment, timeoutMs);
       const connected = socket;
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (isPlain) return { socket, address };
       const { startTls } = await import('../../network/tls/handshake.ts');
       const serverName = node.id < 0 ? serverNameOf(config.tunnels, node) : node.host;
       const secure = await startTls(socket, serverName, config.values, setupTimeoutMs, environment.clock);
-      if (config.showsCertificate) config.clientCertificate ??= secure.getX509Certificate();
+      if (config.usesClientCertificate) config.clientCertificate ??= secure.getX509Certificate();
       return { socket: secure, address };
     } catch (error) {
       if (signal.aborted) throw closedError();
       if (isAuthenticationFailure(error)) logFailedAuthentication(node, address, error, config, environment);
       if (!(error instanceof KafkaError) || !isRetriable(error)) throw error;
       if (isFallback && socket === undefined) continue;
-      last = error;
+      lastError = error;
       if (socket !== undefined) warnOfTermination(node, address, config, environment);
       else unreachable.push(address);
     }
   }
-  environment.guard?.addresses?.forgetLookup(name);
+  environment.guard?.addresses?.evictLookup(name);
   for (const address of unreachable) {
     environment.logger.warn(
       `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
       'connection-failed',
     );
   }
-  throw last;
+  throw lastError;
 }
 
 async function resolve(host: string, { guard }: ClientEnvironment): Promise<string[]> {

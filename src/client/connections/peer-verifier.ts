@@ -6,9 +6,9 @@ import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import type { ClusterMetadata } from '../metadata.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
-import { askCluster, type ClusterAnswer, type ClusterGuard } from './cluster-guard.ts';
-import { isSamePlace } from './link.ts';
-import { type Attempt, openConnection } from './open-connection.ts';
+import { type ClusterGuard, type ClusterIdentity, fetchClusterIdentity } from './cluster-guard.ts';
+import { isSameAddress } from './link.ts';
+import { type ConnectAttempt, openConnection } from './open-connection.ts';
 
 /** The nodes that a client knows. */
 export interface KnownNodes {
@@ -35,12 +35,12 @@ export class PeerVerifier {
    * node, and the connection to a group coordinator has an id that no broker has. Kafka sends none when rebootstrapping
    * is off.
    */
-  clusterToName(node: Node): string | undefined {
+  clusterIdToSend(node: Node): string | undefined {
     const { values } = this.#config;
     const isOn =
       values.boolean('metadata.cluster.check.enable') && values.string('metadata.recovery.strategy') !== 'none';
-    const isNamed = this.#nodes.bootstrap.some(({ port }) => port === node.port);
-    return isOn && !isNamed && this.#nodes.metadata.brokers.has(node.id) ? this.#guard.clusterId : undefined;
+    const isBootstrapPort = this.#nodes.bootstrap.some(({ port }) => port === node.port);
+    return isOn && !isBootstrapPort && this.#nodes.metadata.brokers.has(node.id) ? this.#guard.clusterId : undefined;
   }
 
   /** The broker at a node's address, when a tunnel may lead to another one. */
@@ -50,17 +50,17 @@ export class PeerVerifier {
     if (node.id < 0 || brokers.size < 2 || tunnelTo(tunnels, node) === undefined) return undefined;
     if (!values.boolean('metadata.cluster.check.enable')) return undefined;
     // The connection to a coordinator has an id that no broker has.
-    return brokers.get(node.id) ?? [...brokers.values()].find((broker) => isSamePlace(broker, node));
+    return brokers.get(node.id) ?? [...brokers.values()].find((broker) => isSameAddress(broker, node));
   }
 
   /** Rejects when the address leads to another broker. */
-  async openToBroker(node: Node, attempt: Attempt): Promise<{ connection: Connection; isProven: boolean }> {
+  async openToBroker(node: Node, attempt: ConnectAttempt): Promise<{ connection: Connection; isVerified: boolean }> {
     const [config, guard] = [this.#config, this.#guard];
     const open = (clusterId?: string) => openConnection(node, config, this.#environment, { ...attempt, clusterId });
     const broker = this.brokerToVerify(node);
     const reject = async (connection: Connection, expected: Node): Promise<never> => {
       // It may belong to another cluster.
-      (await this.verified(connection)).close();
+      (await this.verifyCluster(connection)).close();
       const text = wrongBrokerText(expected, config.tunnels);
       guard.misrouted.set(expected.id, expected);
       guard.warn(`${text}. ${WRONG_BROKER_HINT}`);
@@ -70,9 +70,9 @@ export class PeerVerifier {
       hasReason(error, 'other-broker') ? reject(await open(), node) : Promise.reject(error),
     );
     // Before SASL, a broker does not compare the ids.
-    const comparesIds = connection.versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
-    const isProven = comparesIds && attempt.clusterId !== undefined;
-    if (broker !== undefined && !isProven) {
+    const comparesIds = connection.versions.requestVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
+    const isVerified = comparesIds && attempt.clusterId !== undefined;
+    if (broker !== undefined && !isVerified) {
       const isOther = await isOtherBroker(connection, broker.id, this.#nodes.metadata, config.requestTimeoutMs).catch(
         (error: unknown) => {
           connection.close();
@@ -82,18 +82,19 @@ export class PeerVerifier {
       if (isOther) return reject(connection, broker);
     }
     guard.misrouted.delete(node.id);
-    return { connection, isProven };
+    return { connection, isVerified };
   }
 
   /** Asks a node for its cluster before anything else. Closes the connection when that fails. */
-  async verified(connection: Connection): Promise<Connection> {
+  async verifyCluster(connection: Connection): Promise<Connection> {
     try {
-      const answer = await askCluster(connection, this.#config);
-      if (answer === undefined) return connection;
-      const error = answer.clusterId === undefined ? undefined : this.admit(connection.node, answer.clusterId);
+      const identity = await fetchClusterIdentity(connection, this.#config);
+      if (identity === undefined) return connection;
+      const error =
+        identity.clusterId === undefined ? undefined : this.checkClusterId(connection.node, identity.clusterId);
       if (error !== undefined) throw error;
-      if (connection.node.id < 0) this.noteAdvertised(answer);
-      await this.#guard.approve?.(answer);
+      if (connection.node.id < 0) this.recordAdvertised(identity);
+      await this.#guard.approve?.(identity);
       return connection;
     } catch (error) {
       connection.close();
@@ -101,11 +102,15 @@ export class PeerVerifier {
     }
   }
 
-  admit(node: Node, clusterId: string): PeerError | undefined {
-    return this.#guard.admit(node, clusterId, !this.#nodes.bootstrap.some((named) => isSamePlace(named, node)));
+  checkClusterId(node: Node, clusterId: string): PeerError | undefined {
+    return this.#guard.checkClusterId(
+      node,
+      clusterId,
+      !this.#nodes.bootstrap.some((bootstrapNode) => isSameAddress(bootstrapNode, node)),
+    );
   }
 
-  noteAdvertised({ brokers }: ClusterAnswer): void {
+  recordAdvertised({ brokers }: ClusterIdentity): void {
     this.#guard.addresses?.onAdvertised({ bootstrap: this.#nodes.bootstrap, brokers, tunnels: this.#config.tunnels });
   }
 }

@@ -22,7 +22,7 @@ export class Throttle {
   readonly #clock: Clock;
   readonly #config: ClientConfig;
   /** The last throttle of each address, in wall-clock time. */
-  readonly #pauses = new Map<string, { readonly apiName: string; readonly untilMs: number }>();
+  readonly #throttles = new Map<string, { readonly apiName: string; readonly untilMs: number }>();
   /** The total time for which any broker has throttled the client, up to {@link #countedUntilMs}. */
   #totalMs = 0;
   #countedUntilMs = 0;
@@ -35,7 +35,7 @@ export class Throttle {
   record({ host, port }: Node, apiName: string, throttleTimeMs: number): void {
     const nowMs = this.#clock.nowMs();
     const untilMs = nowMs + throttleTimeMs;
-    this.#pauses.set(`${host}:${port}`, { apiName, untilMs });
+    this.#throttles.set(`${host}:${port}`, { apiName, untilMs });
     // No call outlasts a longer throttle time.
     if (throttleTimeMs > this.#config.throttledTimeoutMs || untilMs <= this.#countedUntilMs) return;
     this.#totalMs += untilMs - Math.max(nowMs, this.#countedUntilMs);
@@ -59,7 +59,7 @@ export class Throttle {
 
   /** Describes the current throttling by a broker, or by any broker; undefined when there is none. */
   describe(broker?: Node): string | undefined {
-    for (const [address, { apiName, untilMs }] of this.#pauses) {
+    for (const [address, { apiName, untilMs }] of this.#throttles) {
       if (untilMs + RESPONSE_MS < this.#clock.nowMs()) continue;
       if (broker !== undefined && address !== `${broker.host}:${broker.port}`) continue;
       const client = JSON.stringify(this.#config.clientId);

@@ -10,23 +10,23 @@ import type { NodeAddress } from '../environment.ts';
 /** The oldest version that has the client's software name (KIP-511) and the broker's features. */
 export const FIRST_VERSION_WITH_FEATURES = 3;
 
-export class VersionMemory {
+export class ApiVersionsCache {
   /** The version for an address that has not responded yet: the last one that any broker accepted. */
-  #usual = apiVersionsRequest.versions.max;
-  readonly #answered = new Map<string, number>();
+  #defaultVersion = apiVersionsRequest.versions.max;
+  readonly #versionByAddress = new Map<string, number>();
 
-  firstFor(address: NodeAddress): number {
-    return this.#answered.get(hostPortText(address)) ?? this.#usual;
+  initialVersionFor(address: NodeAddress): number {
+    return this.#versionByAddress.get(hostPortText(address)) ?? this.#defaultVersion;
   }
 
   /** False when the address has responded before. A failure is then not caused by the version. */
-  isInDoubt(address: NodeAddress): boolean {
-    return !this.#answered.has(hostPortText(address));
+  isUnknown(address: NodeAddress): boolean {
+    return !this.#versionByAddress.has(hostPortText(address));
   }
 
-  learn(address: NodeAddress, version: number): void {
-    this.#usual = version;
-    this.#answered.set(hostPortText(address), version);
+  record(address: NodeAddress, version: number): void {
+    this.#defaultVersion = version;
+    this.#versionByAddress.set(hostPortText(address), version);
   }
 }
 

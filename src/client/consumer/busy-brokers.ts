@@ -1,6 +1,6 @@
 import type { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
-import { longestOf, Wait } from '../waits.ts';
+import { longestWaitOf, Wait } from '../waits.ts';
 
 /** The time between two checks, and by which a fetch must be overdue. */
 const CHECK_MS = 2000;
@@ -18,7 +18,7 @@ export class BusyBrokers {
    * @param dueMs the wall-clock time by which a broker responds even without records; the wait begins only then
    */
   add(node: number, fetched?: TopicPartition, dueMs = 0): void {
-    const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongWork: true };
+    const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongRunning: true };
     this.#waits.set(node, subject && new Wait(subject, dueMs));
   }
 
@@ -27,7 +27,7 @@ export class BusyBrokers {
   }
 
   get longestWait(): Wait | undefined {
-    return longestOf([...this.#waits.values()]);
+    return longestWaitOf([...this.#waits.values()]);
   }
 }
 
@@ -42,7 +42,7 @@ export function dropFencedBrokers(client: KafkaClient, busy: BusyBrokers): void 
     const nowMs = clock.nowMs();
     if (nowMs - (busy.longestWait?.sinceMs ?? nowMs) > CHECK_MS) {
       // The client's own connections may lead to the frozen broker, and so may its only bootstrap address.
-      const probe = client.another(client.knownNodes);
+      const probe = client.createSibling(client.knownNodes);
       await probe.fetchMetadata([], nowMs + 2 * CHECK_MS).catch(() => {});
       probe.close();
       if (probe.metadata.isReady && probe.metadata.clusterId === client.metadata.clusterId)

@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { Node } from '../../network/connection.ts';
 import type { FetchTarget } from '../../network/fetch-session.ts';
-import { hasLegacyMessages, withoutLegacyMessages } from '../../records/legacy-messages.ts';
+import { hasLegacyMessages, upConvertLegacyMessages } from '../../records/legacy-messages.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';
@@ -38,9 +38,9 @@ export class FetchPartition implements TopicPartition {
   /** The start position to look up while `position` is not known. */
   resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
   /** The position that was out of range, while a new one is looked up. */
-  lostOffset: number | undefined;
+  outOfRangeOffset: number | undefined;
   /** True when the log ended before the position, which was then moved back. */
-  wasCutBack = false;
+  wasTruncated = false;
   /** The only topic to fetch from; zero means whichever topic has the name. */
   topicId = ZERO_UUID;
   isPaused = false;
@@ -60,7 +60,7 @@ export class FetchPartition implements TopicPartition {
   lastStableOffset = -1;
   logStartOffset = -1;
   #target: FetchTarget | undefined;
-  #server = { brokerId: -1, isLeader: false };
+  #servingBroker = { brokerId: -1, isLeader: false };
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -75,7 +75,7 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** The broker to fetch from: the chosen replica, the one that the leader prefers, or else the leader. */
-  nodeIn(metadata: ClusterMetadata, nowMs: number, replicaId?: number): Node | undefined {
+  selectReadReplica(metadata: ClusterMetadata, nowMs: number, replicaId?: number): Node | undefined {
     if (replicaId !== undefined && !this.needsLeader) return metadata.brokers.get(replicaId);
     if (this.preferredReplica >= 0 && this.preferredUntilMs > nowMs) {
       const replica = metadata.brokers.get(this.preferredReplica);
@@ -86,22 +86,22 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** Records the broker that has served a fetch. Returns true when it, or its role, is new. */
-  noteServer(brokerId: number, isLeader: boolean): boolean {
-    const isNew = brokerId !== this.#server.brokerId || isLeader !== this.#server.isLeader;
-    if (isNew) this.#server = { brokerId, isLeader };
+  recordServingBroker(brokerId: number, isLeader: boolean): boolean {
+    const isNew = brokerId !== this.#servingBroker.brokerId || isLeader !== this.#servingBroker.isLeader;
+    if (isNew) this.#servingBroker = { brokerId, isLeader };
     return isNew;
   }
 
   /** Stores the log offsets of a response; -1 means that the response does not have them. */
-  noteOffsets(answer: Pick<FetchPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>): void {
-    if (answer.highWatermark >= 0) this.highWatermark = answer.highWatermark;
-    if (answer.lastStableOffset >= 0) this.lastStableOffset = answer.lastStableOffset;
-    if (answer.logStartOffset >= 0) this.logStartOffset = answer.logStartOffset;
+  updateOffsets(data: Pick<FetchPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>): void {
+    if (data.highWatermark >= 0) this.highWatermark = data.highWatermark;
+    if (data.lastStableOffset >= 0) this.lastStableOffset = data.lastStableOffset;
+    if (data.logStartOffset >= 0) this.logStartOffset = data.logStartOffset;
   }
 
   /** The key of the partition in fetch sessions. It changes when the topic was created again. */
-  targetWith(presentId: Uuid): FetchTarget {
-    const topicId = this.topicId === ZERO_UUID ? presentId : this.topicId;
+  sessionKeyFor(currentTopicId: Uuid): FetchTarget {
+    const topicId = this.topicId === ZERO_UUID ? currentTopicId : this.topicId;
     if (this.#target?.topicId !== topicId) this.#target = { topic: this.topic, topicId, partition: this.partition };
     return this.#target;
   }
@@ -113,9 +113,9 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** Goes to the beginning, and returns true, when the last fetch was from another topic of the same name. */
-  startsAgainIn(presentId: Uuid): boolean {
+  resetIfRecreated(currentTopicId: Uuid): boolean {
     const fetchedId = this.#target?.topicId ?? ZERO_UUID;
-    if (fetchedId === ZERO_UUID || presentId === ZERO_UUID || fetchedId === presentId) return false;
+    if (fetchedId === ZERO_UUID || currentTopicId === ZERO_UUID || fetchedId === currentTopicId) return false;
     this.#target = undefined;
     this.seek('earliest');
     return true;
@@ -123,8 +123,8 @@ export class FetchPartition implements TopicPartition {
 
   /** Discards the fetched records and continues at `start`. */
   seek(start: StartOffset | 'nearest' | 'policy', leaderEpoch = -1): void {
-    this.lostOffset = undefined;
-    this.wasCutBack = false;
+    this.outOfRangeOffset = undefined;
+    this.wasTruncated = false;
     this.positionEpoch = leaderEpoch;
     this.fetchEpoch = leaderEpoch;
     this.generation++;
@@ -142,10 +142,10 @@ export class FetchPartition implements TopicPartition {
     }
   }
 
-  resetAfterLoss(start: 'latest' | 'nearest' | 'policy'): void {
-    const lostOffset = this.lostOffset ?? this.fetchOffset;
+  resetOutOfRange(start: 'latest' | 'nearest' | 'policy'): void {
+    const outOfRangeOffset = this.outOfRangeOffset ?? this.fetchOffset;
     this.seek(start);
-    this.lostOffset = lostOffset;
+    this.outOfRangeOffset = outOfRangeOffset;
   }
 }
 
@@ -270,14 +270,14 @@ export class FetchChunk {
 }
 
 /** Returns fetched records as v2 batches with the offset after them, or the error CORRUPT_MESSAGE. */
-export function wholeBatches(
+export function completeBatches(
   { name, fetchOffset }: Pick<FetchPartition, 'name' | 'fetchOffset'>,
   fetched: Buffer,
   checkCrcs: boolean,
 ): { readonly records: Buffer; readonly nextOffset: number; readonly leaderEpoch: number } | KafkaError {
   try {
-    const records = hasLegacyMessages(fetched) ? withoutLegacyMessages(name, fetched, checkCrcs) : fetched;
-    const last = lastWholeBatch(records);
+    const records = hasLegacyMessages(fetched) ? upConvertLegacyMessages(name, fetched, checkCrcs) : fetched;
+    const last = lastCompleteBatch(records);
     if (last !== undefined)
       return {
         records,
@@ -293,7 +293,7 @@ export function wholeBatches(
 }
 
 /** The position of the last complete batch of `records`; undefined when there is none. */
-function lastWholeBatch(records: Buffer): number | undefined {
+function lastCompleteBatch(records: Buffer): number | undefined {
   let last: number | undefined;
   for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
     const size = batch.batchSizeBytes(records, at);

@@ -57,15 +57,15 @@ export class FetchedRecord implements ReadRecord {
   }
 
   get keySpan(): Span {
-    return moved(this.#key, this.cursor.buffer, this.cursor.keyStart, this.cursor.keyLength);
+    return updateSpan(this.#key, this.cursor.buffer, this.cursor.keyStart, this.cursor.keyLength);
   }
 
   get valueSpan(): Span {
-    return moved(this.#value, this.cursor.buffer, this.cursor.valueStart, this.cursor.valueLength);
+    return updateSpan(this.#value, this.cursor.buffer, this.cursor.valueStart, this.cursor.valueLength);
   }
 }
 
-function moved(span: Span, buffer: Buffer, start: number, length: number): Span {
+function updateSpan(span: Span, buffer: Buffer, start: number, length: number): Span {
   if (span.buffer !== buffer) span.buffer = buffer;
   span.start = start;
   span.length = length < 0 ? -1 : length;
@@ -91,21 +91,21 @@ export function valueSpan(record: ReadRecord): Span {
  * next match, if they are tested in order.
  */
 export class ByteSearch {
-  readonly #wanted: Buffer;
+  readonly #needle: Buffer;
   #buffer = EMPTY_BUFFER;
   #searchedFrom = 0;
   /** The end of the first match from `#searchedFrom` on. */
   #matchEnd = 0;
 
-  constructor(wanted: Buffer) {
-    this.#wanted = wanted;
+  constructor(needle: Buffer) {
+    this.#needle = needle;
   }
 
   isBetween(buffer: Buffer, start: number, end: number): boolean {
-    const { length } = this.#wanted;
+    const { length } = this.#needle;
     if (end - start < length) return false;
     if (buffer !== this.#buffer || start < this.#searchedFrom || start > this.#matchEnd - length) {
-      const at = buffer.indexOf(this.#wanted, start);
+      const at = buffer.indexOf(this.#needle, start);
       this.#buffer = buffer;
       this.#searchedFrom = start;
       this.#matchEnd = (at < 0 ? buffer.length + 1 : at) + length;

@@ -1,17 +1,17 @@
 import { parseIsoDuration } from '../../base/text/durations.ts';
 import type { ConfigDefinitions, ConfigValues } from '../config-parser.ts';
-import { invalid } from '../config-parser.ts';
+import { invalidValueError } from '../config-parser.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import type { TopicPartition } from '../types.ts';
 
 export interface FetcherOptions {
   readonly environment?: Partial<ClientEnvironment>;
   /** True to reset an out-of-range position to the nearer end of the log, regardless of `auto.offset.reset`. */
-  readonly staysNear?: boolean;
+  readonly resetsToNearest?: boolean;
   /** Called when an out-of-range position has been reset. */
-  readonly onJump?: (jump: Jump) => void;
+  readonly onOffsetReset?: (reset: OffsetResetEvent) => void;
   /** With this, a topic that was created again is read from its beginning. Kafka's consumer keeps its offset. */
-  readonly onNewTopic?: (partition: TopicPartition) => void;
+  readonly onTopicRecreated?: (partition: TopicPartition) => void;
   /** Nothing is fetched while this many fetched bytes wait for a poll. */
   readonly maxUnreadBytes?: number;
   /** Gives a time at which a partition without an offset starts, in place of `auto.offset.reset`. */
@@ -33,7 +33,7 @@ export interface ServedPartition extends TopicPartition {
 }
 
 /** The reset of an out-of-range position. */
-export interface Jump extends TopicPartition {
+export interface OffsetResetEvent extends TopicPartition {
   readonly from: number;
   readonly to: number;
   /** True when a new leader lacks the records between the two offsets, which were read before. */
@@ -50,7 +50,7 @@ export const fetcherDefinitions = {
   'fetch.max.wait.ms': { type: 'int', default: '500', min: 0 },
   'fetch.min.bytes': { type: 'int', default: '1', min: 0 },
   'isolation.level': { type: 'string', default: 'read_uncommitted', oneOf: ['read_committed', 'read_uncommitted'] },
-  'max.poll.records': { type: 'int', default: '500', min: 1, isOnlyChecked: true },
+  'max.poll.records': { type: 'int', default: '500', min: 1, isIgnored: true },
   'max.partition.fetch.bytes': { type: 'int', default: '1048576', min: 0 },
 } as const satisfies ConfigDefinitions;
 
@@ -92,8 +92,8 @@ export function parseOffsetReset(text: string): OffsetReset {
   if (policy === 'earliest' || policy === 'latest' || policy === 'none') return policy;
   const durationMs = policy.startsWith(BY_DURATION) ? parseIsoDuration(text.slice(BY_DURATION.length)) : undefined;
   if (durationMs !== undefined && durationMs >= 0) return { durationMs };
-  const why = `Invalid value \`${text}\` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.`;
-  throw invalid('auto.offset.reset', text, why);
+  const reason = `Invalid value \`${text}\` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.`;
+  throw invalidValueError('auto.offset.reset', text, reason);
 }
 
 /** The fields of a Fetch request that come from the settings. */

@@ -12,11 +12,11 @@ import type { TopicPartition } from '../types.ts';
 import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
 import {
   type Assignment,
+  completeBatches,
   FetchChunk,
   FetchPartition,
   type RecordVisitor,
   type StartOffset,
-  wholeBatches,
 } from './fetch-partition.ts';
 import {
   type FetcherConfig,
@@ -100,11 +100,11 @@ export class Fetcher {
     for (const { topic, partition, offset, leaderEpoch, topicId = ZERO_UUID, endOffset } of partitions) {
       const fresh = new FetchPartition(topic, partition);
       const known = before.get(fresh.name);
-      const kept = known ?? fresh;
-      if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy', leaderEpoch);
-      kept.topicId = topicId;
-      kept.endOffset = endOffset ?? Number.POSITIVE_INFINITY;
-      this.#partitions.set(kept.name, kept);
+      const state = known ?? fresh;
+      if (known === undefined || offset !== undefined) state.seek(offset ?? 'policy', leaderEpoch);
+      state.topicId = topicId;
+      state.endOffset = endOffset ?? Number.POSITIVE_INFINITY;
+      this.#partitions.set(state.name, state);
     }
     for (const [name, removed] of before) {
       if (!this.#partitions.has(name)) removed.generation++;
@@ -129,14 +129,17 @@ export class Fetcher {
 
   /** Offset of the next record to poll; undefined until it is known. */
   position(topic: string, partition: number): number | undefined {
-    return this.#inPresentTopic(this.#get(topic, partition)).position;
+    return this.#resetIfRecreated(this.#get(topic, partition)).position;
   }
 
-  /** With `onNewTopic`, a partition starts again at the beginning when its topic was deleted and created again. */
-  #inPresentTopic(partition: FetchPartition): FetchPartition {
-    const { onNewTopic } = this.#options;
-    if (onNewTopic && partition.startsAgainIn(this.client.metadata.topics.get(partition.topic)?.topicId ?? ZERO_UUID))
-      onNewTopic(partition);
+  /** With `onTopicRecreated`, a partition starts again at the beginning when its topic was deleted and created again. */
+  #resetIfRecreated(partition: FetchPartition): FetchPartition {
+    const { onTopicRecreated } = this.#options;
+    if (
+      onTopicRecreated &&
+      partition.resetIfRecreated(this.client.metadata.topics.get(partition.topic)?.topicId ?? ZERO_UUID)
+    )
+      onTopicRecreated(partition);
     return partition;
   }
 
@@ -151,8 +154,8 @@ export class Fetcher {
   }
 
   /** True when the log was truncated, and the position had to move back. */
-  wasCutBack(topic: string, partition: number): boolean {
-    return this.#get(topic, partition).wasCutBack;
+  wasTruncated(topic: string, partition: number): boolean {
+    return this.#get(topic, partition).wasTruncated;
   }
 
   seek(topic: string, partition: number, offset: StartOffset): void {
@@ -198,9 +201,9 @@ export class Fetcher {
         return count;
       }
       this.#error.throwIfSet();
-      const leftMs = deadlineMs - this.#monotonicMs();
-      if (leftMs <= 0 || this.client.isClosed) return 0;
-      await this.#waitForData(leftMs);
+      const remainingMs = deadlineMs - this.#monotonicMs();
+      if (remainingMs <= 0 || this.client.isClosed) return 0;
+      await this.#waitForData(remainingMs);
     }
   }
 
@@ -236,7 +239,7 @@ export class Fetcher {
     this.#chunks.splice(at, 1);
     const { pool } = this.client.environment;
     if (pool && !this.#chunks.some(({ records }) => records.buffer === chunk.records.buffer))
-      pool.giveBack(chunk.records);
+      pool.release(chunk.records);
   }
 
   /** Resolves when a response or an error has arrived, or after `timeoutMs`. */
@@ -277,8 +280,9 @@ export class Fetcher {
   /** Sends a request to every broker that leads fetchable partitions and has no pending request. */
   #fetch(): void {
     if (this.client.isClosed || this.#partitions.size === 0 || this.isFailing) return;
-    this.#refresh.startIfOld();
-    if (this.#options.onNewTopic) for (const partition of this.#partitions.values()) this.#inPresentTopic(partition);
+    this.#refresh.startIfStale();
+    if (this.#options.onTopicRecreated)
+      for (const partition of this.#partitions.values()) this.#resetIfRecreated(partition);
     this.#positions.lookUp(this.#partitions.values());
     if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
     for (const [node, partitions] of this.#byNode()) {
@@ -301,7 +305,7 @@ export class Fetcher {
   }
 
   #nodeOf(partition: FetchPartition, nowMs: number): Node | undefined {
-    return partition.nodeIn(this.client.metadata, nowMs, this.#options.replicaId);
+    return partition.selectReadReplica(this.client.metadata, nowMs, this.#options.replicaId);
   }
 
   #byNode(): Map<Node, FetchPartition[]> {
@@ -320,14 +324,14 @@ export class Fetcher {
   #connect(node: Node): void {
     const backoffMs = this.client.network.backoffMs(node);
     this.#busy.add(node.id);
-    const again = (delayMs: number): void => {
+    const retryAfter = (delayMs: number): void => {
       this.client.schedule(delayMs, () => {
         this.#busy.delete(node.id);
         this.#fetch();
       });
     };
     if (backoffMs > 0) {
-      again(backoffMs);
+      retryAfter(backoffMs);
       return;
     }
     this.client.network.connect(node).then(
@@ -340,7 +344,7 @@ export class Fetcher {
         for (const target of this.#partitions.values())
           if (target.preferredReplica === node.id) target.preferredReplica = -1;
         this.#refresh.start();
-        again(Math.max(1, this.client.network.backoffMs(node)));
+        retryAfter(Math.max(1, this.client.network.backoffMs(node)));
       },
     );
   }
@@ -352,7 +356,7 @@ export class Fetcher {
     for (const target of partitions) {
       const { name, topic, partition, fetchOffset } = target;
       const currentLeaderEpoch = metadata.partition(topic, partition)?.leaderEpoch ?? -1;
-      const sessionKey = target.targetWith(metadata.topics.get(topic)?.topicId ?? ZERO_UUID);
+      const sessionKey = target.sessionKeyFor(metadata.topics.get(topic)?.topicId ?? ZERO_UUID);
       const lastFetchedEpoch = target.epochToCheck(currentLeaderEpoch);
       positions.set(sessionKey, { fetchOffset, currentLeaderEpoch, lastFetchedEpoch, logStartOffset: -1 });
       generations.set(name, target.generation);
@@ -398,7 +402,7 @@ export class Fetcher {
         }
         if (!this.#isServed(partition, data)) continue;
         const isLeader = metadata.partition(partition.topic, partition.partition)?.leaderId === id;
-        if (partition.noteServer(id, isLeader)) served.push({ ...partition, isLeader });
+        if (partition.recordServingBroker(id, isLeader)) served.push({ ...partition, isLeader });
         this.#storeRecords(partition, data);
       }
     }
@@ -415,7 +419,7 @@ export class Fetcher {
       partition.needsLeader = false;
       this.#backOff(partition);
     } else {
-      partition.noteOffsets(data);
+      partition.updateOffsets(data);
       if (data.preferredReadReplica < 0) return true;
       partition.preferredReplica = data.preferredReadReplica;
       partition.preferredUntilMs = this.#monotonicMs() + this.client.config.metadataMaxAgeMs;
@@ -426,7 +430,7 @@ export class Fetcher {
 
   #storeRecords(partition: FetchPartition, data: PartitionData): void {
     if (data.records === null || data.records.length === 0) return;
-    const fetched = wholeBatches(partition, data.records, this.config.checkCrcs);
+    const fetched = completeBatches(partition, data.records, this.config.checkCrcs);
     if (fetched instanceof KafkaError) {
       this.fail(fetched, partition);
       return;

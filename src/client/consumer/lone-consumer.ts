@@ -3,10 +3,10 @@ import type { Fetcher } from './fetcher.ts';
 import { Subscription, type SubscriptionRequest } from './group/subscription.ts';
 
 /** The metadata refresh interval while a topic does not exist yet. */
-const MISSING_TOPIC_MS = 500;
+const MISSING_TOPIC_REFRESH_MS = 500;
 
 /** Reads all partitions of a subscription without a group. It begins by `auto.offset.reset`, also in partitions that come later. */
-export class LoneConsumer {
+export class StandaloneConsumer {
   readonly #fetcher: Fetcher;
   readonly #subscription: Subscription;
   #refreshAtMs = Number.NEGATIVE_INFINITY;
@@ -23,7 +23,8 @@ export class LoneConsumer {
     if (clock.monotonicMs() >= this.#refreshAtMs) {
       if (await this.#subscription.refresh().catch((error) => this.#fetcher.fail(error))) this.#assignAll();
       const isComplete = client.metadata.isReady && !this.#subscription.isIncomplete;
-      this.#refreshAtMs = clock.monotonicMs() + (isComplete ? client.config.metadataMaxAgeMs : MISSING_TOPIC_MS);
+      this.#refreshAtMs =
+        clock.monotonicMs() + (isComplete ? client.config.metadataMaxAgeMs : MISSING_TOPIC_REFRESH_MS);
     }
     return this.#fetcher.poll(timeoutMs, visit, maxRecords);
   }

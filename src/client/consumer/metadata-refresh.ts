@@ -18,7 +18,7 @@ export class MetadataRefresh {
   readonly #client: KafkaClient;
   readonly #mayCreateTopics: boolean;
   readonly #listener: RefreshListener;
-  #isUnderWay = false;
+  #isInProgress = false;
   #failures = 0;
   #refreshedAtMs: number | undefined;
 
@@ -33,7 +33,7 @@ export class MetadataRefresh {
   }
 
   /** Refreshes the first time, and after `metadata.max.age.ms`. */
-  startIfOld(): void {
+  startIfStale(): void {
     const { config, environment } = this.#client;
     const ageMs = environment.clock.monotonicMs() - (this.#refreshedAtMs ?? Number.NEGATIVE_INFINITY);
     if (ageMs > config.metadataMaxAgeMs) this.start();
@@ -41,8 +41,8 @@ export class MetadataRefresh {
 
   start(): void {
     const client = this.#client;
-    if (this.#isUnderWay || client.isClosed) return;
-    this.#isUnderWay = true;
+    if (this.#isInProgress || client.isClosed) return;
+    this.#isInProgress = true;
     const topics = [...new Set(this.#listener.partitions().map(({ topic }) => topic))];
     const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
     const done = (error: unknown): void => {
@@ -50,7 +50,7 @@ export class MetadataRefresh {
       this.markFresh();
       this.#failures = error === undefined && this.#listener.isComplete() ? 0 : this.#failures + 1;
       client.schedule(this.#failures === 0 ? 0 : client.retryBackoffMs(this.#failures - 1), () => {
-        this.#isUnderWay = false;
+        this.#isInProgress = false;
         this.#listener.ended();
       });
     };

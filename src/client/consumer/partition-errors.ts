@@ -1,14 +1,14 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ClientError } from '../../network/errors.ts';
 import type { KafkaClient } from '../client.ts';
-import { topicsDenied } from '../refusals/denials.ts';
+import { topicAuthorizationError } from '../refusals/denials.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherOptions } from './fetcher-config.ts';
 
 const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
 const TRUNCATED = 'org.apache.kafka.clients.consumer.LogTruncationException';
 
-export interface Reactions {
+export interface FetchErrorActions {
   /** Makes a poll reject, after the fetched records. */
   fail(error: KafkaError, partition: FetchPartition): void;
   /** Fetches the partition again after a pause. */
@@ -21,14 +21,14 @@ export class PartitionErrors {
   readonly #client: KafkaClient;
   readonly #options: FetcherOptions;
   readonly #mayReset: boolean;
-  readonly #react: Reactions;
+  readonly #actions: FetchErrorActions;
 
   /** @param hasPolicy false for `auto.offset.reset=none` */
-  constructor(client: KafkaClient, options: FetcherOptions, hasPolicy: boolean, react: Reactions) {
+  constructor(client: KafkaClient, options: FetcherOptions, hasPolicy: boolean, actions: FetchErrorActions) {
     this.#client = client;
     this.#options = options;
-    this.#mayReset = hasPolicy || options.staysNear === true;
-    this.#react = react;
+    this.#mayReset = hasPolicy || options.resetsToNearest === true;
+    this.#actions = actions;
   }
 
   failed(partition: FetchPartition, error: KafkaError): void {
@@ -40,7 +40,7 @@ export class PartitionErrors {
         return;
       case 'TOPIC_AUTHORIZATION_FAILED':
         logger.warn(`${logPrefix}Not authorized to read from partition ${partition.name}.`, 'partition-denied');
-        this.#react.fail(topicsDenied([partition.topic]), partition);
+        this.#actions.fail(topicAuthorizationError([partition.topic]), partition);
         break;
       case 'UNKNOWN_TOPIC_OR_PARTITION': {
         const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
@@ -49,13 +49,13 @@ export class PartitionErrors {
       }
       case 'CORRUPT_MESSAGE': {
         const text = `Encountered corrupt message when fetching offset ${partition.fetchOffset} for topic-partition ${partition.name}`;
-        this.#react.fail(new KafkaError(error.errorName, text), partition);
+        this.#actions.fail(new KafkaError(error.errorName, text), partition);
         break;
       }
     }
     partition.preferredReplica = -1;
-    this.#react.backOff(partition);
-    this.#react.refreshMetadata();
+    this.#actions.backOff(partition);
+    this.#actions.refreshMetadata();
   }
 
   /** The log of a new leader diverges from the fetched records at `endOffset` (KIP-320). */
@@ -66,11 +66,11 @@ export class PartitionErrors {
       return;
     }
     const text = `Truncation detected for partition ${name} at offset ${fetchOffset}`;
-    if (!this.#mayMove(fetched, TRUNCATED, text)) return;
+    if (!this.#canResetPosition(fetched, TRUNCATED, text)) return;
     this.#log(`${text}, resetting offset to the first offset known to diverge ${endOffset}`);
     fetched.seek(endOffset);
-    fetched.wasCutBack = true;
-    this.#options.onJump?.({ topic, partition, from: fetchOffset, to: endOffset, isTruncated: true });
+    fetched.wasTruncated = true;
+    this.#options.onOffsetReset?.({ topic, partition, from: fetchOffset, to: endOffset, isTruncated: true });
   }
 
   #outOfRange(partition: FetchPartition): void {
@@ -80,12 +80,12 @@ export class PartitionErrors {
       return;
     }
     const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}`;
-    if (!this.#mayMove(partition, OUT_OF_RANGE, text)) return;
+    if (!this.#canResetPosition(partition, OUT_OF_RANGE, text)) return;
     this.#log(`${text}, resetting offset`);
-    partition.resetAfterLoss(this.#options.staysNear === true ? 'nearest' : 'policy');
+    partition.resetOutOfRange(this.#options.resetsToNearest === true ? 'nearest' : 'policy');
   }
 
-  #mayMove(partition: FetchPartition, exception: string, text: string): boolean {
+  #canResetPosition(partition: FetchPartition, exception: string, text: string): boolean {
     if (partition.preferredReplica >= 0 || (this.#options.replicaId !== undefined && !partition.needsLeader)) {
       // The replica may lag or be truncated, so the next fetch goes to the leader.
       partition.preferredReplica = -1;
@@ -94,9 +94,9 @@ export class PartitionErrors {
     }
     // The records that were fetched before are delivered first, because they change the position.
     if (partition.chunkCount === 0 && this.#mayReset) return true;
-    this.#react.backOff(partition);
+    this.#actions.backOff(partition);
     if (partition.chunkCount === 0)
-      this.#react.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text), partition);
+      this.#actions.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text), partition);
     return false;
   }
 

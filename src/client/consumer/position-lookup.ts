@@ -71,7 +71,7 @@ export class PositionLookup {
         const { partition, generation } = byName.get(name) ?? {};
         if (partition === undefined || partition.generation !== generation) return;
         if (!(result instanceof KafkaError)) {
-          this.#move(partition, result.offset);
+          this.#resetPosition(partition, result.offset);
           this.#notify();
         } else if (!isRetriable(result)) this.#done(withDeniedTopic(result, partition.topic));
       },
@@ -91,20 +91,20 @@ export class PositionLookup {
     });
   }
 
-  #move(fetched: FetchPartition, found: number): void {
-    const { topic, partition, lostOffset, resetTo } = fetched;
-    if (lostOffset === undefined) fetched.seek(found < 0 ? 'latest' : found);
+  #resetPosition(fetched: FetchPartition, found: number): void {
+    const { topic, partition, outOfRangeOffset, resetTo } = fetched;
+    if (outOfRangeOffset === undefined) fetched.seek(found < 0 ? 'latest' : found);
     // The log start offset is not above the out-of-range offset, so that was past the log end.
-    else if (found < 0 || (resetTo === 'nearest' && found <= lostOffset)) fetched.resetAfterLoss('latest');
+    else if (found < 0 || (resetTo === 'nearest' && found <= outOfRangeOffset)) fetched.resetOutOfRange('latest');
     else {
       fetched.seek(found);
-      fetched.wasCutBack = found < lostOffset;
-      this.#options.onJump?.({ topic, partition, from: lostOffset, to: found });
+      fetched.wasTruncated = found < outOfRangeOffset;
+      this.#options.onOffsetReset?.({ topic, partition, from: outOfRangeOffset, to: found });
     }
   }
 
   #timestampOf(partition: FetchPartition): number | undefined {
-    const isFirst = partition.resetTo === 'policy' && partition.lostOffset === undefined;
+    const isFirst = partition.resetTo === 'policy' && partition.outOfRangeOffset === undefined;
     const startMs = isFirst ? this.#options.startTimeOf?.(partition.name) : undefined;
     if (startMs !== undefined) return startMs;
     const to = partition.resetTo === 'policy' ? this.#config.offsetReset : partition.resetTo;

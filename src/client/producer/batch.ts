@@ -6,13 +6,13 @@ import { Wait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
 
 /** The identity of an idempotent producer (KIP-98). */
-export interface ProducerIdentity {
+export interface ProducerIdAndEpoch {
   readonly producerId: ExactInt64;
   readonly epoch: number;
 }
 
 /** The errors that also come after the leader has appended a batch. */
-export const MAY_BE_STORED = new Set([
+export const POSSIBLY_PERSISTED_ERRORS = new Set([
   'NETWORK_EXCEPTION',
   'REQUEST_TIMED_OUT',
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -21,7 +21,7 @@ export const MAY_BE_STORED = new Set([
 ]);
 
 /** The errors for a batch above max.message.bytes, and above segment.bytes. */
-export const TOO_LARGE = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
+export const TOO_LARGE_ERRORS = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
 
 export const SEQUENCE_ERRORS = new Set([
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -44,7 +44,7 @@ export class BuilderPool {
   }
 
   /** Nobody may use the bytes of the builder's last batch any more. */
-  giveBack(builder: BatchBuilder): void {
+  release(builder: BatchBuilder): void {
     builder.recycle();
     if (this.#sizeBytes + builder.capacityBytes > MAX_POOL_BYTES) return;
     this.#sizeBytes += builder.capacityBytes;
@@ -68,13 +68,13 @@ export class ProducerBatch {
   /** Number of times that the batch was sent. */
   attempts = 0;
   /** True after an attempt that the broker may have appended without acknowledging it. */
-  isInDoubt = false;
+  isPossiblyPersisted = false;
   /** Wall time before which the batch is not sent again. */
   retryAtMs = 0;
   /** Sequence number of the first record; -1 until the batch is first sent. */
   baseSequence = -1;
   /** The identity that is written in the batch. */
-  identity: ProducerIdentity | undefined;
+  identity: ProducerIdAndEpoch | undefined;
   #bytes: Buffer | undefined;
 
   constructor(
@@ -92,7 +92,7 @@ export class ProducerBatch {
   }
 
   /** The encoded batch. It is encoded when it is first sent, so that sequence numbers follow the order of sending. */
-  bytesFor(config: ProducerConfig, identity: ProducerIdentity | undefined): Buffer {
+  bytesFor(config: ProducerConfig, identity: ProducerIdAndEpoch | undefined): Buffer {
     if (this.#bytes === undefined) {
       const baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.builder.recordCount);
       return this.#encode(config, identity, baseSequence);
@@ -107,7 +107,7 @@ export class ProducerBatch {
     return this.#bytes;
   }
 
-  #encode(config: ProducerConfig, identity: ProducerIdentity | undefined, baseSequence: number): Buffer {
+  #encode(config: ProducerConfig, identity: ProducerIdAndEpoch | undefined, baseSequence: number): Buffer {
     this.identity = identity;
     this.recordCount = this.builder.recordCount;
     this.baseSequence = baseSequence;
@@ -121,7 +121,7 @@ export class ProducerBatch {
   }
 
   /** Splits a sent batch into two, which keep its sequence numbers. */
-  halves(config: ProducerConfig): ProducerBatch[] {
+  split(config: ProducerConfig): ProducerBatch[] {
     const span = this.#orderSpan / 2;
     const half = (order: number) => new ProducerBatch(this.queue, new BatchBuilder(), this.createdAtMs, order, span);
     const [first, second] = [half(this.order), half(this.order + span)];
@@ -160,9 +160,9 @@ export class PartitionQueue {
   readonly closed: ProducerBatch[] = [];
   readonly inFlight: ProducerBatch[] = [];
   /** The identity for the next batches; undefined without idempotence. */
-  identity: ProducerIdentity | undefined;
+  identity: ProducerIdAndEpoch | undefined;
   /** The last errors since the last delivered batch; undefined when there were none. */
-  setbacks: Wait | undefined;
+  failures: Wait | undefined;
   /** The wall time of that delivery. */
   deliveredAtMs = 0;
   #nextSequence = 0;
@@ -185,7 +185,7 @@ export class PartitionQueue {
   }
 
   /** Changes the identity when no batch with the old one is in flight. Sequence numbers then start at 0 (KIP-360). */
-  adopt(identity: ProducerIdentity | undefined): void {
+  updateIdentity(identity: ProducerIdAndEpoch | undefined): void {
     if (this.identity === identity || this.inFlight.length > 0) return;
     this.identity = identity;
     this.#nextSequence = 0;
@@ -217,16 +217,18 @@ export class PartitionQueue {
   }
 
   /** Returns a failed batch to its position among the others. */
-  putBack(batch: ProducerBatch): void {
+  reenqueue(batch: ProducerBatch): void {
     const at = this.closed.findIndex((other) => other.order > batch.order);
     this.closed.splice(at < 0 ? this.closed.length : at, 0, batch);
   }
 
   /** Describes what a batch is waiting for, to explain delays and timeouts. */
   waitOf(batch: ProducerBatch): Wait {
-    const { topic, partition, setbacks } = this;
+    const { topic, partition, failures } = this;
     const sinceMs = Math.max(batch.createdAtMs, this.deliveredAtMs);
-    return new Wait({ topic, partition, isWrite: true }, sinceMs).note(setbacks?.refusal).note(setbacks?.loss);
+    return new Wait({ topic, partition, isWrite: true }, sinceMs)
+      .recordError(failures?.brokerError)
+      .recordError(failures?.connectionError);
   }
 
   /** The wait of the oldest batch that is ready to be sent; undefined when there is none. */

@@ -1,7 +1,7 @@
 import { configError } from '../../network/errors.ts';
 import type { CodecName } from '../../records/compression.ts';
-import { type ConfigDefinitions, type ConfigValues, invalid } from '../config-parser.ts';
-import { type KeyHash, OTHER_PARTITIONERS } from './other-partitioners.ts';
+import { type ConfigDefinitions, type ConfigValues, invalidValueError } from '../config-parser.ts';
+import { type KeyHash, LIBRDKAFKA_PARTITIONERS } from './other-partitioners.ts';
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
@@ -82,11 +82,11 @@ export function producerConfig(values: ConfigValues): ProducerConfig {
     retries,
     ignoreKeys: isRoundRobin || values.boolean('partitioner.ignore.keys'),
     isRoundRobin,
-    keyHash: isRoundRobin ? undefined : OTHER_PARTITIONERS.get(values.string('partitioner')),
+    keyHash: isRoundRobin ? undefined : LIBRDKAFKA_PARTITIONERS.get(values.string('partitioner')),
     transactionalId: values.isSet('transactional.id') ? values.string('transactional.id') : undefined,
     transactionTimeoutMs: values.number('transaction.timeout.ms'),
   };
-  if (config.transactionalId === '') throw invalid('transactional.id', '', 'String must be non-empty');
+  if (config.transactionalId === '') throw invalidValueError('transactional.id', '', 'String must be non-empty');
   if (config.transactionalId !== undefined && !config.isIdempotent) {
     throw configError('Cannot set a transactional.id without also enabling idempotence.', [
       'transactional.id',
@@ -103,7 +103,7 @@ function hasRoundRobinPartitioner(values: ConfigValues): boolean {
   if (!values.isSet('partitioner.class')) return false;
   const className = values.string('partitioner.class');
   if (className === ROUND_ROBIN) return true;
-  throw invalid('partitioner.class', className, `Class ${className} could not be found.`);
+  throw invalidValueError('partitioner.class', className, `Class ${className} could not be found.`);
 }
 
 function compressionLevel(values: ConfigValues, codec: CodecName): number | undefined {
@@ -150,8 +150,8 @@ function idempotenceRequiredBy(values: ConfigValues): string | undefined {
 
 function deliveryTimeoutMs(values: ConfigValues): number {
   const deliveryMs = values.number('delivery.timeout.ms');
-  const leastMs = Math.min(values.number('linger.ms') + values.number('request.timeout.ms'), 0x7fffffff);
-  if (deliveryMs >= leastMs) return deliveryMs;
+  const minMs = Math.min(values.number('linger.ms') + values.number('request.timeout.ms'), 0x7fffffff);
+  if (deliveryMs >= minMs) return deliveryMs;
   if (values.isSet('delivery.timeout.ms')) {
     throw configError(
       'delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms',
@@ -159,5 +159,5 @@ function deliveryTimeoutMs(values: ConfigValues): number {
       'found-by-constructor',
     );
   }
-  return leastMs;
+  return minMs;
 }

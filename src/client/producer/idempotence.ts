@@ -7,11 +7,11 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { throwIfError } from '../../network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import type { KafkaClient } from '../client.ts';
-import type { PartitionQueue, ProducerBatch, ProducerIdentity } from './batch.ts';
+import type { PartitionQueue, ProducerBatch, ProducerIdAndEpoch } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
 import { MAX_INIT_PRODUCER_ID_VERSION } from './transactions.ts';
 
-export async function initProducerId(client: KafkaClient, timeoutMs: number): Promise<ProducerIdentity> {
+export async function initProducerId(client: KafkaClient, timeoutMs: number): Promise<ProducerIdAndEpoch> {
   const response = await client.request({
     name: 'initProducerId',
     node: 'any',
@@ -88,7 +88,7 @@ export class IdempotenceFallback {
     if (!queue.isFirst(batch)) return true;
     // A log in an old format cannot have stored an earlier attempt either.
     const wasNeverAllowed = error.errorName === 'UNSUPPORTED_FOR_MESSAGE_FORMAT' && queue.deliveredAtMs === 0;
-    if (batch.isInDoubt && !wasNeverAllowed) return false;
+    if (batch.isPossiblyPersisted && !wasNeverAllowed) return false;
     this.#partitionCauses.set(queue, cause);
     return true;
   }

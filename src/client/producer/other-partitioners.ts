@@ -20,7 +20,7 @@ function fnv1a(key: Buffer): number {
 
 const positiveMurmur2 = (key: Buffer): number => murmur2(key) & 0x7fffffff;
 
-export const OTHER_PARTITIONERS: ReadonlyMap<string, KeyHash> = new Map<string, KeyHash>([
+export const LIBRDKAFKA_PARTITIONERS: ReadonlyMap<string, KeyHash> = new Map<string, KeyHash>([
   ['random', () => undefined],
   ['consistent', (key) => crc32(key ?? NO_KEY)],
   ['consistent_random', (key) => (key === null || key.length === 0 ? undefined : crc32(key))],

@@ -19,10 +19,10 @@ export function murmur2(bytes: Uint8Array, start = 0, end = bytes.length): numbe
     k ^= k >>> 24;
     hash = Math.imul(hash, M) ^ Math.imul(k, M);
   }
-  const left = end - at;
-  if (left === 3) hash ^= (bytes[at + 2] as number) << 16;
-  if (left >= 2) hash ^= (bytes[at + 1] as number) << 8;
-  if (left >= 1) hash = Math.imul(hash ^ (bytes[at] as number), M);
+  const remaining = end - at;
+  if (remaining === 3) hash ^= (bytes[at + 2] as number) << 16;
+  if (remaining >= 2) hash ^= (bytes[at + 1] as number) << 8;
+  if (remaining >= 1) hash = Math.imul(hash ^ (bytes[at] as number), M);
   hash ^= hash >>> 13;
   hash = Math.imul(hash, M);
   return hash ^ (hash >>> 15);
@@ -63,7 +63,7 @@ export class KeylessPartitioner {
   }
 
   /** Chooses one partition after another. The first is random, so that short runs do not all fill the same one. */
-  inTurn(partitionCount: number): number {
+  roundRobin(partitionCount: number): number {
     this.#next ??= this.#random.int(partitionCount);
     const partition = this.#firstFrom(this.#next % partitionCount, partitionCount, -1);
     this.#next = partition + 1;

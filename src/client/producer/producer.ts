@@ -6,8 +6,8 @@ import { type HeaderToWrite, NO_HEADERS } from '../../records/batch-builder.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
-import { refuseIfReadOnly } from '../read-only.ts';
-import { longestOf, Wait } from '../waits.ts';
+import { throwIfReadOnly } from '../read-only.ts';
+import { longestWaitOf, Wait } from '../waits.ts';
 import { BuilderPool, PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
 import { IdempotenceFallback } from './idempotence.ts';
@@ -25,7 +25,7 @@ export interface BatchResult {
   /** undefined when the broker acknowledged the batch. */
   readonly error: KafkaError | undefined;
   /** True for a failed batch that may be in the log all the same. */
-  readonly isInDoubt: boolean;
+  readonly isPossiblyPersisted: boolean;
   /** Offset of the first record; -1 when not known (acks=0, errors). */
   readonly baseOffset: number;
   /** In ms; -1 unless the topic uses the log append time. */
@@ -40,7 +40,7 @@ export interface BatchResult {
 
 export interface ProducerOptions {
   /** Lets a batch that is too large fail. Otherwise its records are sent again in smaller batches, as by Kafka's producer. */
-  readonly keepsBatches?: boolean;
+  readonly disableSplitting?: boolean;
   /** Called once for every batch, in the order of the responses. */
   readonly onBatch?: ((result: BatchResult) => void) | undefined;
   /** Lets the producer continue without idempotence where that is rejected. Called once for each cause. */
@@ -71,7 +71,7 @@ interface TopicQueues {
 
 /** A batch that would only wait behind another stays open this much longer. Many small batches cost time and memory. */
 const BACKLOG_LINGER_MS = 200;
-const RECORDS_A_CLOCK_READING = 64;
+const RECORDS_PER_CLOCK_READ = 64;
 
 /**
  * A batching producer with Kafka's settings: acks, linger.ms, batch.size, compression.type, enable.idempotence,
@@ -91,9 +91,9 @@ export class Producer {
   /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
   readonly transactions: ProducerTransactions | undefined;
   /** Backpressure starts when the incomplete batches reach this size. It is `buffer.memory`, and may be lowered. */
-  fullAtBytes: number;
+  bufferLimitBytes: number;
   /** True to distribute records without a key round-robin, instead of with the sticky partitioner. */
-  takesTurns: boolean;
+  isRoundRobin: boolean;
   readonly #onBatch: (result: BatchResult) => void;
   readonly #sender: ProducerSender;
   readonly #safeRecordBytes: number;
@@ -103,8 +103,8 @@ export class Producer {
   #usedBytes = 0;
   #unfinishedBatches = 0;
   /** Wall-clock time for the records of this event loop iteration; 0 = read the clock again. */
-  #turnMs = 0;
-  #turnUses = 0;
+  #cachedNowMs = 0;
+  #cachedNowUses = 0;
   #lingerTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
   #drainWaiters: (() => void)[] = [];
@@ -113,7 +113,7 @@ export class Producer {
 
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: ProducerOptions = {}): Promise<Producer> {
-    refuseIfReadOnly(properties, 'send records', options.environment);
+    throwIfReadOnly(properties, 'send records', options.environment);
     const client = await KafkaClient.create('producer', properties, options.environment, producerDefinitions);
     return new Producer(client, producerConfig(client.config.values), options);
   }
@@ -121,12 +121,12 @@ export class Producer {
   constructor(
     client: KafkaClient,
     config: ProducerConfig,
-    { onBatch = () => {}, topicIds, keepsBatches, onIdempotenceFallback }: ProducerOptions,
+    { onBatch = () => {}, topicIds, disableSplitting, onIdempotenceFallback }: ProducerOptions,
   ) {
     this.client = client;
     this.config = config;
-    this.fullAtBytes = config.bufferMemory;
-    this.takesTurns = config.isRoundRobin;
+    this.bufferLimitBytes = config.bufferMemory;
+    this.isRoundRobin = config.isRoundRobin;
     this.#onBatch = onBatch;
     this.#safeRecordBytes = safeEstimatedSize(config);
     if (config.transactionalId !== undefined) {
@@ -135,11 +135,11 @@ export class Producer {
     }
     const owner = {
       delivered: this.#delivered.bind(this),
-      divided: keepsBatches ? undefined : this.#divided.bind(this),
+      onSplit: disableSplitting ? undefined : this.#onSplit.bind(this),
       fallback: onIdempotenceFallback && new IdempotenceFallback(config, onIdempotenceFallback),
     };
     this.#sender = new ProducerSender(client, config, this.transactions, owner, topicIds);
-    client.waits.add(() => longestOf(this.#allQueues().map((queue) => queue.wait)));
+    client.waits.add(() => longestWaitOf(this.#allQueues().map((queue) => queue.wait)));
   }
 
   #nowMs(): number {
@@ -148,15 +148,15 @@ export class Producer {
 
   /** The time for a record. Reading the clock takes as long as adding a record, so some records share the time. */
   #recordTimeMs(): number {
-    if (this.#turnMs !== 0 && ++this.#turnUses < RECORDS_A_CLOCK_READING) return this.#turnMs;
-    if (this.#turnMs === 0) {
+    if (this.#cachedNowMs !== 0 && ++this.#cachedNowUses < RECORDS_PER_CLOCK_READ) return this.#cachedNowMs;
+    if (this.#cachedNowMs === 0) {
       this.client.environment.clock.schedule(0, () => {
-        this.#turnMs = 0;
+        this.#cachedNowMs = 0;
       });
     }
-    this.#turnUses = 0;
-    this.#turnMs = this.#nowMs();
-    return this.#turnMs;
+    this.#cachedNowUses = 0;
+    this.#cachedNowMs = this.#nowMs();
+    return this.#cachedNowMs;
   }
 
   /**
@@ -249,7 +249,7 @@ export class Producer {
     batch.payloadBytes += payloadBytes;
     batch.reservedBytes += addedBytes;
     this.#usedBytes += addedBytes;
-    return this.#usedBytes < this.fullAtBytes;
+    return this.#usedBytes < this.bufferLimitBytes;
   }
 
   /** Like {@link sendSlice}, for a record in whole buffers. */
@@ -272,7 +272,7 @@ export class Producer {
       const hash = keyHash(length < 0 ? null : Buffer.from(bytes.subarray(start, start + length)));
       if (hash !== undefined) return hash % queues.length;
     } else if (length >= 0 && !ignoreKeys) return partitionOfKey(bytes, start, start + length, queues.length);
-    return this.takesTurns ? keyless.inTurn(queues.length) : keyless.sticky(queues.length, size);
+    return this.isRoundRobin ? keyless.roundRobin(queues.length) : keyless.sticky(queues.length, size);
   }
 
   /** Closes the open batch of a partition, and opens the next one for a record. */
@@ -286,7 +286,7 @@ export class Producer {
     const queue = topic.queues[partition];
     if (queue === undefined) {
       throw this.client.waits.timeout(
-        new Wait({ topic: topic.name, partition }, this.#nowMs()).note(namedError('UNKNOWN_TOPIC_OR_PARTITION')),
+        new Wait({ topic: topic.name, partition }, this.#nowMs()).recordError(namedError('UNKNOWN_TOPIC_OR_PARTITION')),
         `Partition ${partition} of topic ${topic.name} with partition count ${topic.queues.length} is not present in metadata after ${this.config.maxBlockMs} ms.`,
       );
     }
@@ -296,7 +296,7 @@ export class Producer {
       this.#sender.pump();
     }
     this.#checkRecord(keyLength, valueLength, headers);
-    this.transactions?.include(queue);
+    this.transactions?.maybeAddPartition(queue);
     const nowMs = this.#nowMs();
     const batch = new ProducerBatch(queue, this.#builders.take(), nowMs);
     queue.open = batch;
@@ -357,7 +357,7 @@ export class Producer {
   }
 
   /** Counts the second half of a batch that was too large. Batches that have grown beyond `batch.size` shrink again. */
-  #divided({ queue, sizeBytes }: ProducerBatch): void {
+  #onSplit({ queue, sizeBytes }: ProducerBatch): void {
     this.#unfinishedBatches++;
     this.setLargeBatchBytes(queue.topic, Math.min(this.#connectedTopic(queue.topic).batchBytes, sizeBytes >> 1));
   }
@@ -373,7 +373,7 @@ export class Producer {
       partition: queue.partition,
       recordCount,
       error: delivery.error,
-      isInDoubt: delivery.error !== undefined && batch.isInDoubt,
+      isPossiblyPersisted: delivery.error !== undefined && batch.isPossiblyPersisted,
       baseOffset: delivery.baseOffset,
       logAppendTimeMs: delivery.logAppendTimeMs,
       sizeBytes: batch.payloadBytes,
@@ -381,9 +381,8 @@ export class Producer {
       forEachRecord: (visit) => batch.forEachRecord(visit),
     });
     // Only a response to the first and only attempt guarantees that no socket still holds the bytes.
-    if (delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0)
-      this.#builders.giveBack(builder);
-    if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.fullAtBytes / 2) wake(this.#drainWaiters);
+    if (delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0) this.#builders.release(builder);
+    if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.bufferLimitBytes / 2) wake(this.#drainWaiters);
     if (this.#unfinishedBatches === 0) {
       this.#expiryTimer?.cancel();
       this.#expiryTimer = undefined;
@@ -393,7 +392,7 @@ export class Producer {
 
   /** Resolves when records may be added again. */
   drained(): Promise<void> {
-    if (this.#usedBytes < this.fullAtBytes) return Promise.resolve();
+    if (this.#usedBytes < this.bufferLimitBytes) return Promise.resolve();
     // Open batches cannot grow any more, so they need not wait for linger.ms.
     const drained = new Promise<void>((resolve) => this.#drainWaiters.push(resolve));
     this.#sendOpenBatches();
@@ -421,14 +420,14 @@ export class Producer {
   /** Flushes, then closes the connections. Unfinished batches fail after `timeoutMs`. Can be called again with less time. */
   async close(timeoutMs = Number.POSITIVE_INFINITY): Promise<void> {
     const flushed = this.flush();
-    if (timeoutMs <= 0) this.#abandon();
-    else if (Number.isFinite(timeoutMs)) this.client.schedule(timeoutMs, () => this.#abandon());
+    if (timeoutMs <= 0) this.#forceClose();
+    else if (Number.isFinite(timeoutMs)) this.client.schedule(timeoutMs, () => this.#forceClose());
     await flushed;
     this.#expiryTimer?.cancel();
     this.client.close();
   }
 
-  #abandon(): void {
+  #forceClose(): void {
     this.#sendOpenBatches();
     this.#sender.failAll(closedForcefully());
     this.client.close();

@@ -10,7 +10,7 @@ const MAX_UTF8_BYTES_PER_CODE_UNIT = 3;
 /** Size that Kafka's producer adds for length, attributes, timestamp and offset of a record at their longest. */
 const RECORD_OVERHEAD = 21;
 
-function sizeOfPart(length: number): number {
+function sizeOfField(length: number): number {
   return sizeOfVarint(length) + Math.max(length, 0);
 }
 
@@ -20,9 +20,9 @@ function sizeOfHeaders(headers: readonly HeaderToWrite[]): number {
 
 /** The size that Kafka's producer compares with its limits: the largest size of a batch with only this record. */
 function largestSize(keyLength: number, valueLength: number, headers: readonly HeaderToWrite[]): number {
-  let size = BATCH_HEADER_SIZE + RECORD_OVERHEAD + sizeOfPart(keyLength) + sizeOfPart(valueLength);
+  let size = BATCH_HEADER_SIZE + RECORD_OVERHEAD + sizeOfField(keyLength) + sizeOfField(valueLength);
   size += sizeOfVarint(headers.length);
-  for (const { key, value } of headers) size += sizeOfPart(Buffer.byteLength(key)) + sizeOfPart(value?.length ?? -1);
+  for (const { key, value } of headers) size += sizeOfField(Buffer.byteLength(key)) + sizeOfField(value?.length ?? -1);
   return size;
 }
 

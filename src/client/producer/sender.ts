@@ -9,12 +9,12 @@ import { type ProduceResponse, produceRequest, produceResponse } from '../../pro
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../refusals/denials.ts';
 import {
-  MAY_BE_STORED,
   type PartitionQueue,
+  POSSIBLY_PERSISTED_ERRORS,
   type ProducerBatch,
-  type ProducerIdentity,
+  type ProducerIdAndEpoch,
   SEQUENCE_ERRORS,
-  TOO_LARGE,
+  TOO_LARGE_ERRORS,
 } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
 import { type IdempotenceFallback, initProducerId } from './idempotence.ts';
@@ -33,7 +33,7 @@ export interface Delivery {
 export interface BatchOwner {
   delivered(batch: ProducerBatch, delivery: Delivery): void;
   /** Called when a batch has been split in two. Without it, a batch that is too large fails as a whole. */
-  readonly divided: ((batch: ProducerBatch) => void) | undefined;
+  readonly onSplit: ((batch: ProducerBatch) => void) | undefined;
   /** Without it, batches fail where idempotence is not allowed. */
   readonly fallback: IdempotenceFallback | undefined;
 }
@@ -53,8 +53,8 @@ export class ProducerSender {
   readonly #topics = new Set<string>();
   readonly #connecting = new Set<number>();
   readonly #topicIds: ReadonlyMap<string, string> | undefined;
-  #identity: ProducerIdentity | undefined;
-  #prefetched: Promise<ProducerIdentity> | undefined;
+  #identity: ProducerIdAndEpoch | undefined;
+  #prefetched: Promise<ProducerIdAndEpoch> | undefined;
   #dueTimer: Timer | undefined;
   #isGettingIdentity = false;
   #isRefreshing = false;
@@ -136,7 +136,8 @@ export class ProducerSender {
       }
       const dueMs = (queue.closed[0]?.retryAtMs ?? 0) - nowMs;
       if (dueMs > 0) this.#pumpWhenDue(dueMs);
-      if (!queue.mayDrain(nowMs, this.#config.isIdempotent) || this.#transactions?.admits(queue) === false) continue;
+      if (!queue.mayDrain(nowMs, this.#config.isIdempotent) || this.#transactions?.isSendAllowed(queue) === false)
+        continue;
       const leader = metadata.leader(queue.topic, queue.partition);
       if (leader === undefined) {
         this.#refreshMetadata();
@@ -188,7 +189,7 @@ export class ProducerSender {
     const batches: ProducerBatch[] = [];
     let size = 0;
     for (const queue of queues) {
-      queue.adopt(this.#owner.fallback?.covers(queue) ? undefined : this.#identity);
+      queue.updateIdentity(this.#owner.fallback?.covers(queue) ? undefined : this.#identity);
       const head = queue.closed[0];
       if (head === undefined || !queue.mayDrain(nowMs, this.#config.isIdempotent)) continue;
       if (size > 0 && size + head.sizeBytes > this.#config.maxRequestSize) continue;
@@ -210,15 +211,15 @@ export class ProducerSender {
     const { transactionalId = null, acks, requestTimeoutMs: timeoutMs } = this.#config;
     const body = { transactionalId, acks, timeoutMs, topicData: this.#topicData(batches) };
     if (acks === 0) {
-      let isLater = false;
+      let isAsync = false;
       connection.sendOneWay(produceRequest, version, body, (error) => {
         for (const batch of batches) {
           if (error === undefined) this.#complete(batch, -1, -1);
           else this.#handleFailure(batch, error);
         }
-        if (isLater) this.pump();
+        if (isAsync) this.pump();
       });
-      isLater = true;
+      isAsync = true;
       return;
     }
     connection.request(produceRequest, produceResponse, version, body, timeoutMs, (error, response) => {
@@ -278,31 +279,32 @@ export class ProducerSender {
   #handleFailure(batch: ProducerBatch, error: KafkaError): void {
     const { queue } = batch;
     removeFrom(queue.inFlight, batch);
-    batch.isInDoubt ||= MAY_BE_STORED.has(error.errorName);
-    const isDivisible = batch.recordCount > 1 && !batch.isInDoubt;
-    if (TOO_LARGE.has(error.errorName) && isDivisible && this.#owner.divided !== undefined) {
-      for (const half of batch.halves(this.#config)) queue.putBack(half);
-      this.#owner.divided(batch);
+    batch.isPossiblyPersisted ||= POSSIBLY_PERSISTED_ERRORS.has(error.errorName);
+    const canSplit = batch.recordCount > 1 && !batch.isPossiblyPersisted;
+    if (TOO_LARGE_ERRORS.has(error.errorName) && canSplit && this.#owner.onSplit !== undefined) {
+      for (const half of batch.split(this.#config)) queue.reenqueue(half);
+      this.#owner.onSplit(batch);
       this.#active.add(queue);
       return;
     }
     if (!this.#client.isClosed && this.#owner.fallback?.acceptsBatchError(batch, error)) {
-      queue.putBack(batch);
+      queue.reenqueue(batch);
       this.#active.add(queue);
       return;
     }
     // Later batches are only out of sequence because of the first one.
-    if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch)) queue.setbacks = queue.waitOf(batch).note(error);
+    if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch))
+      queue.failures = queue.waitOf(batch).recordError(error);
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
     if (!this.#mayRetry(batch, error)) {
-      if (isRetriable(error)) this.#client.waits.ended(queue.waitOf(batch), error);
+      if (isRetriable(error)) this.#client.waits.markFailed(queue.waitOf(batch), error);
       const explained = this.#owner.fallback?.explain(error, queue.topic) ?? error;
-      this.#giveUp(batch, this.#client.isClosed ? closedForcefully() : explained);
+      this.#failBatch(batch, this.#client.isClosed ? closedForcefully() : explained);
       return;
     }
     const backoffMs = this.#client.retryBackoffMs(batch.attempts - 1);
     batch.retryAtMs = this.#nowMs() + backoffMs;
-    batch.queue.putBack(batch);
+    batch.queue.reenqueue(batch);
     this.#active.add(batch.queue);
     this.#pumpWhenDue(backoffMs);
   }
@@ -319,7 +321,7 @@ export class ProducerSender {
     return this.#transactions === undefined;
   }
 
-  #giveUp(batch: ProducerBatch, error: KafkaError): void {
+  #failBatch(batch: ProducerBatch, error: KafkaError): void {
     if (this.#config.isIdempotent) this.#bumpEpoch(batch);
     this.#owner.delivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
   }
@@ -333,7 +335,7 @@ export class ProducerSender {
 
   #complete(batch: ProducerBatch, baseOffset: number, logAppendTimeMs: number): void {
     removeFrom(batch.queue.inFlight, batch);
-    batch.queue.setbacks = undefined;
+    batch.queue.failures = undefined;
     batch.queue.deliveredAtMs = this.#nowMs();
     this.#owner.fallback?.onDelivered(batch);
     this.#owner.delivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
@@ -351,7 +353,7 @@ export class ProducerSender {
         const ageMs = nowMs - head.createdAtMs;
         const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
         const error = this.#client.waits.timeout(queue.waitOf(head), text);
-        if (head.attempts > 0) this.#giveUp(head, error);
+        if (head.attempts > 0) this.#failBatch(head, error);
         else this.#owner.delivered(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
       }
     }
@@ -380,11 +382,11 @@ export class ProducerSender {
   /** Loads the metadata of topics. When a topic has another id than the given one, all batches fail, and so does this call. */
   async fetchMetadata(topics: readonly string[], deadlineMs: number): Promise<void> {
     await this.#client.fetchMetadata(topics, deadlineMs, this.#topicIds === undefined);
-    const isOther = (name: string): boolean => {
+    const isRecreated = (name: string): boolean => {
       const { topicId = ZERO_UUID } = this.#client.metadata.topics.get(name) ?? {};
       return topicId !== ZERO_UUID && topicId !== (this.#topicIds?.get(name) ?? topicId);
     };
-    const replaced = topics.find(isOther);
+    const replaced = topics.find(isRecreated);
     if (replaced === undefined) return;
     const error = new KafkaError(
       'TOPIC_ALREADY_EXISTS',
@@ -398,10 +400,10 @@ export class ProducerSender {
     if (this.#isRefreshing || this.#client.isClosed) return;
     this.#isRefreshing = true;
     const topics = [...this.#topics];
-    const done = (isBetter: boolean): void => {
-      this.#refreshFailures = isBetter ? 0 : this.#refreshFailures + 1;
+    const done = (isSuccess: boolean): void => {
+      this.#refreshFailures = isSuccess ? 0 : this.#refreshFailures + 1;
       const hasLeaders = [...this.#active].every((queue) => this.#client.metadata.leader(queue.topic, queue.partition));
-      const waitMs = isBetter && hasLeaders ? 0 : this.#client.retryBackoffMs(this.#refreshFailures);
+      const waitMs = isSuccess && hasLeaders ? 0 : this.#client.retryBackoffMs(this.#refreshFailures);
       this.#client.schedule(waitMs, () => {
         this.#isRefreshing = false;
         this.pump();
@@ -433,7 +435,7 @@ export class ProducerSender {
           else this.failAll(this.#owner.fallback?.explain(failure) ?? failure);
           return;
         }
-        for (const queue of this.#active) queue.setbacks = queue.wait?.note(error);
+        for (const queue of this.#active) queue.failures = queue.wait?.recordError(error);
         this.#pumpLater(this.#client.retryBackoffMs(this.#identityFailures++));
       },
     );

@@ -11,7 +11,7 @@ export function lookUpTopic(
   topic: string,
   maxBlockMs: number,
 ): Promise<number> {
-  return client.waits.during({ topic }, async (wait) => {
+  return client.waits.track({ topic }, async (wait) => {
     const deadlineMs = wait.sinceMs + maxBlockMs;
     for (let tries = 0; ; tries++) {
       try {
@@ -22,12 +22,12 @@ export function lookUpTopic(
         if (known !== undefined && known.partitions.length > 0) return known.partitions.length;
       } catch (error) {
         if (!isRetriable(error)) throw error;
-        wait.note(error);
+        wait.recordError(error);
       }
-      const leftMs = deadlineMs - client.environment.clock.nowMs();
-      if (leftMs <= 0)
+      const remainingMs = deadlineMs - client.environment.clock.nowMs();
+      if (remainingMs <= 0)
         throw client.waits.timeout(wait, `Topic ${topic} not present in metadata after ${maxBlockMs} ms.`);
-      await client.sleep(Math.min(client.retryBackoffMs(tries), leftMs));
+      await client.sleep(Math.min(client.retryBackoffMs(tries), remainingMs));
     }
   });
 }

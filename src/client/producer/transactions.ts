@@ -11,8 +11,8 @@ import { partitionsByTopic } from '../admin/by-topic.ts';
 import type { KafkaClient } from '../client.ts';
 import { Coordinator } from '../consumer/group/coordinator.ts';
 import { CoordinatorType } from '../lookups.ts';
-import { endedWaitOf, Wait } from '../waits.ts';
-import type { PartitionQueue, ProducerIdentity } from './batch.ts';
+import { failedWaitOf, Wait } from '../waits.ts';
+import type { PartitionQueue, ProducerIdAndEpoch } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
 
 /** Version 6 is unstable in Kafka 4.4. */
@@ -45,7 +45,7 @@ type State = 'UNINITIALIZED' | 'READY' | 'IN_TRANSACTION' | 'COMMITTING_TRANSACT
  */
 export class ProducerTransactions {
   /** undefined before {@link init}. */
-  identity: ProducerIdentity | undefined;
+  identity: ProducerIdAndEpoch | undefined;
   /** The first failure in the open transaction. Nothing more is sent then. */
   failure: KafkaError | undefined;
   readonly #client: KafkaClient;
@@ -105,7 +105,7 @@ export class ProducerTransactions {
   }
 
   /** Makes a partition part of the open transaction. Throws when there is none, or when it has failed. */
-  include(queue: PartitionQueue): void {
+  maybeAddPartition(queue: PartitionQueue): void {
     if (this.failure !== undefined) throw this.failure;
     if (this.#state !== 'IN_TRANSACTION') {
       const when =
@@ -123,7 +123,7 @@ export class ProducerTransactions {
   }
 
   /** True when batches of a partition may be sent. Otherwise it sends AddPartitionsToTxn first. */
-  admits(queue: PartitionQueue): boolean {
+  isSendAllowed(queue: PartitionQueue): boolean {
     if (this.#partitions.get(queue) === true) return true;
     this.#adding ??= this.#addPartitions()
       .catch((error: unknown) => {
@@ -227,7 +227,7 @@ export class ProducerTransactions {
       });
     } catch (error) {
       if (!isRetriable(error)) throw error;
-      const wait = endedWaitOf(error)?.wait ?? new Wait({}, deadlineMs - maxBlockMs).note(error);
+      const wait = failedWaitOf(error)?.wait ?? new Wait({}, deadlineMs - maxBlockMs).recordError(error);
       throw this.#client.waits.timeout(wait, `Timeout expired after ${maxBlockMs}ms while awaiting ${name}`, error);
     }
   }

@@ -7,11 +7,11 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { AclOperation, type Operation } from '../../protocol/acls.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
 import { describeCluster } from '../admin/cluster/cluster.ts';
-import { askOnce } from '../admin/snapshot.ts';
+import { cachedRequest } from '../admin/snapshot.ts';
 import type { CallOptions, KafkaClient } from '../index.ts';
 
 /** The operations that appear to be authorized. The broker may still deny them. */
-export interface Allowed {
+export interface AuthorizedOperations {
   /** True when ACLs may hide topics and groups. */
   readonly isLimited: boolean;
   onCluster(operation: Operation): boolean;
@@ -19,7 +19,7 @@ export interface Allowed {
   onTopic(operation: Operation, topic: string): boolean;
 }
 
-export const ALL_ALLOWED: Allowed = { isLimited: false, onCluster: () => true, onTopic: () => true };
+export const ALL_ALLOWED: AuthorizedOperations = { isLimited: false, onCluster: () => true, onTopic: () => true };
 
 const FIRST_VERSION_WITH_OPERATIONS = 8;
 
@@ -32,18 +32,23 @@ export function includesOperation(operations: number, operation: Operation): boo
  * Takes one request for an unrestricted client, else two; one less with `clusterOperations`. Rejects with KafkaError
  * when no broker responds.
  */
-export function allowedTo(
+export function getAuthorizedOperations(
   client: KafkaClient,
   options: CallOptions = {},
   clusterOperations?: number,
-): Promise<Allowed> {
-  return askOnce(client, 'allowed', () => readAllowed(client, options, clusterOperations));
+): Promise<AuthorizedOperations> {
+  return cachedRequest(client, 'allowed', () => fetchAuthorizedOperations(client, options, clusterOperations));
 }
 
-async function readAllowed(client: KafkaClient, options: CallOptions, known?: number): Promise<Allowed> {
+async function fetchAuthorizedOperations(
+  client: KafkaClient,
+  options: CallOptions,
+  clusterOperations?: number,
+): Promise<AuthorizedOperations> {
   try {
     const withOperations = { ...options, includeAuthorizedOperations: true };
-    const authorizedOperations = known ?? (await describeCluster(client, withOperations)).authorizedOperations ?? -1;
+    const authorizedOperations =
+      clusterOperations ?? (await describeCluster(client, withOperations)).authorizedOperations ?? -1;
     // Super users, and all users of a cluster without ACLs, have ClusterAction.
     if (includesOperation(authorizedOperations, 'CLUSTER_ACTION')) return ALL_ALLOWED;
     const { topics } = await client.request({

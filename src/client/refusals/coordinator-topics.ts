@@ -8,7 +8,7 @@ import { listGroups } from '../admin/groups/list-groups.ts';
 import { knownCoordinators } from '../admin/snapshot.ts';
 import { listTransactions } from '../admin/transactions.ts';
 import type { KafkaClient } from '../client.ts';
-import { READING_APIS, readOnlyError, readOnlyProfile, sendingOf } from '../read-only.ts';
+import { READ_ONLY_APIS, readOnlyError, readOnlyProfile, sendRequestText } from '../read-only.ts';
 
 const OPTIONS = { timeoutMs: 2000 };
 
@@ -16,7 +16,7 @@ const OPTIONS = { timeoutMs: 2000 };
 const KINDS = {
   GROUP: {
     topic: '__consumer_offsets',
-    clientsThatKnow: new WeakSet<KafkaClient>(),
+    checkedClients: new WeakSet<KafkaClient>(),
     async mayHaveAny(client: KafkaClient): Promise<boolean> {
       const { groups, errors } = await listGroups(client, OPTIONS);
       return groups.length + errors.length > 0;
@@ -25,7 +25,7 @@ const KINDS = {
   },
   TRANSACTION: {
     topic: '__transaction_state',
-    clientsThatKnow: new WeakSet<KafkaClient>(),
+    checkedClients: new WeakSet<KafkaClient>(),
     async mayHaveAny(client: KafkaClient): Promise<boolean> {
       const lists = await listTransactions(client, OPTIONS);
       return [...lists.values()].some((list) => list instanceof KafkaError || list.length > 0);
@@ -39,18 +39,18 @@ const KINDS = {
  * else undefined.
  * @param api Kafka's constant for the request that follows the lookup
  */
-export async function reasonNotToLookUp(
+export async function checkReadOnlyLookup(
   client: KafkaClient,
   type: keyof typeof KINDS,
   api: string,
 ): Promise<((id: string) => KafkaError) | undefined> {
   const apiName = [...apiNames.values()].find((name) => apiConstantName(name) === api) ?? api;
-  if (!READING_APIS.has(apiName))
-    return () => readOnlyError(readOnlyProfile(client.config) ?? '', sendingOf(apiName), client.environment);
-  const { topic, clientsThatKnow, mayHaveAny, missing } = KINDS[type];
-  if (clientsThatKnow.has(client) || client.metadata.topics.get(topic)?.partitions.length) return undefined;
+  if (!READ_ONLY_APIS.has(apiName))
+    return () => readOnlyError(readOnlyProfile(client.config) ?? '', sendRequestText(apiName), client.environment);
+  const { topic, checkedClients, mayHaveAny, missing } = KINDS[type];
+  if (checkedClients.has(client) || client.metadata.topics.get(topic)?.partitions.length) return undefined;
   if (type === 'GROUP' && knownCoordinators(client)?.size) return undefined;
   if (!(await mayHaveAny(client))) return missing;
-  clientsThatKnow.add(client);
+  checkedClients.add(client);
   return undefined;
 }

@@ -4,17 +4,17 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { namedError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 
-export function isDenial(error: unknown): error is KafkaError {
+export function isAuthorizationError(error: unknown): error is KafkaError {
   return error instanceof KafkaError && error.errorName.endsWith('_AUTHORIZATION_FAILED');
 }
 
-export function topicsDenied(topics: readonly (string | null)[]): KafkaError {
+export function topicAuthorizationError(topics: readonly (string | null)[]): KafkaError {
   return namedError('TOPIC_AUTHORIZATION_FAILED', `Not authorized to access topics: [${topics.join(', ')}]`);
 }
 
 /** Adds the name of the topic to TOPIC_AUTHORIZATION_FAILED. Returns other errors unchanged. */
 export function withDeniedTopic(error: KafkaError, topic: string): KafkaError {
-  return error.errorName === 'TOPIC_AUTHORIZATION_FAILED' ? topicsDenied([topic]) : error;
+  return error.errorName === 'TOPIC_AUTHORIZATION_FAILED' ? topicAuthorizationError([topic]) : error;
 }
 
 /** Adds the name of the group to GROUP_AUTHORIZATION_FAILED. Returns other errors unchanged. */
@@ -28,5 +28,5 @@ export function checkTopicsAllowed(metadata: {
   readonly topics: readonly { readonly name: string | null; readonly errorCode: number }[];
 }): void {
   const denied = metadata.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-  if (denied.length > 0) throw topicsDenied(denied.map(({ name }) => name));
+  if (denied.length > 0) throw topicAuthorizationError(denied.map(({ name }) => name));
 }

@@ -8,13 +8,13 @@ import { connect as connectTls } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import { PROBE_ID } from '../../base/own-clients.ts';
 import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
-import { Connection, type Node, wrongProtocol } from '../../network/connection.ts';
+import { Connection, type Node, wrongProtocolError } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';
 import { negotiateVersions } from '../../network/negotiation.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import type { ClientConfig } from '../client-config.ts';
-import { type Attempt, dialAddress, openConnection } from '../connections/open-connection.ts';
+import { type ConnectAttempt, dialAddress, openConnection } from '../connections/open-connection.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
 
 /** Resolves to the result that `listen` reports, or to false when the socket closes, or is closed after `timeoutMs`. */
@@ -22,7 +22,7 @@ export function probeSocket(
   socket: Socket,
   clock: Clock,
   timeoutMs: number,
-  listen: (found: (ok: boolean) => void) => void,
+  listen: (done: (ok: boolean) => void) => void,
 ): Promise<boolean> {
   return new Promise((resolve) => {
     const timer = clock.schedule(timeoutMs, () => socket.destroy());
@@ -38,7 +38,7 @@ export function probeSocket(
   });
 }
 
-export function answersTls(
+export function probeTls(
   address: NodeAddress,
   clock: Clock,
   timeoutMs: number,
@@ -53,10 +53,10 @@ export function answersTls(
     rejectUnauthorized: false,
   });
   signal?.addEventListener('abort', () => socket.destroy(), { once: true });
-  return probeSocket(socket, clock, timeoutMs, (found) => {
-    socket.once('secureConnect', () => found(true));
+  return probeSocket(socket, clock, timeoutMs, (done) => {
+    socket.once('secureConnect', () => done(true));
     // A server that requires another TLS version, another ALPN protocol or a client certificate sends a TLS alert.
-    socket.on('error', (error: NodeJS.ErrnoException) => found(/_ALERT_/.test(error.code ?? '')));
+    socket.on('error', (error: NodeJS.ErrnoException) => done(/_ALERT_/.test(error.code ?? '')));
   });
 }
 
@@ -64,7 +64,7 @@ export function answersTls(
  * The error for a node that disconnects before its first response, if it uses TLS and the client does not, or vice
  * versa.
  */
-export async function tlsMismatch(
+export async function detectTlsMismatch(
   node: Node,
   config: ClientConfig,
   environment: ClientEnvironment,
@@ -72,8 +72,8 @@ export async function tlsMismatch(
 ): Promise<PeerError | undefined> {
   const { host, port } = dialAddress(node, config, environment);
   if (!config.securityProtocol.endsWith('SSL')) {
-    const isTls = await answersTls({ host, port }, environment.clock, config.setupTimeoutMs, signal);
-    return isTls ? wrongProtocol(node, 'speaks-tls') : undefined;
+    const isTls = await probeTls({ host, port }, environment.clock, config.setupTimeoutMs, signal);
+    return isTls ? wrongProtocolError(node, 'speaks-tls') : undefined;
   }
   const socket = connectTcp({ host, port, signal, ...TRY_ALL_ADDRESSES });
   const open = (receive: (chunk: Buffer) => void) => socket.on('data', receive);
@@ -82,16 +82,16 @@ export async function tlsMismatch(
   connection.close();
   if (error !== undefined) return undefined;
   const protocol = config.securityProtocol === 'SSL' ? 'PLAINTEXT' : 'SASL_PLAINTEXT';
-  const what = `does not use TLS; it may need security.protocol=${protocol}`;
-  return new PeerError(node, what, 'wrong answer', { reason: 'speaks-plaintext' });
+  const problem = `does not use TLS; it may need security.protocol=${protocol}`;
+  return new PeerError(node, problem, 'wrong answer', { reason: 'speaks-plaintext' });
 }
 
 /** The error for a node that requires authentication. Only a listener with SASL names its mechanisms. */
-export async function missingLogin(
+export async function detectSaslRequired(
   node: Node,
   config: ClientConfig,
   environment: ClientEnvironment,
-  attempt: Attempt,
+  attempt: ConnectAttempt,
 ): Promise<PeerError | undefined> {
   const connection = await openConnection(node, config, environment, { ...attempt, clientId: PROBE_ID });
   attempt.signal.addEventListener('abort', () => connection.close(), { once: true });
@@ -101,6 +101,6 @@ export async function missingLogin(
   connection.close();
   if (response === undefined || response.errorCode === ErrorCode.ILLEGAL_SASL_STATE) return undefined;
   const settings = `security.protocol=SASL_${config.securityProtocol}, sasl.mechanism=${response.mechanisms.join(' or ')}`;
-  const what = `requires authentication (${settings}, and sasl.jaas.config)`;
-  return new PeerError(node, what, 'wrong answer', { reason: 'needs-login' });
+  const problem = `requires authentication (${settings}, and sasl.jaas.config)`;
+  return new PeerError(node, problem, 'wrong answer', { reason: 'needs-login' });
 }

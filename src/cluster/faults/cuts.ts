@@ -10,7 +10,7 @@ const CONFIRM_TIMEOUT_MS = 5000;
 /**
  * The network partitions between a cluster's nodes. Each node reads its blocked peers from a file (key `cutOffFrom`).
  */
-export class Cuts {
+export class NetworkPartitions {
   readonly #layout: ClusterLayout;
   readonly #fileSystem: FileSystem;
   readonly #clock: Clock;
@@ -27,15 +27,15 @@ export class Cuts {
    * Blocks the traffic between the groups of nodes in both directions. Earlier partitions of the named nodes are
    * replaced. Resolves when every running node has confirmed it.
    */
-  cut(groups: readonly (readonly number[])[]): Promise<void> {
+  partition(groups: readonly (readonly number[])[]): Promise<void> {
     const othersOf = (group: readonly number[]): number[] => groups.flat().filter((id) => !group.includes(id));
     return this.set(new Map(groups.flatMap((group) => group.map((id) => [id, othersOf(group)]))));
   }
 
   /** Sets the blocked peers of nodes. Resolves when every running one has confirmed its list. */
-  async set(cuts: ReadonlyMap<number, readonly number[]>): Promise<void> {
-    for (const [id, others] of cuts) this.#write(id, others);
-    await this.#waitForConfirmation([...cuts.keys()]);
+  async set(blockedPeers: ReadonlyMap<number, readonly number[]>): Promise<void> {
+    for (const [id, others] of blockedPeers) this.#write(id, others);
+    await this.#waitForConfirmation([...blockedPeers.keys()]);
   }
 
   /** Removes all network partitions. Resolves when every running node has confirmed it. */
@@ -44,11 +44,11 @@ export class Cuts {
     await this.#waitForConfirmation(ids);
   }
 
-  #write(id: number, cutOffFrom: readonly number[]): void {
-    this.#fileSystem.writeFileAtomically(this.#layout.faultsPath(id), JSON.stringify({ cutOffFrom }));
+  #write(id: number, peers: readonly number[]): void {
+    this.#fileSystem.writeFileAtomically(this.#layout.faultsPath(id), JSON.stringify({ cutOffFrom: peers }));
   }
 
-  of(id: number): readonly number[] {
+  blockedPeersOf(id: number): readonly number[] {
     const path = this.#layout.faultsPath(id);
     if (!this.#fileSystem.exists(path)) return [];
     const value = JSON.parse(this.#fileSystem.readFile(path).toString()) as { cutOffFrom?: unknown };

@@ -10,15 +10,15 @@ import type { NodeSpec } from '../layout.ts';
 export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut off'> {
   const { nodes } = cluster;
   const paused = new Set(nodes.filter(({ id }) => cluster.process(id).state() === 'paused').map(({ id }) => id));
-  const cuts = new Map(nodes.map(({ id }) => [id, cluster.cutOffFrom(id)]));
-  const isCut = (a: number, b: number): boolean =>
-    cuts.get(a)?.includes(b) === true || cuts.get(b)?.includes(a) === true;
+  const blockedPeers = new Map(nodes.map(({ id }) => [id, cluster.isolatedFrom(id)]));
+  const isPartitioned = (a: number, b: number): boolean =>
+    blockedPeers.get(a)?.includes(b) === true || blockedPeers.get(b)?.includes(a) === true;
   const controllers = nodes.filter((node) => node.controllerPort !== undefined).map(({ id }) => id);
   const unavailable = new Map<number, 'paused' | 'cut off'>();
   for (const { id } of nodes) {
-    const reached = controllers.filter((other) => other === id || !(paused.has(other) || isCut(id, other)));
+    const reachable = controllers.filter((other) => other === id || !(paused.has(other) || isPartitioned(id, other)));
     if (paused.has(id)) unavailable.set(id, 'paused');
-    else if (reached.length <= controllers.length / 2) unavailable.set(id, 'cut off');
+    else if (reachable.length <= controllers.length / 2) unavailable.set(id, 'cut off');
   }
   return unavailable;
 }
@@ -40,23 +40,23 @@ export function reachableBrokers(cluster: Cluster): NodeSpec[] {
 }
 
 /** Describes which nodes are paused or isolated, and the commands that recover them; undefined when there are none. */
-export function recoveryAdvice(cluster: Cluster): string | undefined {
+export function recoveryHint(cluster: Cluster): string | undefined {
   const unavailable = unavailableNodes(cluster);
   if (unavailable.size === 0) return undefined;
-  const paused = [...unavailable].flatMap(([id, why]) => (why === 'paused' ? [id] : []));
-  const cutOff = [...unavailable].flatMap(([id, why]) => (why === 'cut off' ? [id] : []));
-  const isCut = cluster.nodes.some(({ id }) => cluster.cutOffFrom(id).length > 0);
+  const paused = [...unavailable].flatMap(([id, reason]) => (reason === 'paused' ? [id] : []));
+  const isolated = [...unavailable].flatMap(([id, reason]) => (reason === 'cut off' ? [id] : []));
+  const isPartitioned = cluster.nodes.some(({ id }) => cluster.isolatedFrom(id).length > 0);
   const reasons = [
-    ...(paused.length === 0 ? [] : [`${named(paused)} ${plural(paused.length, 'is', 'are')} paused`]),
-    ...(cutOff.length === 0 ? [] : [`${named(cutOff)} cannot reach a majority of the controllers`]),
+    ...(paused.length === 0 ? [] : [`${nodesText(paused)} ${plural(paused.length, 'is', 'are')} paused`]),
+    ...(isolated.length === 0 ? [] : [`${nodesText(isolated)} cannot reach a majority of the controllers`]),
   ];
   const commands = [
-    ...paused.map((id) => cluster.line('resume', String(id))),
-    ...(isCut ? [cluster.line('heal')] : []),
+    ...paused.map((id) => cluster.commandLine('resume', String(id))),
+    ...(isPartitioned ? [cluster.commandLine('heal')] : []),
   ];
   return `${reasons.join(', ')}; fix it with: ${commands.join(' && ')}`;
 }
 
-function named(ids: readonly number[]): string {
+function nodesText(ids: readonly number[]): string {
   return `${plural(ids.length, 'node')} ${ids.join(', ')}`;
 }

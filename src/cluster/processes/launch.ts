@@ -30,11 +30,11 @@ interface LaunchOptions {
   readonly cwd?: string | undefined;
   readonly logPath: string;
   /** The open log, which becomes stdout and stderr. The launch closes it. */
-  readonly log: number;
+  readonly logFd: number;
   /** The whole content of stdin. */
   readonly input?: string;
   /** True when the node must stop however this process exits. The node detects that as EOF on its stdin. */
-  readonly endsWithUs?: boolean;
+  readonly stopsWithParent?: boolean;
 }
 
 /** The node's side. The launcher may have stopped waiting, which is no error. */
@@ -55,30 +55,36 @@ export class Launch<Ready = unknown, Code = string> {
   /** The events up to the first `ready` or `failed`. */
   readonly #events: StartEvent<Ready, Code>[] = [];
   /** How the process exited, as a message fragment; undefined while it runs, and after {@link disconnect}. */
-  ending: string | undefined;
+  exitDescription: string | undefined;
 
-  constructor({ command, args, env, cwd, logPath, log, input, endsWithUs = false }: LaunchOptions) {
+  constructor({ command, args, env, cwd, logPath, logFd, input, stopsWithParent = false }: LaunchOptions) {
     this.logPath = logPath;
-    const all = [...command.args, ...args, '--log-file', logPath, ...(endsWithUs ? ['--until-stdin-ends'] : [])];
-    const stdin = endsWithUs || input !== undefined ? 'pipe' : 'ignore';
+    const fullArgs = [
+      ...command.args,
+      ...args,
+      '--log-file',
+      logPath,
+      ...(stopsWithParent ? ['--until-stdin-ends'] : []),
+    ];
+    const stdin = stopsWithParent || input !== undefined ? 'pipe' : 'ignore';
     try {
-      this.#logStart = fstatSync(log).size;
+      this.#logStart = fstatSync(logFd).size;
       // The users of a node are in its options or its properties.
-      const options = { stdin, output: log, cwd, env: { ...env, OTTLA_USERS: undefined }, ipc: true } as const;
-      ({ child: this.#child, identity: this.identity } = startDetached(command.program, all, options));
+      const options = { stdin, output: logFd, cwd, env: { ...env, OTTLA_USERS: undefined }, ipc: true } as const;
+      ({ child: this.#child, identity: this.identity } = startDetached(command.program, fullArgs, options));
     } finally {
-      closeSync(log);
+      closeSync(logFd);
     }
     if (input !== undefined) this.#child.stdin?.end(input);
     this.#child.on('message', (event: StartEvent<Ready, Code>) => {
       if (this.announcement === undefined && this.failure === undefined) this.#events.push(event);
     });
     this.#child.on('error', ({ message }) => {
-      this.ending ??= `could not be started: ${message}`;
+      this.exitDescription ??= `could not be started: ${message}`;
     });
     // Unlike `exit`, this event comes after the last message.
     this.#child.once('close', (code, signal) => {
-      this.ending ??= `exited before it was ready (${signal ?? `exit code ${code}`})`;
+      this.exitDescription ??= `exited before it was ready (${signal ?? `exit code ${code}`})`;
     });
   }
 
@@ -102,7 +108,7 @@ export class Launch<Ready = unknown, Code = string> {
 
   /** The {@link exitDescription} with all output of the process, because only that has the runtime's crash report. */
   crashReport(): string {
-    return `${this.ending}\n${readFrom(this.logPath, this.#logStart)}`.trim();
+    return `${this.exitDescription}\n${readFrom(this.logPath, this.#logStart)}`.trim();
   }
 
   /** Closes the IPC channel, which would keep this process alive. The node keeps running. */

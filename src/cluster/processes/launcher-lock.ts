@@ -29,10 +29,10 @@ export async function takeLauncherLock(
     if (isCancelled()) throw new ClusterError('interrupted');
     await sleep(clock, POLL_MS);
   }
-  let isOurs = true;
+  let isHeld = true;
   return () => {
-    if (isOurs) removeRuntimeFile(path);
-    isOurs = false;
+    if (isHeld) removeRuntimeFile(path);
+    isHeld = false;
   };
 }
 
@@ -41,29 +41,29 @@ export async function withLauncherLock<T>(
   directory: string,
   clock: Clock,
   isCancelled: () => boolean,
-  act: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<T> {
   const release = await takeLauncherLock(directory, clock, isCancelled);
-  return act().finally(release);
+  return action().finally(release);
 }
 
 // The lock file is written under another name and then linked, so that nobody reads a lock without its owner.
 function tryLock(path: string): boolean {
-  const own = `${path}.${process.pid}`;
-  writeFileSync(own, JSON.stringify(identifySelf()));
+  const tempPath = `${path}.${process.pid}`;
+  writeFileSync(tempPath, JSON.stringify(identifySelf()));
   try {
-    linkSync(own, path);
+    linkSync(tempPath, path);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    if (isAbandoned(path)) rmSync(path, { force: true });
+    if (isStale(path)) rmSync(path, { force: true });
     return false;
   } finally {
-    rmSync(own, { force: true });
+    rmSync(tempPath, { force: true });
   }
 }
 
-function isAbandoned(path: string): boolean {
+function isStale(path: string): boolean {
   try {
     const text = readFileSync(path, 'utf8');
     const { pid, startedAt } = parseObject(text) ?? {};

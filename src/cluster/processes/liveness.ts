@@ -40,8 +40,8 @@ export async function livenessOf(
   clock: Clock,
 ): Promise<'working' | 'ended' | 'hung'> {
   const polling = { clock, timeoutMs: RESPONSE_TIMEOUT_MS, pauseMs: POLL_MS };
-  const found = await pollUntil(polling, async (leftMs) => {
-    const hasResponded = await closesConnection(address, leftMs);
+  const found = await pollUntil(polling, async (remainingMs) => {
+    const hasResponded = await closesConnection(address, remainingMs);
     return isAlive() ? hasResponded && 'working' : 'ended';
   });
   return found ?? 'hung';

@@ -14,7 +14,7 @@ import { ClusterError, type ClusterLayout } from '../layout.ts';
 import { Launch } from './launch.ts';
 import { isReadyEvent } from './log-lines.ts';
 import type { OttlaCommand } from './ottla-command.ts';
-import { killNode, type ProvenNode, STOP_TIMEOUT_MS, signalNode, stopNode } from './termination.ts';
+import { killNode, STOP_TIMEOUT_MS, signalNode, stopNode, type VerifiedNode } from './termination.ts';
 
 /** The state of a node's process, seen from outside. */
 export type NodeState = 'running' | 'paused' | 'stopped';
@@ -58,17 +58,22 @@ export class NodeProcess {
    * Starts the node in its own session, with its output in its log file. With `exitsWithParent` the node stops when
    * this process exits for any reason, because its stdin closes. Throws ClusterError when the node is already running.
    */
-  start(command: OttlaCommand, args: readonly string[], endsWithUs = false, variables: NodeJS.ProcessEnv = {}): Launch {
+  start(
+    command: OttlaCommand,
+    args: readonly string[],
+    stopsWithParent = false,
+    variables: NodeJS.ProcessEnv = {},
+  ): Launch {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
     const logPath = this.#layout.logPath(this.id);
-    const log = openLog(logPath);
-    this.#noteInLog(`node ${this.id} starts`);
+    const logFd = openLog(logPath);
+    this.#appendLogMarker(`node ${this.id} starts`);
     const env = { ...process.env, ...variables };
     // Node.js reads all root certificates when this is set. That takes longer than a start, and only an identity provider needs them.
-    if (env['NODE_EXTRA_CA_CERTS'] !== undefined && !this.#asksOverHttps()) env['NODE_EXTRA_CA_CERTS'] = undefined;
+    if (env['NODE_EXTRA_CA_CERTS'] !== undefined && !this.#usesHttpsForOAuth()) env['NODE_EXTRA_CA_CERTS'] = undefined;
     let launch: Launch | undefined;
     try {
-      launch = new Launch({ command, args: [...args, '--log-times'], env, logPath, log, endsWithUs });
+      launch = new Launch({ command, args: [...args, '--log-times'], env, logPath, logFd, stopsWithParent });
       if (launch.identity) this.#writeFile({ ...launch.identity, isPaused: false, config: this.#configPath() });
       return launch;
     } catch (error) {
@@ -82,7 +87,7 @@ export class NodeProcess {
     return existsSync(path) ? realpathSync(path) : path;
   }
 
-  #asksOverHttps(): boolean {
+  #usesHttpsForOAuth(): boolean {
     const path = this.#layout.propertiesPath(this.id);
     return this.#fileSystem.exists(path) && /oauthbearer.*https/.test(this.#fileSystem.readFile(path).toString());
   }
@@ -100,14 +105,14 @@ export class NodeProcess {
   }
 
   /** True after {@link pause}, and false for a node that another program has suspended. */
-  isPausedOnPurpose(): boolean {
+  isPausedByLauncher(): boolean {
     return this.#find()?.isPaused === true;
   }
 
   // A killed launcher may not have written the process file. The lock of the data directory then names the process.
   #find(): ProcessFile | undefined {
-    const noted = this.#readFile();
-    if (noted !== undefined && this.#isNode(noted, noted)) return noted;
+    const processFile = this.#readFile();
+    if (processFile !== undefined && this.#isNode(processFile, processFile)) return processFile;
     const lock = this.#tryRead(this.#layout.lockPath(this.id));
     const holder = lock === undefined ? undefined : lockHolder(lock);
     return holder !== undefined && this.#isNode(holder, undefined) ? { ...holder, isPaused: false } : undefined;
@@ -118,16 +123,16 @@ export class NodeProcess {
    * original's nodes, and another process may use a node's data. The available checks depend on the OS; one match is
    * enough.
    */
-  #isNode(identity: ProcessIdentity, noted: ProcessFile | undefined): boolean {
+  #isNode(identity: ProcessIdentity, processFile: ProcessFile | undefined): boolean {
     const found = findProcess(identity);
     if (found === undefined) return false;
-    const { isProven, commandLine } = found;
-    if (isProven && printsTo(identity.pid, this.#layout.logPath(this.id))) return true;
+    const { isVerified, commandLine } = found;
+    if (isVerified && printsTo(identity.pid, this.#layout.logPath(this.id))) return true;
     if (commandLine?.includes(' serve ') === false) return false;
     const config = this.#configPath();
     if (commandLine?.includes(` --config ${config} `)) return true;
-    if (noted === undefined) return false;
-    return (isProven && noted.config === config) || holdsLock(identity.pid, this.#layout.lockPath(this.id));
+    if (processFile === undefined) return false;
+    return (isVerified && processFile.config === config) || holdsLock(identity.pid, this.#layout.lockPath(this.id));
   }
 
   /** Asks the node to shut down cleanly and waits for its end. A paused node is resumed first. */
@@ -137,41 +142,41 @@ export class NodeProcess {
       this.#removeFile();
       return;
     }
-    this.#noteInLog('stopped');
-    const isClean = await stopNode(this.#proven(found), this.#clock);
-    this.#forget(found);
+    this.#appendLogMarker('stopped');
+    const isClean = await stopNode(this.#verifiedNode(found), this.#clock);
+    this.#removeStaleFile(found);
     if (!isClean) throw new ClusterError(`node ${this.id} did not stop within ${STOP_TIMEOUT_MS} ms and was killed`);
   }
 
   /** Kills the node, like a crash. Throws ClusterError when it does not run. */
   async kill(): Promise<void> {
-    const found = this.#running();
-    this.#noteInLog('killed');
-    await killNode(this.#proven(found), this.#clock);
-    this.#forget(found);
+    const found = this.#requireRunning();
+    this.#appendLogMarker('killed');
+    await killNode(this.#verifiedNode(found), this.#clock);
+    this.#removeStaleFile(found);
   }
 
   /** Freezes the node. Throws ClusterError when it does not run, and on Windows. */
   pause(): void {
     checkCanPause();
-    const found = this.#running();
-    signalNode(this.#proven(found), pauseProcess);
-    this.#noteInLog('paused');
+    const found = this.#requireRunning();
+    signalNode(this.#verifiedNode(found), pauseProcess);
+    this.#appendLogMarker('paused');
     this.#writeFile({ ...found, isPaused: true });
   }
 
   /** Resumes a paused node. Throws ClusterError when it does not run, and on Windows. */
   resume(): void {
     checkCanPause();
-    const found = this.#running();
+    const found = this.#requireRunning();
     // Log first, so that the marker precedes the node's next output.
-    if (found.isPaused) this.#noteInLog('resumed');
-    signalNode(this.#proven(found), resumeProcess);
+    if (found.isPaused) this.#appendLogMarker('resumed');
+    signalNode(this.#verifiedNode(found), resumeProcess);
     this.#writeFile({ ...found, isPaused: false });
   }
 
   /** Writes the launcher's own line into the node's log. A full disk must not keep a node from starting or stopping. */
-  #noteInLog(text: string): void {
+  #appendLogMarker(text: string): void {
     const line = `[${logDate(this.#clock.nowMs())}] ---- ${text} ----\n`;
     attempt(() => appendFileSync(this.#layout.logPath(this.id), line));
   }
@@ -190,7 +195,7 @@ export class NodeProcess {
   }
 
   /** The reason why the node ended: its last message, or the last lines when the output ends with a crash. */
-  lastWords(): string {
+  exitReason(): string {
     const lines = this.#messages();
     const last = lines.at(-1);
     if (last === undefined) return 'it printed nothing';
@@ -199,20 +204,20 @@ export class NodeProcess {
       : lines.slice(-LAST_LINES).join('\n');
   }
 
-  #running(): ProcessFile {
+  #requireRunning(): ProcessFile {
     const found = this.#find();
     if (found !== undefined) return found;
     this.#removeFile();
     throw new ClusterError(`node ${this.id} is not running`);
   }
 
-  #proven(identity: ProcessIdentity): ProvenNode {
+  #verifiedNode(identity: ProcessIdentity): VerifiedNode {
     const isStillNode = (): boolean => this.#find()?.pid === identity.pid;
     return { title: `node ${this.id}`, identity, lockPath: this.#layout.lockPath(this.id), isStillNode };
   }
 
   /** Removes the file of a process that has ended. Another launcher may have started the node again meanwhile. */
-  #forget(identity: ProcessIdentity): void {
+  #removeStaleFile(identity: ProcessIdentity): void {
     if (this.#readFile()?.pid === identity.pid && findProcess(identity) === undefined) this.#removeFile();
   }
 

@@ -2,7 +2,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
-import { askToStop, CAN_PAUSE, killProcess, resumeProcess } from '../../base/system/processes/signals.ts';
+import { CAN_PAUSE, killProcess, requestStop, resumeProcess } from '../../base/system/processes/signals.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { ClusterError } from '../layout.ts';
 
@@ -12,7 +12,7 @@ const KILL_TIMEOUT_MS = 10_000;
 const POLL_MS = 20;
 
 /** A process that the caller has verified to be a node. */
-export interface ProvenNode {
+export interface VerifiedNode {
   /** The node's name in messages. */
   readonly title: string;
   readonly identity: ProcessIdentity;
@@ -23,7 +23,7 @@ export interface ProvenNode {
 }
 
 /** Throws ClusterError when the system rejects the signal. */
-export function signalNode({ title, identity }: ProvenNode, send: (identity: ProcessIdentity) => void): void {
+export function signalNode({ title, identity }: VerifiedNode, send: (identity: ProcessIdentity) => void): void {
   try {
     send(identity);
   } catch (error) {
@@ -31,7 +31,7 @@ export function signalNode({ title, identity }: ProvenNode, send: (identity: Pro
   }
 }
 
-async function waitForEnd({ identity, lockPath }: ProvenNode, clock: Clock, timeoutMs: number): Promise<boolean> {
+async function waitForExit({ identity, lockPath }: VerifiedNode, clock: Clock, timeoutMs: number): Promise<boolean> {
   // A killed process is gone after a few milliseconds.
   const pauseMs = (pauses: number): number => Math.min(1 + (pauses >> 2), POLL_MS);
   // Windows releases the lock of a killed process a moment after the process counts as ended.
@@ -40,22 +40,22 @@ async function waitForEnd({ identity, lockPath }: ProvenNode, clock: Clock, time
 }
 
 /** Ends a node at once, like a crash, and waits until it is gone. */
-export async function killNode(node: ProvenNode, clock: Clock): Promise<void> {
+export async function killNode(node: VerifiedNode, clock: Clock): Promise<void> {
   signalNode(node, killProcess);
-  if (!(await waitForEnd(node, clock, KILL_TIMEOUT_MS)) && node.isStillNode())
+  if (!(await waitForExit(node, clock, KILL_TIMEOUT_MS)) && node.isStillNode())
     throw new ClusterError(`${node.title} (pid ${node.identity.pid}) is still running after SIGKILL`);
 }
 
 /** Requests a controlled shutdown and waits for it. Returns false when the node is still running after the timeout. */
-export async function shutDownNode(node: ProvenNode, clock: Clock): Promise<boolean> {
-  signalNode(node, askToStop);
+export async function shutDownNode(node: VerifiedNode, clock: Clock): Promise<boolean> {
+  signalNode(node, requestStop);
   // A suspended process handles no signal.
   if (CAN_PAUSE) signalNode(node, resumeProcess);
-  return (await waitForEnd(node, clock, STOP_TIMEOUT_MS)) || !node.isStillNode();
+  return (await waitForExit(node, clock, STOP_TIMEOUT_MS)) || !node.isStillNode();
 }
 
 /** Shuts a node down, and kills it when it does not react. Returns false in that case. */
-export async function stopNode(node: ProvenNode, clock: Clock): Promise<boolean> {
+export async function stopNode(node: VerifiedNode, clock: Clock): Promise<boolean> {
   if (await shutDownNode(node, clock)) return true;
   await killNode(node, clock);
   return false;

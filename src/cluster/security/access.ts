@@ -4,17 +4,22 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
-import { type KeptCertificates, keepCertificates } from '../../security/certificates/kept-certificates.ts';
+import { type CertificateFiles, ensureCertificates } from '../../security/certificates/kept-certificates.ts';
 import {
-  checkChoice,
   isSecured,
   makeNodePassword,
   NO_SECURITY,
   NODE_USER,
-  type SecurityChoice,
+  type SecurityFlags,
   type User,
+  validateSecurityFlags,
 } from '../../security/setup/choice.ts';
-import { type Access, clientProperties, OPEN_ACCESS, writeClientFiles } from '../../security/setup/client-settings.ts';
+import {
+  clientProperties,
+  type ListenerSecurity,
+  UNSECURED_LISTENER,
+  writeClientFiles,
+} from '../../security/setup/client-settings.ts';
 import {
   hostsOf,
   NODE_MECHANISMS,
@@ -46,22 +51,22 @@ function asClusterError<T>(run: () => T): T {
  * The security settings after a change, with a message for each difference. Fields missing from `requested` are
  * unchanged. Throws ClusterError.
  */
-export function changedSecurity(
+export function applySecurityChanges(
   before: ClusterSecurity | undefined,
-  wanted: Partial<SecurityChoice>,
+  requested: Partial<SecurityFlags>,
   random: Random,
 ): { security: ClusterSecurity | undefined; changes: string[] } {
-  if (Object.keys(wanted).length === 0) return { security: before, changes: [] };
+  if (Object.keys(requested).length === 0) return { security: before, changes: [] };
   if (before?.isInternal)
     throw new ClusterError('the users and certificates of this cluster come from its compose file');
   const old = before ?? NO_SECURITY;
-  const { users = old.users, tls = old.tls, acls = old.acls && users.length > 0 } = wanted;
-  asClusterError(() => checkChoice({ users, tls, acls }));
+  const { users = old.users, tls = old.tls, acls = old.acls && users.length > 0 } = requested;
+  asClusterError(() => validateSecurityFlags({ users, tls, acls }));
   const names = users.map(({ name }) => name);
   const oldNames = old.users.map(({ name }) => name);
-  const isKept = ({ name, password }: User): boolean =>
+  const isUnchanged = ({ name, password }: User): boolean =>
     users.some((user) => user.name === name && user.password === password);
-  const outdated = old.users.filter((user) => !isKept(user)).map(({ name }) => name);
+  const outdated = old.users.filter((user) => !isUnchanged(user)).map(({ name }) => name);
   const changes = outdated.filter((name) => names.includes(name)).map((name) => `${name} has a new password`);
   if (names.join() !== oldNames.join()) {
     const now = names.length > 0 ? `the users are ${names.join(', ')}` : 'authentication is disabled';
@@ -77,18 +82,18 @@ export function changedSecurity(
 }
 
 /** The credentials of `--user` and the CA to trust, for clients. */
-export function userAccess({ spec: { security }, layout }: Cluster): Access {
-  if (security === undefined || security.isInternal) return OPEN_ACCESS;
+export function userAccess({ spec: { security }, layout }: Cluster): ListenerSecurity {
+  if (security === undefined || security.isInternal) return UNSECURED_LISTENER;
   return accessOf(security.users, security.tls, layout);
 }
 
-function launcherAccess({ spec: { security }, layout }: Cluster): Access {
-  if (security === undefined) return OPEN_ACCESS;
+function launcherAccess({ spec: { security }, layout }: Cluster): ListenerSecurity {
+  if (security === undefined) return UNSECURED_LISTENER;
   const { isInternal, users, tls, nodePassword } = security;
   return accessOf(isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [], tls, layout);
 }
 
-function accessOf(users: readonly User[], tls: boolean, { directory }: ClusterLayout): Access {
+function accessOf(users: readonly User[], tls: boolean, { directory }: ClusterLayout): ListenerSecurity {
   return { users, tls, caFile: tls ? join(directory, SECURITY_FILE_NAMES.ca) : undefined };
 }
 
@@ -119,31 +124,31 @@ export function certificatesOf(
   spec: ClusterSpec,
   { directory }: ClusterLayout,
   { fileSystem, clock, random }: ClusterEnvironment,
-): KeptCertificates | undefined {
+): CertificateFiles | undefined {
   if (!spec.security?.tls) return undefined;
   const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
   if (containerPortsOf(spec.nodes).length > 0) hosts.push(...CONTAINER_HOSTS);
-  return asClusterError(() => keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
+  return asClusterError(() => ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
 }
 
 /** Adds the cluster's security settings to the properties of a node. Throws ClusterError. */
 export function withSecurity(
   properties: Readonly<Record<string, string>>,
   security: ClusterSecurity | undefined,
-  certificates: KeptCertificates | undefined,
+  certificates: CertificateFiles | undefined,
 ): Readonly<Record<string, string>> {
   if (security === undefined || !isSecured(security)) return properties;
   if (!security.isInternal) {
-    const given = new Map(Object.entries(properties));
-    return Object.fromEntries(asClusterError(() => securedProperties(given, { ...security, certificates })));
+    const baseProperties = new Map(Object.entries(properties));
+    return Object.fromEntries(asClusterError(() => securedProperties(baseProperties, { ...security, certificates })));
   }
-  const own = [
+  const listenerProperties = [
     ...(certificates === undefined ? [] : storeProperties(certificates)),
     ['sasl.enabled.mechanisms', 'PLAIN'],
     ['plain.sasl.jaas.config', plainJaasConfig([], security.nodePassword)],
   ];
   const scoped = [INTERNAL_LISTENER, CONTROLLER_LISTENER].flatMap((listener) =>
-    own.map(([name, value]) => [`listener.name.${listener.toLowerCase()}.${name}`, value]),
+    listenerProperties.map(([name, value]) => [`listener.name.${listener.toLowerCase()}.${name}`, value]),
   );
   return { ...properties, ...Object.fromEntries([...scoped, ...NODE_MECHANISMS]) };
 }

@@ -1,10 +1,10 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
-import { requestOfController } from '../../client/admin/controller-call.ts';
+import { sendToController } from '../../client/admin/controller-call.ts';
 import { describeUserScramCredentials, ScramMechanism } from '../../client/admin/security/scram.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { resultOf, succeeded } from '../../client/results.ts';
+import { resultOf, successfulResults } from '../../client/results.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -17,7 +17,7 @@ import type { User } from '../../security/setup/choice.ts';
 import { clientProperties } from '../../security/setup/client-settings.ts';
 import { type IterationsOf, type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';
-import { clientOf, LAUNCHER_CLIENT } from '../cluster-client.ts';
+import { LAUNCHER_CLIENT, nodeAdminClient } from '../cluster-client.ts';
 import { reachableBrokers } from '../faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
 import { userAccess } from './access.ts';
@@ -26,20 +26,20 @@ const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
 
 /** The names of the users whose SCRAM credentials were changed or removed: PLAIN rejects exactly these. Throws ClusterError. */
-export async function usersWithOtherPassword(cluster: Cluster, users: readonly User[]): Promise<string[]> {
+export async function usersWithChangedPassword(cluster: Cluster, users: readonly User[]): Promise<string[]> {
   const [broker] = reachableBrokers(cluster);
   if (broker === undefined) return [];
   const names: string[] = [];
   for (const user of users) {
-    const login = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
+    const credentials = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
     const client = await KafkaClient.create(
       'admin',
-      new Map([...login, LAUNCHER_CLIENT, ['bootstrap.servers', launcherAddress(broker)]]),
+      new Map([...credentials, LAUNCHER_CLIENT, ['bootstrap.servers', launcherAddress(broker)]]),
     );
-    const answer = await resultOf(listTopics(client)).finally(() => client.close());
-    if (!(answer instanceof KafkaError)) continue;
-    if (answer.errorName !== 'SASL_AUTHENTICATION_FAILED')
-      throw new ClusterError(`the user ${user.name} cannot be checked: ${answer.message}`, { cause: answer });
+    const result = await resultOf(listTopics(client)).finally(() => client.close());
+    if (!(result instanceof KafkaError)) continue;
+    if (result.errorName !== 'SASL_AUTHENTICATION_FAILED')
+      throw new ClusterError(`the user ${user.name} cannot be checked: ${result.message}`, { cause: result });
     names.push(user.name);
   }
   return names;
@@ -57,18 +57,22 @@ export async function storeUsers(
   const brokers = reachableBrokers(cluster);
   const [first] = brokers;
   if (first === undefined) return false;
-  const client = await clientOf(cluster, first, TIMEOUT_MS);
+  const client = await nodeAdminClient(cluster, first, TIMEOUT_MS);
   try {
-    const before = succeeded(await describeUserScramCredentials(client, [...new Set(users.map(({ name }) => name))]));
+    const before = successfulResults(
+      await describeUserScramCredentials(client, [...new Set(users.map(({ name }) => name))]),
+    );
     const iterationsOf: IterationsOf = (name, id) =>
       before.get(name)?.find(({ mechanism }) => mechanism === id)?.iterations;
     await alter(client, [], droppedNames, iterationsOf);
-    await waitForBrokers(client, brokers, (known) => droppedNames.every((name) => !known.has(name)));
+    await waitForBrokers(client, brokers, (mechanismsByUser) =>
+      droppedNames.every((name) => !mechanismsByUser.has(name)),
+    );
     await alter(client, users, [], iterationsOf);
-    await waitForBrokers(client, brokers, (known) =>
+    await waitForBrokers(client, brokers, (mechanismsByUser) =>
       users.every(({ name, mechanism }) => {
-        const wanted = Object.entries(ScramMechanism).filter(([other]) => (mechanism ?? other) === other);
-        return wanted.every(([, id]) => known.get(name)?.includes(id));
+        const expected = Object.entries(ScramMechanism).filter(([other]) => (mechanism ?? other) === other);
+        return expected.every(([, id]) => mechanismsByUser.get(name)?.includes(id));
       }),
     );
     return true;
@@ -87,7 +91,7 @@ function alter(
   iterationsOf: IterationsOf,
 ): Promise<void> {
   return storeScramUsers(users, droppedNames, client.environment.random, iterationsOf, (body) =>
-    requestOfController(client, {
+    sendToController(client, {
       name: 'alterUserScramCredentials',
       request: alterUserScramCredentialsRequest,
       response: alterUserScramCredentialsResponse,
@@ -101,10 +105,10 @@ function alter(
 async function waitForBrokers(
   client: KafkaClient,
   brokers: readonly NodeSpec[],
-  isRight: (known: ReadonlyMap<string, readonly number[]>) => boolean,
+  isUpToDate: (mechanismsByUser: ReadonlyMap<string, readonly number[]>) => boolean,
 ): Promise<void> {
   for (const { id } of brokers) {
-    const hasThem = await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), async () => {
+    const hasPropagated = await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), async () => {
       const { results } = await client.request({
         name: 'describeUserScramCredentials',
         node: id,
@@ -112,11 +116,11 @@ async function waitForBrokers(
         response: describeUserScramCredentialsResponse,
         body: () => ({ users: null }),
       });
-      const known = results.map(
+      const mechanismsByUser = results.map(
         ({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const,
       );
-      return isRight(new Map(known));
+      return isUpToDate(new Map(mechanismsByUser));
     });
-    if (!hasThem) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
+    if (!hasPropagated) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
   }
 }

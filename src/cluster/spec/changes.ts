@@ -1,9 +1,9 @@
 import type { Random } from '../../base/random.ts';
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { isSecretProperty } from '../../base/text/secret-names.ts';
 import { variablesOfProperties } from '../../configs/variables.ts';
 import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
-import { changedSecurity } from '../security/access.ts';
+import { applySecurityChanges } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
 import { type ClusterPlan, checkOverrides, choosePorts, withFlags } from './plan.ts';
 import { isFree } from './ports.ts';
@@ -20,14 +20,14 @@ export interface ChangedSpec {
  */
 export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: Random): Promise<ChangedSpec> {
   checkNodeCounts(spec, plan);
-  const { security, changes } = changedSecurity(spec.security, plan.security ?? {}, random);
+  const { security, changes } = applySecurityChanges(spec.security, plan.security ?? {}, random);
   const { replicationFactor = spec.replicationFactor, config: overrides = {} } = plan;
   const brokerCount = spec.nodes.filter(isBroker).length;
   if (replicationFactor > brokerCount) {
     throw new ClusterError(`--rf must be at most ${brokerCount}, the number of brokers, received ${replicationFactor}`);
   }
   if (replicationFactor !== spec.replicationFactor) {
-    changes.push(`new topics have ${counted(replicationFactor, 'replica')} (before: ${spec.replicationFactor})`);
+    changes.push(`new topics have ${pluralize(replicationFactor, 'replica')} (before: ${spec.replicationFactor})`);
   }
   checkOverrides(overrides);
   const properties = new Map(Object.entries(spec.overrides));
@@ -46,9 +46,9 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
   changes.push(...replaced.map((variable) => `${variable} no longer applies`));
   const variables =
     spec.variables && Object.fromEntries(Object.entries(spec.variables).filter(([name]) => !replaced.includes(name)));
-  const { hasPage: hadPage = true } = spec;
-  const { page: hasPage = hadPage } = plan;
-  if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the web UI again' : 'no web UI any more'}`);
+  const { hasPage: hadWebUi = true } = spec;
+  const { page: hasWebUi = hadWebUi } = plan;
+  if (hasWebUi !== hadWebUi) changes.push(`the brokers serve ${hasWebUi ? 'the web UI again' : 'no web UI any more'}`);
   for (const [flag, value] of Object.entries(plan.nodeFlags ?? {})) {
     if (value === (spec.nodeFlags?.[flag] ?? false)) continue;
     changes.push(`${flag} is ${value === true ? 'on' : value === false ? 'off' : value}`);
@@ -66,7 +66,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
       replicationFactor,
       overrides: Object.fromEntries(properties),
       variables,
-      hasPage,
+      hasPage: hasWebUi,
       security,
       nodeFlags: withFlags(spec.nodeFlags, plan.nodeFlags),
     },
@@ -79,13 +79,13 @@ function portsOf(nodes: readonly NodeSpec[]): string {
 }
 
 function checkNodeCounts({ nodes }: ClusterSpec, { brokers, controllers }: ClusterPlan): void {
-  const has = nodes.filter(isBroker).length;
-  if (brokers !== undefined && brokers !== has)
-    throw new ClusterError(`the cluster has --brokers ${has}; a start does not change that`);
-  const only = nodes.length - has;
-  if (controllers === undefined || controllers === only) return;
+  const brokerCount = nodes.filter(isBroker).length;
+  if (brokers !== undefined && brokers !== brokerCount)
+    throw new ClusterError(`the cluster has --brokers ${brokerCount}; a start does not change that`);
+  const controllerCount = nodes.length - brokerCount;
+  if (controllers === undefined || controllers === controllerCount) return;
   throw new ClusterError(
-    `the cluster has --controllers ${only}, and that cannot change. For another cluster, use another --name`,
+    `the cluster has --controllers ${controllerCount}, and that cannot change. For another cluster, use another --name`,
   );
 }
 
@@ -94,13 +94,13 @@ export function movedPort({ nodes }: ClusterSpec, port: number | undefined): num
   return port === 0 || port === nodes.find(isBroker)?.port ? undefined : port;
 }
 
-async function movedNodes(spec: ClusterSpec, wantedPort: number | undefined): Promise<readonly NodeSpec[]> {
+async function movedNodes(spec: ClusterSpec, requestedPort: number | undefined): Promise<readonly NodeSpec[]> {
   const { nodes } = spec;
   const brokers = nodes.filter(isBroker);
   // Port 0 keeps the ports as long as they are free.
   const areFree = async (): Promise<boolean> =>
     (await Promise.all(brokers.map(({ port = 0 }) => isFree(port)))).every(Boolean);
-  const port = wantedPort === 0 && !(await areFree()) ? 0 : movedPort(spec, wantedPort);
+  const port = requestedPort === 0 && !(await areFree()) ? 0 : movedPort(spec, requestedPort);
   if (port === undefined) return nodes;
   const controllers = nodes.filter((node) => node.controllerPort !== undefined);
   const ports = await choosePorts(port, brokers.length, controllers.length);

@@ -1,5 +1,5 @@
 /** The ports of `--containers` in a cluster. */
-import { usualContainerPort } from '../../configs/container-listener.ts';
+import { defaultContainerPort } from '../../configs/container-listener.ts';
 import { ClusterError, type NamedListener, type NodeSpec, PortError, portsOf } from '../layout.ts';
 import { claimPorts, nextFreePort } from './ports.ts';
 
@@ -29,20 +29,22 @@ export async function withContainerPorts(
 ): Promise<readonly NodeSpec[]> {
   if (hasContainers === false && containerPort !== undefined)
     throw new ClusterError('--containers-port cannot be used with --no-containers');
-  const [present] = containerPortsOf(nodes);
-  if (!(hasContainers ?? (containerPort ?? present) !== undefined))
-    return present === undefined ? nodes : nodes.map(withoutContainerPort);
-  const isKept = containerPort === undefined ? brokerPort === undefined : [0, present].includes(containerPort);
-  if (present !== undefined && isKept) return nodes;
-  const bare = nodes.map(withoutContainerPort);
-  const brokers = bare.filter(({ port }) => port !== undefined);
-  const first = containerPort ?? usualContainerPort(brokerPort ?? brokers[0]?.port ?? 0);
-  const taken = bare.flatMap(portsOf);
+  const [currentPort] = containerPortsOf(nodes);
+  if (!(hasContainers ?? (containerPort ?? currentPort) !== undefined))
+    return currentPort === undefined ? nodes : nodes.map(withoutContainerPort);
+  const isUnchanged = containerPort === undefined ? brokerPort === undefined : [0, currentPort].includes(containerPort);
+  if (currentPort !== undefined && isUnchanged) return nodes;
+  const baseNodes = nodes.map(withoutContainerPort);
+  const brokers = baseNodes.filter(({ port }) => port !== undefined);
+  const first = containerPort ?? defaultContainerPort(brokerPort ?? brokers[0]?.port ?? 0);
+  const taken = baseNodes.flatMap(portsOf);
   const ports = first === 0 ? await freePorts(brokers.length, taken) : brokers.map((_, i) => first + i);
-  const unfit = ports.find((port) => port > 65_535 || taken.includes(port));
-  if (unfit !== undefined) {
-    const why = taken.includes(unfit) ? 'the cluster uses it' : 'the last port is 65535';
-    throw new ClusterError(`containers cannot get the port ${unfit}: ${why}; --containers-port chooses others`);
+  const invalidPort = ports.find((port) => port > 65_535 || taken.includes(port));
+  if (invalidPort !== undefined) {
+    const reason = taken.includes(invalidPort) ? 'the cluster uses it' : 'the last port is 65535';
+    throw new ClusterError(
+      `containers cannot get the port ${invalidPort}: ${reason}; --containers-port chooses others`,
+    );
   }
   // The cluster may still run on its present ports.
   await claimPorts(ports.filter((port) => !containerPortsOf(nodes).includes(port))).catch((error: unknown) => {
@@ -50,7 +52,7 @@ export async function withContainerPorts(
     const message = `for containers, ${error.message}; --containers-port chooses others`;
     throw new PortError(error.port, message, 'choose other ports with --containers-port');
   });
-  return bare.map((node) => {
+  return baseNodes.map((node) => {
     const port = ports[brokers.indexOf(node)];
     return port === undefined ? node : { ...node, containerPort: port };
   });
@@ -64,13 +66,13 @@ async function freePorts(count: number, taken: readonly number[]): Promise<numbe
 
 /** Gives a new broker a port for containers when the other nodes have one. */
 export async function withContainerPortLike(others: readonly NodeSpec[], node: NodeSpec): Promise<NodeSpec> {
-  const model = others.find(({ containerPort }) => containerPort !== undefined);
-  if (model?.containerPort === undefined) return node;
-  const ofFile = node.extraPorts?.[model.extraPorts?.indexOf(model.containerPort) ?? -1];
+  const template = others.find(({ containerPort }) => containerPort !== undefined);
+  if (template?.containerPort === undefined) return node;
+  const composePort = node.extraPorts?.[template.extraPorts?.indexOf(template.containerPort) ?? -1];
   const taken = [...others, node].flatMap(portsOf);
-  const next = ofFile ?? (await nextFreePort(Math.max(...containerPortsOf(others)) + 1));
-  const isFit = ofFile !== undefined || (next !== 0 && !taken.includes(next));
-  const [containerPort = 0] = isFit ? [next] : await freePorts(1, taken);
+  const next = composePort ?? (await nextFreePort(Math.max(...containerPortsOf(others)) + 1));
+  const isUsable = composePort !== undefined || (next !== 0 && !taken.includes(next));
+  const [containerPort = 0] = isUsable ? [next] : await freePorts(1, taken);
   return { ...node, containerPort };
 }
 

@@ -1,8 +1,8 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
-import type { SecurityChoice } from '../../security/setup/choice.ts';
+import type { SecurityFlags } from '../../security/setup/choice.ts';
 import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
-import { changedSecurity } from '../security/access.ts';
+import { applySecurityChanges } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
 import { claimPorts, isFree } from './ports.ts';
 
@@ -27,7 +27,7 @@ export interface ClusterPlan extends ContainerPlan {
   /** True for a cluster of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** Omitted fields are unchanged; a new cluster is unsecured by default. */
-  readonly security?: Partial<SecurityChoice>;
+  readonly security?: Partial<SecurityFlags>;
 }
 
 export const DEFAULT_BROKERS = 3;
@@ -35,7 +35,7 @@ export const DEFAULT_PORT = 9092;
 /** A quorum of three survives the loss of one controller; more voters only make each commit slower. */
 const MAX_COMBINED_CONTROLLERS = 3;
 /** The distance between a broker's port and its controller's port, when the user chose the first port. */
-const CONTROLLER_PORT_DISTANCE = 10_000;
+const CONTROLLER_PORT_OFFSET = 10_000;
 
 function checkCount(name: string, value: number, min: number, max: number): void {
   if (!Number.isInteger(value) || value < min || value > max) {
@@ -44,19 +44,16 @@ function checkCount(name: string, value: number, min: number, max: number): void
 }
 
 /** Properties that differ between the nodes or follow from the plan. One value for all nodes would break the cluster. */
-const DECIDED_HERE: ReadonlySet<string> = new Set([
+const PER_NODE_PROPERTIES: ReadonlySet<string> = new Set([
   ...['node.id', 'broker.id', 'process.roles', 'listeners', 'log.dir', 'log.dirs', 'metadata.log.dir'],
   ...['controller.quorum.voters', 'controller.quorum.bootstrap.servers'],
 ]);
 
 /** Throws ClusterError for a property that cannot be the same on all nodes. */
-export function checkOverrides(
-  overrides: Readonly<Record<string, string>>,
-  advice = 'see --port and --data-dir',
-): void {
-  const decided = Object.keys(overrides).find((name) => DECIDED_HERE.has(name));
-  if (decided === undefined) return;
-  throw new ClusterError(`${decided} differs from node to node and cannot be overridden; ${advice}`);
+export function checkOverrides(overrides: Readonly<Record<string, string>>, hint = 'see --port and --data-dir'): void {
+  const forbidden = Object.keys(overrides).find((name) => PER_NODE_PROPERTIES.has(name));
+  if (forbidden === undefined) return;
+  throw new ClusterError(`${forbidden} differs from node to node and cannot be overridden; ${hint}`);
 }
 
 /**
@@ -69,7 +66,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
   const replicationFactor = plan.replicationFactor ?? Math.min(3, brokers);
   checkCount('--rf', replicationFactor, 1, brokers);
   checkOverrides(plan.config ?? {});
-  const { security } = changedSecurity(undefined, plan.security ?? {}, random);
+  const { security } = applySecurityChanges(undefined, plan.security ?? {}, random);
   const dedicated = plan.controllers ?? 0;
   const combined = dedicated > 0 ? 0 : brokers >= MAX_COMBINED_CONTROLLERS ? MAX_COMBINED_CONTROLLERS : 1;
   const ports = await choosePorts(plan.port ?? DEFAULT_PORT, brokers, combined + dedicated);
@@ -82,7 +79,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
       makeNode(i + 1, isBroker ? ports.brokers[i] : undefined, ports.controllers[controllerIndex], random, true),
     );
   }
-  const { config: overrides = {}, page: hasPage = true, isForTests } = plan;
+  const { config: overrides = {}, page: hasWebUi = true, isForTests } = plan;
   return {
     version: 1,
     clusterId: randomUuid(random),
@@ -90,7 +87,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
     replicationFactor,
     overrides,
     configOrigin: plan.configOrigin,
-    hasPage,
+    hasPage: hasWebUi,
     security,
     nodeFlags: withFlags({}, plan.nodeFlags),
     isForTests,
@@ -98,8 +95,8 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
 }
 
 /** Applies the flags of a plan to those that a cluster has. Returns undefined when none remains. */
-export function withFlags(before: NodeFlags | undefined, given: NodeFlags | undefined): NodeFlags | undefined {
-  const remaining = Object.entries({ ...before, ...given }).filter(([, value]) => value !== false);
+export function withFlags(before: NodeFlags | undefined, updates: NodeFlags | undefined): NodeFlags | undefined {
+  const remaining = Object.entries({ ...before, ...updates }).filter(([, value]) => value !== false);
   return remaining.length === 0 ? undefined : Object.fromEntries(remaining);
 }
 
@@ -135,13 +132,13 @@ export async function choosePorts(first: number, brokers: number, controllers: n
     return { brokers: free.slice(0, brokers), controllers: free.slice(brokers) };
   }
   checkCount('--port', first, 1, 65_535 - brokers + 1);
-  const above = first + CONTROLLER_PORT_DISTANCE + controllers <= 65_536;
-  const firstController = above ? first + CONTROLLER_PORT_DISTANCE : first - CONTROLLER_PORT_DISTANCE;
-  const wanted = Array.from({ length: brokers }, (_, i) => first + i);
+  const above = first + CONTROLLER_PORT_OFFSET + controllers <= 65_536;
+  const firstController = above ? first + CONTROLLER_PORT_OFFSET : first - CONTROLLER_PORT_OFFSET;
+  const requestedPorts = Array.from({ length: brokers }, (_, i) => first + i);
   for (let port = firstController; port < firstController + controllers; port++) {
-    wanted.push((await isFree(port)) ? port : 0);
+    requestedPorts.push((await isFree(port)) ? port : 0);
   }
-  const claimed = await claimPorts(wanted);
+  const claimed = await claimPorts(requestedPorts);
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
 }
 

@@ -1,14 +1,14 @@
 import { createServer, type Server } from 'node:net';
 import { systemRandom } from '../../base/random.ts';
 import { ephemeralPorts, type PortRange } from '../../base/system/ephemeral-ports.ts';
-import { listenOn, whyPortIsTaken } from '../../base/system/listen.ts';
+import { bindFailureReason, listenOn } from '../../base/system/listen.ts';
 import { type NodeSpec, PortError } from '../layout.ts';
 
 /** The number of ports that are tried before any free port is taken. */
 const MAX_TRIES = 100;
 /** Clusters that start at the same time would often choose the same port of a smaller range. */
-const MIN_CHOICE = 4000;
-const MAX_CHOICE = 16_000;
+const MIN_RANGE_SIZE = 4000;
+const MAX_RANGE_SIZE = 16_000;
 /** Lower ports belong to known services, and browsers reject some of them. */
 const LOWEST_PORT = 10_100;
 
@@ -16,25 +16,25 @@ const LOWEST_PORT = 10_100;
  * The range from which nodes get free ports. A node must get its ports again at each start, and an outgoing connection can take an
  * ephemeral port meanwhile. Undefined when nearly all ports are ephemeral.
  */
-export function lastingPorts(ephemeral: PortRange): PortRange | undefined {
+export function nonEphemeralPorts(ephemeral: PortRange): PortRange | undefined {
   const above = { first: Math.max(LOWEST_PORT, ephemeral.last + 1), last: 65_535 };
-  const below = { first: Math.max(LOWEST_PORT, ephemeral.first - MAX_CHOICE), last: ephemeral.first - 1 };
-  return [above, below].find(({ first, last }) => last - first >= MIN_CHOICE);
+  const below = { first: Math.max(LOWEST_PORT, ephemeral.first - MAX_RANGE_SIZE), last: ephemeral.first - 1 };
+  return [above, below].find(({ first, last }) => last - first >= MIN_RANGE_SIZE);
 }
 
 /**
  * Lists the candidates for each requested port. Each free port comes from its own slice of the range, at the same
  * random offset. Two clusters then collide less often than with a random number for each port.
  */
-function candidatesFor(wanted: readonly number[]): number[][] {
-  const range = wanted.includes(0) ? lastingPorts(ephemeralPorts()) : undefined;
-  if (range === undefined) return wanted.map((port) => [port]);
-  const size = Math.floor((range.last - range.first) / wanted.length);
+function candidatesFor(requestedPorts: readonly number[]): number[][] {
+  const range = requestedPorts.includes(0) ? nonEphemeralPorts(ephemeralPorts()) : undefined;
+  if (range === undefined) return requestedPorts.map((port) => [port]);
+  const size = Math.floor((range.last - range.first) / requestedPorts.length);
   // Test suites may seed Math.random alike in all their processes.
   const offset = systemRandom.bytes(4).readUInt32LE();
-  const ofPart = (part: number) =>
-    Array.from({ length: MAX_TRIES }, (_, i) => range.first + part * size + ((offset + i) % size));
-  return wanted.map((port, part) => (port === 0 ? [...ofPart(part), 0] : [port]));
+  const portsInSlice = (slice: number) =>
+    Array.from({ length: MAX_TRIES }, (_, i) => range.first + slice * size + ((offset + i) % size));
+  return requestedPorts.map((port, slice) => (port === 0 ? [...portsInSlice(slice), 0] : [port]));
 }
 
 /** Listens on the first port that is free. Throws PortError for the last one. */
@@ -47,19 +47,19 @@ async function listenOnFirst([port = 0, ...others]: readonly number[]): Promise<
     if (others.length > 0) return listenOnFirst(others);
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EADDRINUSE') throw new PortError(port, `port ${port} is in use by another process`);
-    throw new PortError(port, `port ${port} ${whyPortIsTaken(error) ?? `cannot be used (${code})`}`);
+    throw new PortError(port, `port ${port} ${bindFailureReason(error) ?? `cannot be used (${code})`}`);
   }
 }
 
 /**
  * Listens on all of the ports at the same time to check that they are free, then releases them. Port 0 takes a free one of
- * {@link lastingPorts}. Returns the ports in the same order. Throws ClusterError with the port that is in use.
+ * {@link nonEphemeralPorts}. Returns the ports in the same order. Throws ClusterError with the port that is in use.
  */
-export async function claimPorts(wanted: readonly number[]): Promise<number[]> {
+export async function claimPorts(requestedPorts: readonly number[]): Promise<number[]> {
   const servers: Server[] = [];
   const ports: number[] = [];
   try {
-    for (const candidates of candidatesFor(wanted)) {
+    for (const candidates of candidatesFor(requestedPorts)) {
       const { server, port } = await listenOnFirst(candidates);
       servers.push(server);
       ports.push(port);

@@ -2,8 +2,8 @@ import { attempt } from '../../base/errors.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { brokerListenersOf, withContainerListener } from '../../configs/container-listener.ts';
 import { internalTopicProperties } from '../../configs/internal-replication.ts';
-import { defaultsWith, lenienciesOf } from '../../configs/leniencies.ts';
-import { directoriesAt, logDirsText, metaPropertiesIn } from '../../configs/log-dirs.ts';
+import { applicableDefaults, lenienciesOf } from '../../configs/leniencies.ts';
+import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../../configs/quick-groups.ts';
 import { ClusterLayout, type ClusterSpec, type NamedListener, type NodeSpec } from '../layout.ts';
 
@@ -15,13 +15,13 @@ export const INTERNAL_LISTENER = 'OTTLA';
 
 /** The listeners of a node. One without a port is only known by its protocol. */
 function listenersOf({ security }: ClusterSpec, node: NodeSpec): (NamedListener & { port: number | undefined })[] {
-  const ofClients = [node.port, ...(node.extraPorts ?? [])].map((port, i) => {
-    const open = { name: i === 0 ? BROKER_LISTENER : `PLAINTEXT_${i + 1}`, securityProtocol: 'PLAINTEXT' };
-    return { ...(node.listeners?.[i] ?? open), port };
+  const clientListeners = [node.port, ...(node.extraPorts ?? [])].map((port, i) => {
+    const plaintext = { name: i === 0 ? BROKER_LISTENER : `PLAINTEXT_${i + 1}`, securityProtocol: 'PLAINTEXT' };
+    return { ...(node.listeners?.[i] ?? plaintext), port };
   });
   const securityProtocol = security?.isInternal ? 'SASL_SSL' : 'PLAINTEXT';
   const internal = security?.isInternal ? [{ name: INTERNAL_LISTENER, securityProtocol, port: node.internalPort }] : [];
-  return [...ofClients, ...internal, { name: CONTROLLER_LISTENER, securityProtocol, port: node.controllerPort }];
+  return [...clientListeners, ...internal, { name: CONTROLLER_LISTENER, securityProtocol, port: node.controllerPort }];
 }
 
 function voterAddresses(spec: ClusterSpec): string[] {
@@ -53,10 +53,10 @@ export const QUICK_FAILOVER: Readonly<Record<string, string>> = {
 export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {
   const listeners = listenersOf(spec, node);
   const bound = listeners.filter(({ port }) => port !== undefined);
-  const own = { ...spec.overrides, ...node.overrides };
+  const overrides = { ...spec.overrides, ...node.overrides };
   const leniencies = lenienciesOf(spec.nodeFlags?.['--like-kafka'] === true);
   const hasQuickGroups = spec.isForTests === true && leniencies.has('quick-groups');
-  const holdData = ([first = '']: readonly string[]): boolean =>
+  const containsNodeData = ([first = '']: readonly string[]): boolean =>
     metaPropertiesIn(first)?.get('directory.id') === node.directoryId;
 
   return withContainers(node, {
@@ -72,23 +72,23 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
       .map(({ name, securityProtocol }) => `${name}:${securityProtocol}`)
       .join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
-    ...Object.fromEntries(defaultsWith(leniencies, Object.entries(QUICK_FAILOVER))),
-    'log.dirs': logDirsText(directoriesAt(dataDir, '.', holdData)),
+    ...Object.fromEntries(applicableDefaults(leniencies, Object.entries(QUICK_FAILOVER))),
+    'log.dirs': logDirsText(resolveLogDirs(dataDir, '.', containsNodeData)),
     ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     'default.replication.factor': String(spec.replicationFactor),
     ...internalTopicProperties(spec.replicationFactor),
-    ...(hasQuickGroups && Object.fromEntries(quickGroupDefaults(new Map(Object.entries(own))))),
-    ...own,
+    ...(hasQuickGroups && Object.fromEntries(quickGroupDefaults(new Map(Object.entries(overrides))))),
+    ...overrides,
   });
 }
 
 function withContainers({ containerPort }: NodeSpec, properties: Record<string, string>): Record<string, string> {
-  const given = new Map(Object.entries(properties));
-  const listeners = brokerListenersOf(given);
-  const model = listeners.find(({ port }) => port === containerPort) ?? listeners[0];
-  if (containerPort === undefined || model === undefined) return properties;
-  return Object.fromEntries(withContainerListener(given, containerPort, model));
+  const baseProperties = new Map(Object.entries(properties));
+  const listeners = brokerListenersOf(baseProperties);
+  const template = listeners.find(({ port }) => port === containerPort) ?? listeners[0];
+  if (containerPort === undefined || template === undefined) return properties;
+  return Object.fromEntries(withContainerListener(baseProperties, containerPort, template));
 }
 
 /** The origins of the user's properties in the generated server.properties of a node. */
@@ -96,7 +96,7 @@ export function overrideOrigins(directory: string, nodeId: number): (readonly [n
   const layout = new ClusterLayout(directory, nodeFileSystem);
   const spec = attempt(() => layout.readSpec());
   if (spec === undefined) return [];
-  if (nodeFileSystem.exists(layout.composeNotesPath)) {
+  if (nodeFileSystem.exists(layout.composeStatePath)) {
     const names = Object.keys(spec.nodes.find(({ id }) => id === nodeId)?.overrides ?? {});
     // Earlier releases have stored no origins.
     const stored = spec.nodeOrigins?.[nodeId];

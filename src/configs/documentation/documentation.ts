@@ -55,14 +55,14 @@ function load(): Record<ConfigKind, Texts> {
     }
   }
   return {
-    broker: withReasons(broker),
-    group: withReasons(group),
-    topic: withReasons(new Map(Object.entries(TOPIC_TEXTS))),
+    broker: withNoEffectNotes(broker),
+    group: withNoEffectNotes(group),
+    topic: withNoEffectNotes(new Map(Object.entries(TOPIC_TEXTS))),
     clientMetrics: parse(CLIENT_METRICS_TEXTS),
   };
 }
 
-function withReasons(texts: Map<string, string>): Texts {
+function withNoEffectNotes(texts: Map<string, string>): Texts {
   for (const [name, text] of texts) {
     const reason = reasonForNoEffect(name);
     if (reason !== undefined) texts.set(name, `${text} It has no effect in ottla: ${reason}.`);

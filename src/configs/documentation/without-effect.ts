@@ -1,5 +1,5 @@
 /** The configs of brokers, topics and groups that ottla accepts and does not use. `*` in a name stands for any text. */
-export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])[] = [
+export const IGNORED_CONFIGS: readonly (readonly [names: string, reason: string])[] = [
   [
     'ssl.provider ssl.engine.factory.class ssl.*manager.algorithm ssl.secure.random.implementation',
     'they choose parts of Java, and ottla uses the OpenSSL of Node.js',
@@ -43,5 +43,5 @@ export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])
 /** The reason why a config has no effect; undefined when it has one. */
 export function reasonForNoEffect(name: string): string | undefined {
   const pattern = (names: string): string => names.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll(' ', '|');
-  return WITHOUT_EFFECT.find(([names]) => new RegExp(`^(?:${pattern(names)})$`).test(name))?.[1];
+  return IGNORED_CONFIGS.find(([names]) => new RegExp(`^(?:${pattern(names)})$`).test(name))?.[1];
 }

@@ -1,17 +1,17 @@
 import * as v from 'valibot';
 import type { FaultState } from '../../broker/faults/types.ts';
 import { defineCall } from '../call.ts';
-import { flag, listOf, name, timeoutMs, wholeNumber } from '../fields.ts';
+import { flag, integerField, listOf, name, timeoutMs } from '../fields.ts';
 import { addFault, listFaults, removeFaults, waitForHits } from './faults.ts';
 import { recordedRequests } from './requests.ts';
-import { CHOICE_FIELDS, checkChoice, completeRule, RULE_FIELDS } from './rule.ts';
+import { checkRequestMatcher, normalizeFaultRule, REQUEST_MATCHER_FIELDS, RULE_FIELDS } from './rule.ts';
 
-const id = wholeNumber('The id of the fault rule.', 1);
+const id = integerField('The id of the fault rule.', 1);
 const fault: v.GenericSchema<unknown, FaultState> = v.object({
   id,
   ...RULE_FIELDS,
   error: v.optional(name('The current Kafka name of the error.')),
-  hits: wholeNumber('The number of requests that it has hit, on all brokers.', 0, Number.MAX_SAFE_INTEGER),
+  hits: integerField('The number of requests that it has hit, on all brokers.', 0, Number.MAX_SAFE_INTEGER),
   isActive: flag('False once it has reached its limit in times.'),
   description: name('A description of the rule.'),
 });
@@ -38,17 +38,17 @@ export const FAULT_CALLS = {
       'Adds a fault injection rule that matches client requests, and fails, delays, disconnects, drops or counts them.',
     method: 'POST',
     path: '/faults',
-    disturbs: true,
+    isDisruptive: true,
     fields: RULE_FIELDS,
     output: fault,
-    run: async (session, rule) => addFault(session, completeRule(rule)),
+    run: async (session, rule) => addFault(session, normalizeFaultRule(rule)),
   }),
 
   faults: defineCall({
     summary: 'Returns the faults with their hits, oldest first.',
     method: 'GET',
     path: '/faults',
-    disturbs: false,
+    isDisruptive: false,
     fields: {},
     output: faults,
     run: async (session) => ({ faults: await listFaults(session) }),
@@ -58,8 +58,8 @@ export const FAULT_CALLS = {
     summary: 'Returns a fault. With hits, it waits until the fault has hit that many requests.',
     method: 'GET',
     path: '/faults/:id',
-    disturbs: false,
-    fields: { id, hits: v.optional(wholeNumber('The minimum number of hits.'), 0), timeoutMs },
+    isDisruptive: false,
+    fields: { id, hits: v.optional(integerField('The minimum number of hits.'), 0), timeoutMs },
     output: fault,
     run: (session, input) => waitForHits(session, input.id, input.hits, input.timeoutMs),
   }),
@@ -68,7 +68,7 @@ export const FAULT_CALLS = {
     summary: 'Removes a fault, and releases the requests that it holds. Returns it with its last hits.',
     method: 'DELETE',
     path: '/faults/:id',
-    disturbs: true,
+    isDisruptive: true,
     fields: { id },
     output: fault,
     run: async (session, input) => (await removeFaults(session, input.id))[0] as FaultState,
@@ -78,7 +78,7 @@ export const FAULT_CALLS = {
     summary: 'Removes all faults, and returns them.',
     method: 'DELETE',
     path: '/faults',
-    disturbs: true,
+    isDisruptive: true,
     fields: {},
     output: faults,
     run: async (session) => ({ faults: await removeFaults(session) }),
@@ -88,14 +88,14 @@ export const FAULT_CALLS = {
     summary: 'Returns the requests that clients have sent since the last clear, oldest first.',
     method: 'GET',
     path: '/requests',
-    disturbs: false,
+    isDisruptive: false,
     fields: {
-      ...CHOICE_FIELDS,
-      last: v.optional(wholeNumber('Returns only this many of the newest, even if older requests were evicted.', 1)),
+      ...REQUEST_MATCHER_FIELDS,
+      last: v.optional(integerField('Returns only this many of the newest, even if older requests were evicted.', 1)),
     },
     output: v.object({ requests: v.array(request) }),
     async run(session, filter) {
-      checkChoice(filter);
+      checkRequestMatcher(filter);
       return { requests: await recordedRequests(session, filter) };
     },
   }),

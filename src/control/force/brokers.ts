@@ -14,7 +14,7 @@ const TIMEOUT_MS = 30_000;
 const OPERATION_TIMEOUT_MS = 60_000;
 /** A paused broker does not respond; the cluster soon fences it. */
 const VIEW_TIMEOUT_MS = 2500;
-const PASSING: ReadonlySet<string> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
   'NOT_COORDINATOR',
@@ -23,7 +23,7 @@ const PASSING: ReadonlySet<string> = new Set([
 ]);
 
 /** A topic's partitions, and the active brokers, all with up-to-date metadata. */
-export interface Survey {
+export interface TopicTopology {
   readonly topic: string;
   /** The active brokers by node id. */
   readonly brokers: ReadonlyMap<number, AsyncOperations>;
@@ -37,28 +37,33 @@ export interface Survey {
  * Awaits a broker operation until the timeout or the end of the session. The timer also keeps the process alive, which
  * the timers of an in-process broker do not.
  */
-export function answerOf<T>(
+export function callBroker<T>(
   session: Session,
   operation: () => Promise<T>,
   timeoutMs = OPERATION_TIMEOUT_MS,
 ): Promise<T> {
-  let giveUp = (): void => {};
-  const silence = new Promise<never>((_, reject) => {
-    giveUp = () => reject(new KafkaError('REQUEST_TIMED_OUT', `a broker did not respond within ${timeoutMs} ms`));
+  let abort = (): void => {};
+  const timedOut = new Promise<never>((_, reject) => {
+    abort = () => reject(new KafkaError('REQUEST_TIMED_OUT', `a broker did not respond within ${timeoutMs} ms`));
   });
-  const timer = session.clock.schedule(timeoutMs, giveUp);
-  return session.using({ close: giveUp }, () => Promise.race([operation(), silence])).finally(() => timer.cancel());
+  const timer = session.clock.schedule(timeoutMs, abort);
+  return session.using({ close: abort }, () => Promise.race([operation(), timedOut])).finally(() => timer.cancel());
 }
 
 /** Retries on retriable errors. Throws the last error on timeout. */
-export async function patiently<T>(session: Session, attempt: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
+export async function retryTransient<T>(
+  session: Session,
+  attempt: () => Promise<T>,
+  timeoutMs = TIMEOUT_MS,
+): Promise<T> {
   const { clock, target } = session;
   let lastError: unknown;
   const done = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, async () => {
     try {
-      return { result: await answerOf(session, attempt) };
+      return { result: await callBroker(session, attempt) };
     } catch (error) {
-      if (!(error instanceof KafkaError && PASSING.has(error.errorName) && target.brokers().length > 0)) throw error;
+      if (!(error instanceof KafkaError && RETRIABLE_ERRORS.has(error.errorName) && target.brokers().length > 0))
+        throw error;
       lastError = error;
       return undefined;
     }
@@ -73,39 +78,39 @@ type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;
  * Queries all brokers for their metadata view. Throws a retriable error unless every active broker has caught up with
  * the highest metadata offset in the first responses.
  */
-export async function askActiveBrokers<View extends AnyView>(
+export async function queryActiveBrokers<View extends AnyView>(
   session: Session,
-  ask: (operations: AsyncOperations) => Promise<View>,
+  query: (operations: AsyncOperations) => Promise<View>,
 ): Promise<{ newest: View; brokers: { operations: AsyncOperations; view: View }[] }> {
   const running = session.target.brokers();
   if (running.length === 0) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this call needs a running ottla broker');
   const results = await Promise.allSettled(
     running.map(async ({ operations }) => ({
       operations,
-      view: await answerOf(session, () => ask(operations), VIEW_TIMEOUT_MS),
+      view: await callBroker(session, () => query(operations), VIEW_TIMEOUT_MS),
     })),
   );
-  const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
-  const [newest] = answers.map(({ view }) => view).sort((a, b) => b.metadataOffset - a.metadataOffset);
+  const responses = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const [newest] = responses.map(({ view }) => view).sort((a, b) => b.metadataOffset - a.metadataOffset);
   if (newest === undefined) {
     const error: unknown = results.find((result) => result.status === 'rejected')?.reason;
-    const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
-    throw isSilent ? new KafkaError('BROKER_NOT_AVAILABLE', 'no broker responds') : error;
+    const isTimeout = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
+    throw isTimeout ? new KafkaError('BROKER_NOT_AVAILABLE', 'no broker responds') : error;
   }
   const brokers: { operations: AsyncOperations; view: View }[] = [];
   for (const id of newest.activeIds.toSorted((a, b) => a - b)) {
-    const answer = answers.find(({ view }) => view.nodeId === id);
-    if (answer === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not respond`);
+    const response = responses.find(({ view }) => view.nodeId === id);
+    if (response === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not respond`);
     const isBehind = (view: View): boolean => view.metadataOffset < newest.metadataOffset;
-    const view = isBehind(answer.view) ? await ask(answer.operations) : answer.view;
+    const view = isBehind(response.view) ? await query(response.operations) : response.view;
     if (isBehind(view)) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not have the latest metadata`);
-    brokers.push({ operations: answer.operations, view });
+    brokers.push({ operations: response.operations, view });
   }
   return { newest, brokers };
 }
 
-async function survey(session: Session, topic: string): Promise<Survey> {
-  const { newest, brokers } = await askActiveBrokers(session, (operations) => operations.viewTopic(topic));
+async function readTopology(session: Session, topic: string): Promise<TopicTopology> {
+  const { newest, brokers } = await queryActiveBrokers(session, (operations) => operations.viewTopic(topic));
   const partitions = newest.partitions.map((partition, index) => ({
     ...partition,
     highWatermark: brokers.find(({ view }) => view.nodeId === partition.leader)?.view.partitions[index]?.highWatermark,
@@ -115,9 +120,9 @@ async function survey(session: Session, topic: string): Promise<Survey> {
 }
 
 /** Like {@link readTopology}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
-export async function surveyExisting(session: Session, topic: string): Promise<Survey> {
-  const found = await survey(session, topic);
-  if (found.partitions.length > 0) return found;
+export async function requireTopology(session: Session, topic: string): Promise<TopicTopology> {
+  const topology = await readTopology(session, topic);
+  if (topology.partitions.length > 0) return topology;
   throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${safeLine(topic)}`);
 }
 
@@ -126,7 +131,7 @@ export async function surveyExisting(session: Session, topic: string): Promise<S
  * serving yet.
  */
 export function leaderOf(
-  { topic, brokers, partitions }: Survey,
+  { topic, brokers, partitions }: TopicTopology,
   index: number,
 ): PartitionView & { readonly highWatermark: number; readonly operations: AsyncOperations } {
   const partition = partitions[index];
@@ -148,11 +153,11 @@ export function leaderOf(
 export function atCoordinator<T>(
   session: Session,
   { topic, key, notFound }: { readonly topic: string; readonly key: string; readonly notFound: KafkaError },
-  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
-  return patiently(session, async () => {
-    const found = await survey(session, topic);
-    if (found.partitions.length === 0) throw notFound;
-    return operation(leaderOf(found, coordinatorPartition(key, found.usedPartitionCount)).operations, found);
+  return retryTransient(session, async () => {
+    const topology = await readTopology(session, topic);
+    if (topology.partitions.length === 0) throw notFound;
+    return operation(leaderOf(topology, coordinatorPartition(key, topology.usedPartitionCount)).operations, topology);
   });
 }

@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { calendarHint, durationWarning, parseDuration } from '../../base/text/durations.ts';
 import { defineCall, type InputOf } from '../call.ts';
-import { name, WARNINGS, wholeNumber } from '../fields.ts';
+import { integerField, name, WARNINGS } from '../fields.ts';
 import { applyRetention, compact } from './cleanup.ts';
 import { moveGroupCoordinator, moveTransactionCoordinator } from './move-coordinator.ts';
 import { moveLeader } from './move-leader.ts';
@@ -16,7 +16,7 @@ import type { Cleanup } from './types.ts';
 const group = name('The id of the group.');
 const topic = name('The name of the topic.');
 const transactionalId = name('The transactional.id of the producer.');
-const count = (meaning: string) => wholeNumber(meaning, 0, Number.MAX_SAFE_INTEGER);
+const count = (description: string) => integerField(description, 0, Number.MAX_SAFE_INTEGER);
 const isDuration = (text: string): boolean => (parseDuration(text) ?? Number.NaN) <= Number.MAX_SAFE_INTEGER;
 const DURATION = 'a duration with its unit, such as 8d or 1h30m';
 
@@ -32,7 +32,7 @@ const CLEANUP_FIELDS = {
   ),
 };
 
-function passedMs({ afterMs, after }: InputOf<typeof CLEANUP_FIELDS>): number {
+function elapsedMs({ afterMs, after }: InputOf<typeof CLEANUP_FIELDS>): number {
   if (after === undefined) return afterMs ?? 0;
   if (afterMs === undefined) return Math.round(parseDuration(after) ?? 0);
   throw new KafkaError('INVALID_REQUEST', 'after and afterMs mean the same; give one of them');
@@ -53,7 +53,7 @@ const cleanup = v.object({
   warnings: WARNINGS,
 });
 const records = count('The number of records whose lock has expired.');
-const coordinator = v.optional(wholeNumber('The new coordinator. The default is the next node that is in sync.'));
+const coordinator = v.optional(integerField('The new coordinator. The default is the next node that is in sync.'));
 const coordinatorMove = v.object({ coordinator: v.number(), previousCoordinator: v.number() });
 
 export const FORCE_CALLS = {
@@ -61,7 +61,7 @@ export const FORCE_CALLS = {
     summary: 'Starts a rebalance of a group. Its members learn of it with their next heartbeat.',
     method: 'POST',
     path: '/groups/:group/rebalance',
-    disturbs: true,
+    isDisruptive: true,
     fields: { group },
     output: v.object({ members: v.array(member) }),
     run: async (session, { group }) => ({
@@ -73,7 +73,7 @@ export const FORCE_CALLS = {
     summary: 'Removes a member as if its session had timed out. A group with one member needs no selector.',
     method: 'POST',
     path: '/groups/:group/expire-member',
-    disturbs: true,
+    isDisruptive: true,
     fields: {
       group,
       clientId: v.optional(name('The client.id of the member.')),
@@ -81,15 +81,15 @@ export const FORCE_CALLS = {
       groupInstanceId: v.optional(name('The group.instance.id of the member.')),
     },
     output: member,
-    run: (session, { group: groupId, ...choice }) =>
-      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, choice })),
+    run: (session, { group: groupId, ...selector }) =>
+      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, choice: selector })),
   }),
 
   expireLocks: defineCall({
     summary: 'Expires the record locks of a share group as if they had timed out.',
     method: 'POST',
     path: '/groups/:group/expire-locks',
-    disturbs: true,
+    isDisruptive: true,
     fields: { group },
     output: v.object({ records, partitions: v.array(v.object({ topic: v.string(), partition: v.number(), records })) }),
     run: (session, { group }) => expireLocks(session, group),
@@ -100,31 +100,31 @@ export const FORCE_CALLS = {
       'Compacts all replicas of a topic. Tombstones are removed when the simulated time reaches delete.retention.ms.',
     method: 'POST',
     path: '/topics/:topic/compact',
-    disturbs: true,
+    isDisruptive: true,
     fields: CLEANUP_FIELDS,
     output: cleanup,
-    run: async (session, input) => withWarning(await compact(session, input.topic, passedMs(input)), input),
+    run: async (session, input) => withWarning(await compact(session, input.topic, elapsedMs(input)), input),
   }),
 
   applyRetention: defineCall({
     summary: 'Deletes the records that retention.ms and retention.bytes do not keep, as if the time had passed.',
     method: 'POST',
     path: '/topics/:topic/apply-retention',
-    disturbs: true,
+    isDisruptive: true,
     fields: CLEANUP_FIELDS,
     output: cleanup,
-    run: async (session, input) => withWarning(await applyRetention(session, input.topic, passedMs(input)), input),
+    run: async (session, input) => withWarning(await applyRetention(session, input.topic, elapsedMs(input)), input),
   }),
 
   moveLeader: defineCall({
     summary: 'Makes a node the leader and the preferred replica of a partition.',
     method: 'POST',
     path: '/topics/:topic/partitions/:partition/move-leader',
-    disturbs: true,
+    isDisruptive: true,
     fields: {
       topic,
-      partition: wholeNumber('The partition number.'),
-      node: v.optional(wholeNumber('The new leader. The default is the next replica that is in sync.')),
+      partition: integerField('The partition number.'),
+      node: v.optional(integerField('The new leader. The default is the next replica that is in sync.')),
     },
     output: v.object({ leader: v.number(), previousLeader: v.number(), replicas: v.array(v.number()) }),
     run: (session, { node, ...partition }) => moveLeader(session, partition, node),
@@ -134,7 +134,7 @@ export const FORCE_CALLS = {
     summary: 'Makes a node the coordinator of a group.',
     method: 'POST',
     path: '/groups/:group/move-coordinator',
-    disturbs: true,
+    isDisruptive: true,
     fields: { group, node: coordinator },
     output: coordinatorMove,
     run: (session, { group, node }) => moveGroupCoordinator(session, group, node),
@@ -144,7 +144,7 @@ export const FORCE_CALLS = {
     summary: 'Makes a node the coordinator of a transactional id.',
     method: 'POST',
     path: '/transactions/:transactionalId/move-coordinator',
-    disturbs: true,
+    isDisruptive: true,
     fields: { transactionalId, node: coordinator },
     output: coordinatorMove,
     run: (session, { transactionalId, node }) => moveTransactionCoordinator(session, transactionalId, node),
@@ -154,7 +154,7 @@ export const FORCE_CALLS = {
     summary: 'Aborts an open transaction as if its timeout had passed.',
     method: 'POST',
     path: '/transactions/:transactionalId/expire',
-    disturbs: true,
+    isDisruptive: true,
     fields: { transactionalId },
     output: v.object({ partitions: v.array(v.object({ topic: v.string(), partition: v.number() })) }),
     run: (session, { transactionalId }) => expireTransaction(session, transactionalId),

@@ -4,44 +4,46 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { describeTransactions } from '../../client/admin/transactions.ts';
 import type { Session } from '../session.ts';
-import type { Survey } from './brokers.ts';
+import type { TopicTopology } from './brokers.ts';
 import { moveLeader } from './move-leader.ts';
 import { atGroupCoordinator, atTransactionCoordinator } from './timeouts.ts';
 import type { CoordinatorMove } from './types.ts';
 
 export function moveGroupCoordinator(session: Session, groupId: string, node?: number): Promise<CoordinatorMove> {
   return move(session, groupId, node, () =>
-    atGroupCoordinator(session, groupId, (coordinator, found) => coordinator.groupType(groupId).then(() => found)),
+    atGroupCoordinator(session, groupId, (coordinator, topology) =>
+      coordinator.groupType(groupId).then(() => topology),
+    ),
   );
 }
 
 export function moveTransactionCoordinator(session: Session, id: string, node?: number): Promise<CoordinatorMove> {
   return move(session, id, node, () =>
-    atTransactionCoordinator(session, id, async (_coordinator, found) => {
+    atTransactionCoordinator(session, id, async (_coordinator, topology) => {
       const described = (await session.withClient((client) => describeTransactions(client, [id]))).get(id);
-      if (!(described instanceof KafkaError)) return found;
+      if (!(described instanceof KafkaError)) return topology;
       if (described.errorName !== 'TRANSACTIONAL_ID_NOT_FOUND') throw described;
       throw new KafkaError(described.errorName, `there is no transactional id ${safeLine(id)}`);
     }),
   );
 }
 
-/** @param untilLoaded waits until the present coordinator has loaded the key, and throws when it does not know the key */
+/** @param waitUntilLoaded waits until the present coordinator has loaded the key, and throws when it does not know the key */
 async function move(
   session: Session,
   key: string,
   node: number | undefined,
-  untilLoaded: () => Promise<Survey>,
+  waitUntilLoaded: () => Promise<TopicTopology>,
 ): Promise<CoordinatorMove> {
-  const { topic, partitions, usedPartitionCount } = await untilLoaded();
+  const { topic, partitions, usedPartitionCount } = await waitUntilLoaded();
   const partition = coordinatorPartition(key, usedPartitionCount);
   const { leader, previousLeader } = await moveLeader(session, { topic, partition }, node).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
-    const isAlone =
+    const isOnlyReplica =
       error.errorName === 'ELIGIBLE_LEADERS_NOT_AVAILABLE' && partitions[partition]?.replicas.length === 1;
-    const advice = isAlone ? '; a fault with the error NOT_COORDINATOR makes clients search for it again' : '';
-    throw new KafkaError(error.errorName, `the coordinator of ${safeLine(key)} cannot move: ${error.message}${advice}`);
+    const hint = isOnlyReplica ? '; a fault with the error NOT_COORDINATOR makes clients search for it again' : '';
+    throw new KafkaError(error.errorName, `the coordinator of ${safeLine(key)} cannot move: ${error.message}${hint}`);
   });
-  await untilLoaded();
+  await waitUntilLoaded();
   return { coordinator: leader, previousCoordinator: previousLeader };
 }

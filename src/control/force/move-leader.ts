@@ -6,20 +6,25 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { PartitionView } from '../../broker/operations.ts';
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { allSucceeded } from '../../client/results.ts';
+import { unwrapResults } from '../../client/results.ts';
 import type { TopicPartition } from '../../client/types.ts';
 import type { Session } from '../session.ts';
-import { leaderOf, patiently, surveyExisting } from './brokers.ts';
+import { leaderOf, requireTopology, retryTransient } from './brokers.ts';
 import type { LeaderMove } from './types.ts';
 
-export async function moveLeader(session: Session, at: TopicPartition, node: number | undefined): Promise<LeaderMove> {
-  const name = `${at.topic}-${at.partition}`;
-  const read = async (): Promise<PartitionView> => leaderOf(await surveyExisting(session, at.topic), at.partition);
-  const before = await patiently(session, read);
+export async function moveLeader(
+  session: Session,
+  topicPartition: TopicPartition,
+  node: number | undefined,
+): Promise<LeaderMove> {
+  const name = `${topicPartition.topic}-${topicPartition.partition}`;
+  const read = async (): Promise<PartitionView> =>
+    leaderOf(await requireTopology(session, topicPartition.topic), topicPartition.partition);
+  const before = await retryTransient(session, read);
   const leader = chooseLeader(name, before, node);
   const replicas = startingWith(leader, before.replicas);
-  await session.withClient((client) => elect(client, at, replicas, before.replicas));
-  await patiently(session, async () => {
+  await session.withClient((client) => elect(client, topicPartition, replicas, before.replicas));
+  await retryTransient(session, async () => {
     if ((await read()).leader === leader) return;
     throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `node ${leader} was elected, but does not lead ${name}`);
   });
@@ -41,24 +46,25 @@ function chooseLeader(name: string, partition: PartitionView, node: number | und
   }
   const chosen = node ?? startingWith(leader, replicas).find((id) => id !== leader && isr.includes(id));
   if (chosen !== undefined && isr.includes(chosen)) return chosen;
-  const lack = node === undefined ? `no other replica of ${name} is` : `the replica of ${name} on node ${node} is not`;
+  const subject =
+    node === undefined ? `no other replica of ${name} is` : `the replica of ${name} on node ${node} is not`;
   const problem =
     replicas.length === 1
       ? `${name} has only one replica, on node ${leader}`
-      : `${lack} in sync; the ISR is ${isr.join(', ')}`;
+      : `${subject} in sync; the ISR is ${isr.join(', ')}`;
   throw new KafkaError('ELIGIBLE_LEADERS_NOT_AVAILABLE', problem);
 }
 
 async function elect(
   client: KafkaClient,
-  at: TopicPartition,
+  topicPartition: TopicPartition,
   replicas: readonly number[],
-  formerReplicas: readonly number[],
+  previousReplicas: readonly number[],
 ): Promise<void> {
-  allSucceeded(await alterPartitionReassignments(client, [{ ...at, replicas }]));
-  const [error] = (await electLeaders(client, ElectionType.PREFERRED, [at])).values();
+  unwrapResults(await alterPartitionReassignments(client, [{ ...topicPartition, replicas }]));
+  const [error] = (await electLeaders(client, ElectionType.PREFERRED, [topicPartition])).values();
   if (error === undefined || error.errorName === 'ELECTION_NOT_NEEDED') return;
   // The node has left the ISR in the meantime.
-  await alterPartitionReassignments(client, [{ ...at, replicas: formerReplicas }]);
+  await alterPartitionReassignments(client, [{ ...topicPartition, replicas: previousReplicas }]);
   throw error;
 }

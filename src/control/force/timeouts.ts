@@ -4,13 +4,13 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../target.ts';
-import { answerOf, atCoordinator, type Survey } from './brokers.ts';
+import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
 import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
 
 export function atGroupCoordinator<T>(
   session: Session,
   groupId: string,
-  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
   const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
   return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, operation);
@@ -19,7 +19,7 @@ export function atGroupCoordinator<T>(
 export function atTransactionCoordinator<T>(
   session: Session,
   transactionalId: string,
-  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
 ): Promise<T> {
   const notFound = new KafkaError(
     'TRANSACTIONAL_ID_NOT_FOUND',
@@ -37,12 +37,12 @@ export async function expireTransaction(session: Session, transactionalId: strin
 
 /** Partition leaders hold the locks, so the operation goes to every broker. */
 export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
-  const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, found) => {
+  const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, topology) => {
     const type = await coordinator.groupType(groupId);
-    if (type === 'share') return found;
+    if (type === 'share') return topology;
     throw new KafkaError('GROUP_ID_NOT_FOUND', `${safeLine(groupId)} is a ${type} group; only share groups have locks`);
   });
-  const expireAt = (broker: AsyncOperations) => answerOf(session, () => broker.expireLocks(groupId));
+  const expireAt = (broker: AsyncOperations) => callBroker(session, () => broker.expireLocks(groupId));
   const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
   if (partitions.length === 0)
     throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${safeLine(groupId)} holds a record`);

@@ -1,22 +1,22 @@
 /** Reads a group's state and lag for `waitForGroup`. */
 import { KafkaError } from '../../base/kafka-error.ts';
-import { CONTROL_CLIENT_ID } from '../../base/own-clients.ts';
-import type { BrokerAccount } from '../../broker/operations.ts';
+import { TEST_API_CLIENT_ID } from '../../base/own-clients.ts';
+import type { BrokerDiagnostics } from '../../broker/operations.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
-import { accountFor } from '../../inspect/account/account.ts';
+import { successfulResults } from '../../client/results.ts';
+import { computeConsumption } from '../../inspect/account/account.ts';
 import type { MissedRecords, SkipCause } from '../../inspect/account/kinds.ts';
 import { missedIn } from '../../inspect/account/totals.ts';
-import { type AccountSource, NO_ACCOUNTS } from '../../inspect/accounts.ts';
+import { type DiagnosticsSource, NO_DIAGNOSTICS } from '../../inspect/accounts.ts';
 import {
   describeGroups,
-  type GroupFacts,
-  type GroupPartitionFacts,
+  type GroupInfo,
+  type GroupPartitionInfo,
   isOtherType,
   withOffsets,
 } from '../../inspect/groups.ts';
 import { RecordCounter } from '../../inspect/record-counter.ts';
-import { ledPartitions } from '../../inspect/silent-brokers.ts';
+import { availablePartitions } from '../../inspect/silent-brokers.ts';
 import { readAllTopics, readLogOffsets } from '../../inspect/topics.ts';
 
 /** The expected state of a group. */
@@ -48,17 +48,17 @@ export interface GroupStatus {
 }
 
 /** The result of one poll of a group. `group` includes consumption details when the lag was requested. */
-export interface GroupLook {
+export interface GroupPollResult {
   readonly status: GroupStatus;
-  readonly group: GroupFacts | undefined;
-  readonly seen?: BrokerAccount;
+  readonly group: GroupInfo | undefined;
+  readonly diagnostics?: BrokerDiagnostics;
 }
 
 /** Higher than the limits for display, because a test waits for an exact count. */
 const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000 };
 
 /** Undefined when there is no such group. */
-export async function readGroup(client: KafkaClient, groupId: string): Promise<GroupFacts | undefined> {
+export async function readGroup(client: KafkaClient, groupId: string): Promise<GroupInfo | undefined> {
   const described = (await describeGroups(client, [groupId])).get(groupId);
   if (described === undefined || isOtherType(described)) return undefined;
   if (described instanceof KafkaError) throw described;
@@ -71,22 +71,22 @@ export async function readGroup(client: KafkaClient, groupId: string): Promise<G
  * Errs on the high side, so that a test does not continue early: counts possibly unconsumed records, and is undefined
  * when an end offset is unknown.
  */
-function lagOf(partitions: readonly GroupPartitionFacts[]): number | undefined {
-  const accounts = partitions.flatMap(({ account }) => account ?? []);
-  if (accounts.length === 0 || accounts.length < partitions.length) return undefined;
-  return accounts.reduce((sum, { counts, mayWait }) => sum + counts.waiting + mayWait, 0);
+function lagOf(partitions: readonly GroupPartitionInfo[]): number | undefined {
+  const consumptions = partitions.flatMap(({ account }) => account ?? []);
+  if (consumptions.length === 0 || consumptions.length < partitions.length) return undefined;
+  return consumptions.reduce((sum, { counts, mayWait }) => sum + counts.waiting + mayWait, 0);
 }
 
 /**
  * Returns a function that polls a group. Later polls read only new records. A missing group is reported as Dead with no
  * members.
  */
-export function groupWatch(
+export function createGroupPoller(
   client: KafkaClient,
   groupId: string,
   expected: GroupExpectation,
-  source: AccountSource,
-): () => Promise<GroupLook> {
+  source: DiagnosticsSource,
+): () => Promise<GroupPollResult> {
   const counter = new RecordCounter(COUNT_LIMITS);
   return async () => {
     const found = await readGroup(client, groupId);
@@ -97,9 +97,9 @@ export function groupWatch(
     const status = { state: isAssigning ? 'Assigning' : found.state, members: members.length, lag: undefined };
     if (expected.lag === undefined) return { status, group: found };
     if (found.offsetsError !== undefined) throw found.offsetsError;
-    const { groups, seen } = await accountFor(client, [found], { source, counter });
+    const { groups, diagnostics } = await computeConsumption(client, [found], { source, counter });
     const [group = found] = groups;
-    return { status: { ...status, lag: lagOf(group.partitions) }, group, seen };
+    return { status: { ...status, lag: lagOf(group.partitions) }, group, diagnostics };
   };
 }
 
@@ -109,12 +109,14 @@ export async function readGroupStatus(
   groupId: string,
   expected: GroupExpectation,
 ): Promise<GroupStatus> {
-  const { status, group } = await groupWatch(client, groupId, expected, NO_ACCOUNTS)();
-  const own = group?.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
-  return { ...status, lag: lagOf(own ?? []) };
+  const { status, group } = await createGroupPoller(client, groupId, expected, NO_DIAGNOSTICS)();
+  const activePartitions = group?.partitions.filter(
+    ({ committed, member }) => committed !== null || member !== undefined,
+  );
+  return { ...status, lag: lagOf(activePartitions ?? []) };
 }
 
-export function resultOf({ status: { state, members }, group }: GroupLook): GroupWaitResult {
+export function toGroupWaitResult({ status: { state, members }, group }: GroupPollResult): GroupWaitResult {
   const skipped = missedIn(group?.partitions ?? []).flatMap(({ cause, ...missed }) =>
     cause === 'deleted' ? [] : { ...missed, cause },
   );
@@ -122,8 +124,10 @@ export function resultOf({ status: { state, members }, group }: GroupLook): Grou
 }
 
 /** The result in the form that HTTP and the CLI return. */
-export function answerOf(look: GroupLook): Omit<GroupWaitResult, 'skipped'> & Partial<GroupWaitResult> {
-  const { skipped, ...status } = resultOf(look);
+export function toGroupWaitJson(
+  pollResult: GroupPollResult,
+): Omit<GroupWaitResult, 'skipped'> & Partial<GroupWaitResult> {
+  const { skipped, ...status } = toGroupWaitResult(pollResult);
   return { ...status, ...(skipped.length > 0 && { skipped }) };
 }
 
@@ -131,14 +135,17 @@ export function answerOf(look: GroupLook): Omit<GroupWaitResult, 'skipped'> & Pa
  * True when the group has only seeded offsets and another topic has records. Its application may still join and
  * subscribe to that topic.
  */
-export async function awaitsApplication(client: KafkaClient, { group, seen }: GroupLook): Promise<boolean> {
-  const history = seen?.groups[0];
+export async function awaitsApplication(
+  client: KafkaClient,
+  { group, diagnostics }: GroupPollResult,
+): Promise<boolean> {
+  const history = diagnostics?.groups[0];
   if (group === undefined || history === undefined || group.members.length + history.lives.length > 0) return false;
-  if (!history.commits.every(({ series }) => series?.at(-1)?.clientId === CONTROL_CLIENT_ID)) return false;
-  const own = new Set(group.partitions.map(({ topic }) => topic));
+  if (!history.commits.every(({ series }) => series?.at(-1)?.clientId === TEST_API_CLIENT_ID)) return false;
+  const groupTopics = new Set(group.partitions.map(({ topic }) => topic));
   const others = [...(await readAllTopics(client)).values()].filter(
-    ({ name }) => !own.has(name) && !name.startsWith('_'),
+    ({ name }) => !groupTopics.has(name) && !name.startsWith('_'),
   );
-  const logs = succeeded(await readLogOffsets(client, ledPartitions(others, new Set())));
+  const logs = successfulResults(await readLogOffsets(client, availablePartitions(others, new Set())));
   return [...logs.values()].some(({ startOffset, endOffset }) => endOffset > startOffset);
 }

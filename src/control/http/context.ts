@@ -7,7 +7,7 @@ import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ClientEnvironment } from '../../client/index.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { type ControlPermission, readPermission } from '../../cluster/control-permission.ts';
+import { readTestApiPermission, type TestApiPermission } from '../../cluster/control-permission.ts';
 import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
@@ -15,7 +15,7 @@ import type { Finding } from '../../doctor/types.ts';
 import type { RouteRequest } from '../../http/answer.ts';
 import type { HttpTarget } from '../../http/client.ts';
 
-export interface ControlContext {
+export interface TestApiContext {
   readonly clock: Clock;
   readonly random: Random;
   /** The settings of this server's Kafka clients, with `bootstrap.servers` and `client.id`. */
@@ -24,14 +24,14 @@ export interface ControlContext {
   /** The broker in this process; undefined when the server is attached to an external cluster (`ottla ui`). */
   readonly broker: BrokerView | undefined;
   /** The operations on that broker. */
-  readonly own: OwnBroker | undefined;
+  readonly localBroker: LocalBroker | undefined;
   /** The HTTP endpoint of another broker of the cluster, with this broker's credentials; undefined when it is gone. */
   httpOf(nodeId: number): HttpTarget | undefined;
   /** The directory of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
 }
 
-export interface OwnBroker {
+export interface LocalBroker {
   readonly operations: BrokerOperations;
   /** True when the broker is ephemeral, or calls that destroy data or disrupt clients were enabled at startup. */
   readonly allowsControl: boolean;
@@ -40,10 +40,10 @@ export interface OwnBroker {
 }
 
 /** The subcommands after which a node cannot respond. */
-const ENDS_ANSWERS = ['kill', 'stop', 'restart', 'pause'] as const;
+const HALTING_SUBCOMMANDS = ['kill', 'stop', 'restart', 'pause'] as const;
 
 /** The cluster whose launcher has started this node; undefined when there is none. */
-export function findCluster({ clusterDirectory, clock, random }: ControlContext): Cluster | undefined {
+export function findCluster({ clusterDirectory, clock, random }: TestApiContext): Cluster | undefined {
   if (clusterDirectory === undefined) return undefined;
   return Cluster.find(clusterDirectory, { fileSystem: nodeFileSystem, clock, random, command: ottlaCommand() });
 }
@@ -53,26 +53,26 @@ export function findCluster({ clusterDirectory, clock, random }: ControlContext)
  * pausing this node itself is delegated to a detached process after the response, because a process cannot record that
  * it was paused or killed.
  */
-export function nodesFromInside(context: ControlContext, request: RouteRequest): NodeControl | undefined {
+export function nodeControlForRequest(context: TestApiContext, request: RouteRequest): NodeControl | undefined {
   const cluster = findCluster(context);
   if (cluster === undefined) return undefined;
   const nodes = new ClusterNodes(cluster, false);
-  for (const verb of ENDS_ANSWERS) {
-    const onOther = nodes[verb].bind(nodes);
-    nodes[verb] = async (id) => {
-      if (id !== context.broker?.node.nodeId) return onOther(id);
-      if (verb === 'pause') checkCanPause();
+  for (const subcommand of HALTING_SUBCOMMANDS) {
+    const runDirectly = nodes[subcommand].bind(nodes);
+    nodes[subcommand] = async (id) => {
+      if (id !== context.broker?.node.nodeId) return runDirectly(id);
+      if (subcommand === 'pause') checkCanPause();
       const { program, args } = ottlaCommand();
-      const line = [...args, 'cluster', verb, String(id), '--data-dir', cluster.layout.directory];
-      request.onClose(() => startDetached(program, line));
+      const commandArgs = [...args, 'cluster', subcommand, String(id), '--data-dir', cluster.layout.directory];
+      request.onClose(() => startDetached(program, commandArgs));
     };
   }
   return nodes;
 }
 
 /** The permission for disruptive calls, from the broker's startup options or from its cluster. */
-export function permissionOf(context: ControlContext): ControlPermission {
+export function permissionOf(context: TestApiContext): TestApiPermission {
   const cluster = findCluster(context);
-  const { isForAll = false, key = '' } = (cluster && readPermission(cluster.layout)) ?? {};
-  return { isForAll: isForAll || context.own?.allowsControl === true, key };
+  const { isForAll = false, key = '' } = (cluster && readTestApiPermission(cluster.layout)) ?? {};
+  return { isForAll: isForAll || context.localBroker?.allowsControl === true, key };
 }

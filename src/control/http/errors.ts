@@ -1,9 +1,9 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import { type Answer, statusOf } from '../../http/answer.ts';
-import { Listing } from '../listing.ts';
+import { type HttpResult, statusOf } from '../../http/answer.ts';
+import { StreamedList } from '../listing.ts';
 
-export const STATUS_OF: Readonly<Record<string, number>> = {
+export const HTTP_STATUS_BY_ERROR: Readonly<Record<string, number>> = {
   INVALID_REQUEST: 400,
   INVALID_RECORD: 400,
   INVALID_CONFIG: 400,
@@ -20,7 +20,7 @@ export const STATUS_OF: Readonly<Record<string, number>> = {
   NON_EMPTY_GROUP: 409,
   BROKER_NOT_AVAILABLE: 503,
 };
-const NAME_OF: Readonly<Record<number, string>> = { 403: 'POLICY_VIOLATION', 413: 'MESSAGE_TOO_LARGE' };
+const ERROR_BY_HTTP_STATUS: Readonly<Record<number, string>> = { 403: 'POLICY_VIOLATION', 413: 'MESSAGE_TOO_LARGE' };
 const UNEXPECTED = {
   error_code: 500,
   errorName: 'UNKNOWN_SERVER_ERROR',
@@ -30,10 +30,11 @@ const UNEXPECTED = {
 /** The HTTP response for an error; undefined for an unexpected one. */
 function failureOf(error: unknown): { status: number; json: object } | undefined {
   if (!(error instanceof Error)) return undefined;
-  const known = error instanceof ClusterError ? 422 : statusOf(error);
-  if (known === undefined) return undefined;
-  const errorName = error instanceof KafkaError ? error.errorName : (NAME_OF[known] ?? 'INVALID_REQUEST');
-  const status = error instanceof KafkaError ? (STATUS_OF[errorName] ?? known) : known;
+  const defaultStatus = error instanceof ClusterError ? 422 : statusOf(error);
+  if (defaultStatus === undefined) return undefined;
+  const errorName =
+    error instanceof KafkaError ? error.errorName : (ERROR_BY_HTTP_STATUS[defaultStatus] ?? 'INVALID_REQUEST');
+  const status = error instanceof KafkaError ? (HTTP_STATUS_BY_ERROR[errorName] ?? defaultStatus) : defaultStatus;
   return {
     status,
     json: {
@@ -49,16 +50,18 @@ function failureOf(error: unknown): { status: number; json: object } | undefined
  * Ends a streamed response that failed. The JSON array before it stays unclosed, so no parser accepts the response as
  * complete.
  */
-function lastWords(error: unknown): string {
+function errorTrailer(error: unknown): string {
   return `\n${JSON.stringify(failureOf(error)?.json ?? UNEXPECTED)}\n`;
 }
 
 /** Responds with the handler's result as JSON, or with the error that it throws. */
-export async function answerOf(work: () => Promise<unknown>): Promise<Answer> {
+export async function toHttpResult(handler: () => Promise<unknown>): Promise<HttpResult> {
   try {
-    const result = await work();
-    if (!(result instanceof Listing)) return { json: result };
-    return result.whole === undefined ? { jsonPieces: result.texts(), lastWords } : { json: result.whole };
+    const result = await handler();
+    if (!(result instanceof StreamedList)) return { json: result };
+    return result.buffered === undefined
+      ? { jsonChunks: result.jsonChunks(), errorTrailer }
+      : { json: result.buffered };
   } catch (error) {
     const failure = failureOf(error);
     if (failure === undefined) throw error;

@@ -5,7 +5,7 @@ import { decodeText, TextError } from '../../base/text/decode.ts';
 import { depthOfJson, MAX_JSON_DEPTH } from '../../base/text/json-reader.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { Call } from '../call.ts';
-import { shown } from '../options.ts';
+import { formatInput } from '../options.ts';
 
 /** The type of a schema of valibot, without `optional`. */
 function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | undefined): string | undefined {
@@ -13,7 +13,7 @@ function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | 
 }
 
 /** Coerces a URL parameter to its field's type. A value that does not parse stays a string, and fails validation. */
-function typed(call: Call, name: string, text: string): unknown {
+function coerce(call: Call, name: string, text: string): unknown {
   const type = Object.hasOwn(call.fields, name) ? typeOf(call.fields[name]) : undefined;
   if (type === 'number' && /^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
   return type === 'boolean' && /^(?:true|false)$/.test(text) ? text === 'true' : text;
@@ -38,18 +38,18 @@ function bodyFields(call: Call, text: string): Readonly<Record<string, unknown>>
     throw new HttpError(400, `the body is not JSON: ${messageOf(error)}`);
   }
   if (isObject(fields)) return { ...fields, ...call.exactFields?.(text) };
-  throw new HttpError(400, `the body must be a JSON object, received ${shown(fields)}`);
+  throw new HttpError(400, `the body must be a JSON object, received ${formatInput(fields)}`);
 }
 
 /** Throws HttpError 400 for a field that is given twice, and for a body that is no JSON object. */
 export async function inputOf(call: Call, request: RouteRequest): Promise<Record<string, unknown>> {
-  const inAddress = [...Object.entries(request.params), ...request.query];
+  const urlParams = [...Object.entries(request.params), ...request.query];
   const fields = new Map<string, unknown>();
   for (const [name, value] of [
-    ...inAddress.map(([field, text]) => [field, typed(call, field, text)] as const),
+    ...urlParams.map(([field, text]) => [field, coerce(call, field, text)] as const),
     ...Object.entries(bodyFields(call, textOf(await request.body()))),
   ]) {
-    if (fields.has(name)) throw new HttpError(400, `the field ${shown(name)} is given twice`);
+    if (fields.has(name)) throw new HttpError(400, `the field ${formatInput(name)} is given twice`);
     fields.set(name, value);
   }
   return Object.fromEntries(fields);

@@ -6,23 +6,23 @@ import type { Socket } from 'node:net';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type CheckedRequest, HttpError, isControlPath, type RequestHead } from '../../http/answer.ts';
+import { type CheckedRequest, HttpError, isTestApiPath, type RequestHead } from '../../http/answer.ts';
 import { CHALLENGE } from '../../http/guard.ts';
 import { credentialsOf, FAILURE_DELAY_MS } from '../../http/logins.ts';
 import type { Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
 import { HttpServer } from '../../http/server.ts';
-import type { SecurityChoice } from '../../security/setup/choice.ts';
-import type { Target } from '../target.ts';
-import { notWithRealKafka } from '../use/refusal.ts';
+import type { SecurityFlags } from '../../security/setup/choice.ts';
+import type { TestCluster } from '../target.ts';
+import { needsOttlaBrokerError } from '../use/refusal.ts';
 import { isSameSecret } from './permission.ts';
-import { controlRoutes } from './routes.ts';
+import { testApiRoutes } from './routes.ts';
 
 export interface LauncherServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly target: Target;
-  readonly security: SecurityChoice;
+  readonly target: TestCluster;
+  readonly security: SecurityFlags;
   /** The key and the certificates of the brokers in PEM; undefined without TLS. */
   readonly keyStore: Buffer | undefined;
   /** The URL of a running broker. All other requests, such as those for the web UI, are redirected to it. */
@@ -37,22 +37,23 @@ export class LauncherServer {
     const { clock, logger, brokerUrl, keyStore, target } = options;
     this.#options = options;
     // The cluster of `ottla exec` is ephemeral.
-    const routes = controlRoutes({ targetOf: () => target, permission: () => ({ isForAll: true, key: '' }) });
-    const calls: Mount = { owns: ({ path }) => isControlPath(path), access: 'everybody', handler: new Router(routes) };
-    const answer = ({ path, query }: CheckedRequest) => {
-      if (target.use !== undefined) throw new HttpError(404, notWithRealKafka(target.use, 'this address').message);
+    const routes = testApiRoutes({ targetOf: () => target, permission: () => ({ isForAll: true, key: '' }) });
+    const calls: Mount = { owns: ({ path }) => isTestApiPath(path), access: 'everybody', handler: new Router(routes) };
+    const redirect = ({ path, query }: CheckedRequest) => {
+      if (target.external !== undefined)
+        throw new HttpError(404, needsOttlaBrokerError(target.external, 'this address').message);
       const headers = {
         Location: `${brokerUrl()}${path.startsWith('/') ? path : '/'}${query.size === 0 ? '' : `?${query}`}`,
       };
       return { status: 307, content: '', contentType: 'text/plain', headers };
     };
-    const others: Mount = { owns: () => true, access: 'everybody', handler: { answer } };
+    const others: Mount = { owns: () => true, access: 'everybody', handler: { handle: redirect } };
     this.#server = new HttpServer({
       clock,
       logger,
       allowedHosts: new Set(),
       scheme: keyStore === undefined ? 'http' : 'https',
-      guard: { admit: async (request, mount) => (mount === calls ? this.#admit(request) : undefined) },
+      guard: { authorize: async (request, mount) => (mount === calls ? this.#authorize(request) : undefined) },
       mountOf: async (request) => (calls.owns(request) ? calls : others),
     });
   }
@@ -71,14 +72,15 @@ export class LauncherServer {
   /**
    * The same rules as for the web UI: any user of the cluster, or with ACLs only the first one, who is the super user.
    */
-  async #admit({ headers }: RequestHead): Promise<undefined> {
+  async #authorize({ headers }: RequestHead): Promise<undefined> {
     const { security, clock } = this.#options;
     if (security.users.length === 0) return undefined;
-    const given = credentialsOf(headers.authorization ?? '');
-    if (given === undefined)
+    const credentials = credentialsOf(headers.authorization ?? '');
+    if (credentials === undefined)
       throw new HttpError(401, 'This cluster requires the credentials of a user given with --user.', CHALLENGE);
     const index = security.users.findIndex(
-      ({ name, password }) => 'user' in given && given.user === name && isSameSecret(given.password, password),
+      ({ name, password }) =>
+        'user' in credentials && credentials.user === name && isSameSecret(credentials.password, password),
     );
     if (index < 0) {
       await sleep(clock, FAILURE_DELAY_MS);

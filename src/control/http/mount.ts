@@ -9,13 +9,13 @@ import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import { isLoopback } from '../../http/addresses.ts';
-import { isControlPath, type RouteRequest } from '../../http/answer.ts';
+import { isTestApiPath, type RouteRequest } from '../../http/answer.ts';
 import type { AccessRule, Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
 import { localOperations, OPERATIONS_PATH, remoteBroker } from '../remote.ts';
-import type { BrokerHandle, Target } from '../target.ts';
-import { type ControlContext, findCluster, nodesFromInside, type OwnBroker, permissionOf } from './context.ts';
-import { brokerOperationRoute, controlRoutes } from './routes.ts';
+import type { BrokerHandle, TestCluster } from '../target.ts';
+import { findCluster, type LocalBroker, nodeControlForRequest, permissionOf, type TestApiContext } from './context.ts';
+import { brokerOperationRoute, testApiRoutes } from './routes.ts';
 
 const ACCESS: AccessRule = {
   name: 'test calls',
@@ -29,17 +29,17 @@ const ACCESS: AccessRule = {
 };
 
 /** `ottla ui` has none of these routes: its credentials must not be usable for calls that wipe an external cluster. */
-export function control(context: ControlContext): Mount {
-  const { broker, own } = context;
-  const routesOf = (view: BrokerView, { operations }: OwnBroker) => {
+export function testApiMount(context: TestApiContext): Mount {
+  const { broker, localBroker } = context;
+  const routesOf = (view: BrokerView, { operations }: LocalBroker) => {
     const permission = () => permissionOf(context);
-    const targetOf = (request: RouteRequest): Target => targetFromInside(context, view, request);
-    return [...controlRoutes({ targetOf, permission }), brokerOperationRoute(operations, permission)];
+    const targetOf = (request: RouteRequest): TestCluster => testClusterForRequest(context, view, request);
+    return [...testApiRoutes({ targetOf, permission }), brokerOperationRoute(operations, permission)];
   };
   return {
-    owns: ({ path }) => isControlPath(path) || path.startsWith(OPERATIONS_PATH),
+    owns: ({ path }) => isTestApiPath(path) || path.startsWith(OPERATIONS_PATH),
     access: ACCESS,
-    handler: new Router(broker && own ? routesOf(broker, own) : []),
+    handler: new Router(broker && localBroker ? routesOf(broker, localBroker) : []),
   };
 }
 
@@ -57,11 +57,11 @@ function serversForContainers({ metadata, port }: BrokerView, { headers }: Route
  * Connection settings for the brokers' first listener. The route replaces the placeholder user with the caller's
  * credentials.
  */
-function forClients(
-  context: ControlContext,
+function connectionInfo(
+  context: TestApiContext,
   broker: BrokerView,
   request: RouteRequest,
-): ReturnType<Target['forClients']> {
+): ReturnType<TestCluster['connectionInfo']> {
   const { securityProtocol } = broker.firstListener;
   const caFile = join(context.clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.ca);
   const tls = securityProtocol.endsWith('SSL');
@@ -77,29 +77,32 @@ function forClients(
 }
 
 /** The cluster as one of its brokers sees it. */
-function targetFromInside(context: ControlContext, broker: BrokerView, request: RouteRequest): Target {
+function testClusterForRequest(context: TestApiContext, broker: BrokerView, request: RouteRequest): TestCluster {
   const { metadata, node } = broker;
-  const nodes = nodesFromInside(context, request);
+  const nodes = nodeControlForRequest(context, request);
   const brokerOf = (id: number): BrokerHandle[] => {
-    const { own } = context;
-    if (id === node.nodeId && own) return [{ id, operations: localOperations(own.operations), findings: own.findings }];
+    const { localBroker } = context;
+    if (id === node.nodeId && localBroker)
+      return [{ id, operations: localOperations(localBroker.operations), findings: localBroker.findings }];
     const other = context.httpOf(id);
     return other === undefined ? [] : [remoteBroker(id, async () => other)];
   };
   return {
     kind: metadata.brokers.size > 1 ? 'cluster' : 'broker',
     nodes,
-    cuts: findCluster(context)?.cuts,
-    forClients: () => forClients(context, broker, request),
+    networkPartitions: findCluster(context)?.networkPartitions,
+    connectionInfo: () => connectionInfo(context, broker, request),
     clientProperties: () => context.clientProperties,
     clientEnvironment: context.clientEnvironment,
-    folder: () => context.clusterDirectory ?? node.logDirs[0] ?? '',
+    directory: () => context.clusterDirectory ?? node.logDirs[0] ?? '',
     brokers() {
       // The metadata lags behind when a node stops, so prefer the launcher's state.
       const states = new Map(nodes?.nodes.map(({ id, state }) => [id, state]));
-      const runs = (id: number, isFenced: boolean): boolean =>
+      const isRunning = (id: number, isFenced: boolean): boolean =>
         states.has(id) ? states.get(id) === 'running' : !isFenced;
-      const others = [...metadata.brokers.values()].filter(({ id, fenced }) => id !== node.nodeId && runs(id, fenced));
+      const others = [...metadata.brokers.values()].filter(
+        ({ id, fenced }) => id !== node.nodeId && isRunning(id, fenced),
+      );
       return [node.nodeId, ...others.map(({ id }) => id)].flatMap(brokerOf);
     },
   };

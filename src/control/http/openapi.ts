@@ -8,7 +8,7 @@ const ERROR = v.object({
   errorName: v.optional(v.pipe(v.string(), v.description("Kafka's name of the error, as in the library."))),
   message: v.string(),
 });
-const DISTURBS = 'A broker with persistent data rejects this call, unless it was started with --allow-control.';
+const DISRUPTIVE_NOTE = 'A broker with persistent data rejects this call, unless it was started with --allow-control.';
 
 /** Checks that JSON Schema cannot express are left out. */
 function schemaOf(schema: v.GenericSchema): JsonSchema {
@@ -20,22 +20,22 @@ function json(description: string, schema: object): object {
   return { description, content: { 'application/json': { schema } } };
 }
 
-function operationOf(name: string, { summary, method, path, disturbs, fields, output, bodySchema }: Call): object {
-  const placeOf = (field: string) =>
+function operationOf(name: string, { summary, method, path, isDisruptive, fields, output, bodySchema }: Call): object {
+  const locationOf = (field: string) =>
     path.split('/').includes(`:${field}`) ? 'path' : method === 'POST' ? 'body' : 'query';
   const entries = Object.entries(fields);
-  const inBody = entries.filter(([field]) => placeOf(field) === 'body');
-  const ofFields = schemaOf(v.strictObject(Object.fromEntries(inBody)));
-  const body = json('The fields of the call.', bodySchema?.(ofFields) ?? ofFields);
+  const inBody = entries.filter(([field]) => locationOf(field) === 'body');
+  const fieldsSchema = schemaOf(v.strictObject(Object.fromEntries(inBody)));
+  const body = json('The fields of the call.', bodySchema?.(fieldsSchema) ?? fieldsSchema);
   return {
     operationId: name,
     summary,
-    ...(disturbs && { description: DISTURBS }),
+    ...(isDisruptive && { description: DISRUPTIVE_NOTE }),
     parameters: entries
-      .filter(([field]) => placeOf(field) !== 'body')
+      .filter(([field]) => locationOf(field) !== 'body')
       .map(([field, schema]) => ({
         name: field,
-        in: placeOf(field),
+        in: locationOf(field),
         required: schema.type !== 'optional',
         schema: schemaOf(schema),
       })),

@@ -2,47 +2,51 @@
 
 import { isSecretProperty } from '../../base/text/secret-names.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
-import type { ControlPermission } from '../../cluster/control-permission.ts';
-import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
+import type { TestApiPermission } from '../../cluster/control-permission.ts';
+import { HttpError, type Route, type RouteRequest, TEST_API_PATH } from '../../http/answer.ts';
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
 import { OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { uploadRoute } from '../seeds/upload-route.ts';
 import { Session } from '../session.ts';
-import type { Target } from '../target.ts';
-import { answerOf } from './errors.ts';
+import type { TestCluster } from '../target.ts';
+import { toHttpResult } from './errors.ts';
 import { inputOf } from './input.ts';
 import { openApi } from './openapi.ts';
 import { checkPermission } from './permission.ts';
 
-export interface ControlRoutesOptions {
-  targetOf(request: RouteRequest): Target;
-  permission(): ControlPermission;
+export interface TestApiRoutesOptions {
+  targetOf(request: RouteRequest): TestCluster;
+  permission(): TestApiPermission;
 }
 
 /** Hides every password except the one that the caller sent. */
-function withOwnLogin(target: Target, { headers }: RouteRequest): Target {
-  const given = credentialsOf(headers.authorization ?? '');
-  const users = given !== undefined && 'user' in given ? [{ name: given.user, password: given.password }] : [];
-  const { use } = target;
-  const shown = [...(use?.properties ?? [])].filter(
-    ([name]) => !isSecretProperty(name) || (name === 'sasl.jaas.config' && target.forClients().access.users.length > 0),
+function withCallerCredentials(target: TestCluster, { headers }: RouteRequest): TestCluster {
+  const credentials = credentialsOf(headers.authorization ?? '');
+  const users =
+    credentials !== undefined && 'user' in credentials
+      ? [{ name: credentials.user, password: credentials.password }]
+      : [];
+  const { external } = target;
+  const visibleProperties = [...(external?.properties ?? [])].filter(
+    ([name]) =>
+      !isSecretProperty(name) || (name === 'sasl.jaas.config' && target.connectionInfo().access.users.length > 0),
   );
   return {
     ...target,
-    use: use && { ...use, properties: new Map(shown) },
-    forClients() {
-      const { bootstrapServers, access } = target.forClients();
+    external: external && { ...external, properties: new Map(visibleProperties) },
+    connectionInfo() {
+      const { bootstrapServers, access } = target.connectionInfo();
       return { bootstrapServers, access: access.users.length === 0 ? access : { ...access, users } };
     },
   };
 }
 
-export function controlRoutes({ targetOf, permission }: ControlRoutesOptions): Route[] {
+export function testApiRoutes({ targetOf, permission }: TestApiRoutesOptions): Route[] {
   const run = async (name: string, call: Call, request: RouteRequest): Promise<unknown> => {
-    if (call.disturbs) checkPermission(permission(), request, name);
-    const session = new Session(withOwnLogin(targetOf(request), request));
+    if (call.isDisruptive) checkPermission(permission(), request, name);
+    const session = new Session(withCallerCredentials(targetOf(request), request));
     // Cancel any wait when the HTTP client disconnects.
     request.onClose(session.end);
     return invoke(name, call, session, await inputOf(call, request));
@@ -50,12 +54,16 @@ export function controlRoutes({ targetOf, permission }: ControlRoutesOptions): R
   const routes = Object.entries<Call>(CALLS).map(
     ([name, call]): Route => ({
       method: call.method,
-      path: CONTROL_PATH + call.path,
-      handle: (request) => answerOf(() => run(name, call, request)),
+      path: TEST_API_PATH + call.path,
+      handle: (request) => toHttpResult(() => run(name, call, request)),
     }),
   );
-  const description = { method: 'GET', path: `${CONTROL_PATH}/openapi.json` } as const;
-  return [...routes, uploadRoute(targetOf), { ...description, handle: () => ({ json: openApi(CONTROL_PATH, CALLS) }) }];
+  const description = { method: 'GET', path: `${TEST_API_PATH}/openapi.json` } as const;
+  return [
+    ...routes,
+    uploadRoute(targetOf),
+    { ...description, handle: () => ({ json: openApi(TEST_API_PATH, CALLS) }) },
+  ];
 }
 
 /**
@@ -72,11 +80,11 @@ export function operationRoute(operationsFor: (name: string, request: RouteReque
   return {
     method: 'POST',
     path: `${OPERATIONS_PATH}:operation`,
-    handle: (request) => answerOf(() => run(request.params['operation'] ?? '', request)),
+    handle: (request) => toHttpResult(() => run(request.params['operation'] ?? '', request)),
   };
 }
 
-export function brokerOperationRoute(operations: BrokerOperations, permission: () => ControlPermission): Route {
+export function brokerOperationRoute(operations: BrokerOperations, permission: () => TestApiPermission): Route {
   return operationRoute(async (name, request) => {
     if (OPERATIONS[name as keyof BrokerOperations] !== 'open') checkPermission(permission(), request, name);
     return operations;

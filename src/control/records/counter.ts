@@ -1,9 +1,15 @@
 import { pollUntil, WITHOUT_PAUSE } from '../../base/waiting/deadline.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import type { Range } from './lane.ts';
-import { hasOnlyGrown, isUnknownTopic, type Outline, POLL_MS, TopicChanged } from './outline.ts';
-import { FETCH_BYTES, FETCH_PARTITIONS, type Fetched, type Position, type TopicReader } from './topic-reader.ts';
+import type { PartitionRange } from './lane.ts';
+import { hasOnlyGrown, isUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './outline.ts';
+import {
+  FETCH_BYTES,
+  FETCH_PARTITIONS,
+  type FetchedBatches,
+  type FetchPosition,
+  type TopicReader,
+} from './topic-reader.ts';
 
 /** The number of records that {@link RecordCounter.lastBatches} is sure to contain. */
 export const LAST_RECORDS = 5;
@@ -12,16 +18,16 @@ const TOPIC_POLL_MS = 2;
 /** Kept short, because a long poll on one leader delays the records from the others. */
 const FETCH_WAIT_MS = 5;
 
-interface CountedPartition extends Position {
+interface CountedPartition extends FetchPosition {
   fetchOffset: number;
   /** The highest record timestamp so far. */
   latestMs: number;
 }
 
 /** A batch, with the timestamp by which its last record sorts in the merged topic. */
-export interface CountedBatch extends Range {
+export interface CountedBatch extends PartitionRange {
   readonly count: number;
-  readonly atMs: number;
+  readonly sortTimestampMs: number;
 }
 
 /**
@@ -35,7 +41,7 @@ export class RecordCounter {
   lastBatches: CountedBatch[] = [];
   readonly #reader: TopicReader;
   /** The topic offsets that the count is based on. */
-  #outline: Outline | undefined;
+  #offsets: TopicOffsets | undefined;
   #partitions: CountedPartition[] = [];
 
   constructor(reader: TopicReader) {
@@ -43,28 +49,28 @@ export class RecordCounter {
   }
 
   /** Makes the next {@link catchUp} count from the start. */
-  forget(): void {
+  reset(): void {
     this.count = 0;
     this.lastBatches = [];
-    this.#outline = undefined;
+    this.#offsets = undefined;
     this.#partitions = [];
   }
 
   /** Counts up to the end offsets, or until `targetCount` is reached. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION. */
-  async catchUp(enough: number): Promise<Outline> {
+  async catchUp(targetCount: number): Promise<TopicOffsets> {
     for (;;) {
       try {
-        const outline = await this.#look();
-        const isBehind = ({ partition, fetchOffset }: Position): boolean =>
-          fetchOffset < (outline.partitions[partition]?.endOffset ?? 0);
+        const offsets = await this.#refreshOffsets();
+        const isBehind = ({ partition, fetchOffset }: FetchPosition): boolean =>
+          fetchOffset < (offsets.partitions[partition]?.endOffset ?? 0);
         for (let behind = this.#partitions.filter(isBehind); behind.length > 0; behind = behind.filter(isBehind)) {
-          if (this.count >= enough) break;
+          if (this.count >= targetCount) break;
           await this.#reader.fetch(behind.slice(0, FETCH_PARTITIONS), FETCH_BYTES);
         }
-        return outline;
+        return offsets;
       } catch (error) {
-        if (error instanceof TopicChanged || isUnknownTopic(error)) this.forget();
-        if (!(error instanceof TopicChanged)) throw error;
+        if (error instanceof TopicChangedError || isUnknownTopic(error)) this.reset();
+        if (!(error instanceof TopicChangedError)) throw error;
       }
     }
   }
@@ -72,10 +78,10 @@ export class RecordCounter {
   /** Waits a short time for more records. */
   async waitForMore(): Promise<void> {
     const reader = this.#reader;
-    if (this.#outline === undefined) return reader.client.sleep(TOPIC_POLL_MS);
+    if (this.#offsets === undefined) return reader.client.sleep(TOPIC_POLL_MS);
     const { clock } = reader.client.environment;
     const { count } = this;
-    const hasOneLeader = new Set(this.#outline.partitions.map(({ leaderId }) => leaderId)).size === 1;
+    const hasOneLeader = new Set(this.#offsets.partitions.map(({ leaderId }) => leaderId)).size === 1;
     try {
       await pollUntil({ clock, timeoutMs: POLL_MS, ...WITHOUT_PAUSE }, async () => {
         const failure = await reader.tryFetch(this.#partitions, FETCH_BYTES, hasOneLeader ? POLL_MS : FETCH_WAIT_MS);
@@ -83,41 +89,43 @@ export class RecordCounter {
         return failure !== undefined || this.count !== count;
       });
     } catch (error) {
-      this.forget();
-      if (!(error instanceof TopicChanged)) throw error;
+      this.reset();
+      if (!(error instanceof TopicChangedError)) throw error;
     }
   }
 
-  async #look(): Promise<Outline> {
-    const present = await this.#reader.look();
-    if (!hasOnlyGrown(this.#outline, present)) {
-      this.forget();
-      this.#partitions = present.partitions.map(({ partition, startOffset }) => {
-        const take = (fetched: Fetched): void => this.#add(counted, fetched);
-        const counted = { partition, fetchOffset: startOffset, latestMs: Number.NEGATIVE_INFINITY, take };
-        return counted;
+  async #refreshOffsets(): Promise<TopicOffsets> {
+    const current = await this.#reader.refreshOffsets();
+    if (!hasOnlyGrown(this.#offsets, current)) {
+      this.reset();
+      this.#partitions = current.partitions.map(({ partition, startOffset }) => {
+        const onFetched = (fetched: FetchedBatches): void => this.#add(state, fetched);
+        const state = { partition, fetchOffset: startOffset, latestMs: Number.NEGATIVE_INFINITY, onFetched };
+        return state;
       });
     }
-    this.#outline = present;
-    return present;
+    this.#offsets = current;
+    return current;
   }
 
-  #add(counted: CountedPartition, { bytes, starts, nextOffset }: Fetched): void {
-    const { partition, fetchOffset } = counted;
+  #add(state: CountedPartition, { bytes, starts, nextOffset }: FetchedBatches): void {
+    const { partition, fetchOffset } = state;
     const last = [...this.lastBatches];
     for (const [i, at] of starts.entries()) {
-      const { latestMs } = counted;
+      const { latestMs } = state;
       const count = countFrom(fetchOffset, bytes, at);
       this.count += count;
-      counted.latestMs = Math.max(latestMs, batch.maxTimestamp(bytes, at));
+      state.latestMs = Math.max(latestMs, batch.maxTimestamp(bytes, at));
       if (i < starts.length - LAST_RECORDS || count === 0) continue;
       const startOffset = Math.max(fetchOffset, batch.baseOffset(bytes, at));
       const endOffset = batch.lastOffset(bytes, at) + 1;
-      last.push({ partition, startOffset, endOffset, latestMs, count, atMs: counted.latestMs });
+      last.push({ partition, startOffset, endOffset, latestMs, count, sortTimestampMs: state.latestMs });
     }
-    last.sort((a, b) => b.atMs - a.atMs || b.partition - a.partition || b.endOffset - a.endOffset);
+    last.sort(
+      (a, b) => b.sortTimestampMs - a.sortTimestampMs || b.partition - a.partition || b.endOffset - a.endOffset,
+    );
     this.lastBatches = last.slice(0, LAST_RECORDS);
-    counted.fetchOffset = nextOffset;
+    state.fetchOffset = nextOffset;
   }
 }
 

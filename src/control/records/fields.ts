@@ -1,32 +1,32 @@
 /** Validation of a record to produce. The library, the HTTP API and seeds convert their input to this form. */
 import * as v from 'valibot';
-import { flag, listOf, objectOf, wholeNumber } from '../fields.ts';
+import { flag, integerField, listOf, objectOf } from '../fields.ts';
 import type { RecordToProduce } from './records.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-export function bytes(meaning: string): v.GenericSchema<string | null> {
+export function bytes(description: string): v.GenericSchema<string | null> {
   const isBase64 = (text: string): boolean => text.length % 4 === 0 && BASE64.test(text);
   const base64 = v.pipe(v.string('bytes in base64, or null'), v.check(isBase64, 'bytes in base64, with padding'));
-  return v.pipe(v.nullable(base64), v.description(meaning));
+  return v.pipe(v.nullable(base64), v.description(description));
 }
 
-const isWhole = (text: unknown): boolean => typeof text !== 'string' || text.isWellFormed();
-const WHOLE = 'a string without an unpaired surrogate, which UTF-8 cannot encode';
+const isWellFormed = (text: unknown): boolean => typeof text !== 'string' || text.isWellFormed();
+const WELL_FORMED = 'a string without an unpaired surrogate, which UTF-8 cannot encode';
 
 /** Any JSON value. It is converted to a string, bytes or null before validation. */
-function content(meaning: string): v.GenericSchema<unknown> {
+function content(description: string): v.GenericSchema<unknown> {
   return v.pipe(
     v.unknown(),
-    v.check(isWhole, WHOLE),
-    v.description(`${meaning} A string is written as is; other JSON is serialized.`),
+    v.check(isWellFormed, WELL_FORMED),
+    v.description(`${description} A string is written as is; other JSON is serialized.`),
   );
 }
 
 export const headerBytes = listOf(
   'All headers in their order, also those of the same name.',
   objectOf({
-    name: v.pipe(v.string('a string'), v.check<string, string>(isWhole, WHOLE)),
+    name: v.pipe(v.string('a string'), v.check<string, string>(isWellFormed, WELL_FORMED)),
     value: bytes('The value in base64.'),
   }),
 );
@@ -38,7 +38,7 @@ export const recordFields = objectOf({
     v.pipe(
       v.unknown(),
       v.check((headers) => headers instanceof Map, 'an object with a value for each name'),
-      v.check((headers) => !(headers instanceof Map) || [...headers].flat().every(isWhole), WHOLE),
+      v.check((headers) => !(headers instanceof Map) || [...headers].flat().every(isWellFormed), WELL_FORMED),
       v.metadata({
         type: 'object',
         description: 'A value for each name; like the key and the value, it may be any JSON.',
@@ -48,9 +48,9 @@ export const recordFields = objectOf({
   keyBytes: v.optional(bytes('The key in base64, in place of key.')),
   valueBytes: v.optional(bytes('The value in base64, in place of value.')),
   headerBytes: v.optional(headerBytes),
-  partition: v.optional(wholeNumber('By default the key decides.')),
+  partition: v.optional(integerField('By default the key decides.')),
   timestamp: v.optional(
-    wholeNumber('Milliseconds since the Unix epoch; the default is now.', 0, Number.MAX_SAFE_INTEGER),
+    integerField('Milliseconds since the Unix epoch; the default is now.', 0, Number.MAX_SAFE_INTEGER),
   ),
   schema: v.optional(
     flag('Encodes the value and the key with the latest schemas of the subjects TOPIC-value and TOPIC-key.'),
@@ -69,7 +69,7 @@ const PAIRS = [
 export const recordToWrite: v.GenericSchema<CheckedRecord> = v.pipe(
   recordFields,
   v.check(
-    (record) => PAIRS.every(([text, exact]) => record[text] === undefined || record[exact] === undefined),
+    (record) => PAIRS.every(([text, bytesField]) => record[text] === undefined || record[bytesField] === undefined),
     'a record with only one of key and keyBytes, of value and valueBytes, and of headers and headerBytes',
   ),
   v.description('A record. A string in its place is a record with this value.'),

@@ -5,33 +5,35 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
-import { answerOf } from '../force/brokers.ts';
+import { callBroker } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
 import type { BrokerHandle } from '../target.ts';
 
 /** A paused broker does not respond. */
-const ANSWER_MS = 2500;
+const RESPONSE_TIMEOUT_MS = 2500;
 /** A broker detects freed disk space within this time. */
-export const NOTICE_ROOM_MS = 5000;
-const RETURN_MS = 30_000;
+export const FREE_SPACE_DETECTION_MS = 5000;
+const RECOVERY_TIMEOUT_MS = 30_000;
 const POLL_MS = 50;
 
 export interface FullDisk extends BrokerHandle {
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** Includes fenced brokers, which clients cannot query. */
-export async function fullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
+export async function findFullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
   const found = brokers.map(async (broker) => {
-    const condition = await answerOf(session, () => broker.operations.condition(), ANSWER_MS).catch(() => undefined);
-    return condition?.fullFolder ? [{ ...broker, folder: condition.fullFolder }] : [];
+    const condition = await callBroker(session, () => broker.operations.condition(), RESPONSE_TIMEOUT_MS).catch(
+      () => undefined,
+    );
+    return condition?.fullFolder ? [{ ...broker, directory: condition.fullFolder }] : [];
   });
   return (await Promise.all(found)).flat();
 }
 
 export class FullDiskError extends KafkaError {
   constructor(problem: string, disks: readonly FullDisk[], cause?: Error) {
-    const causes = disks.map(({ id, folder }) => `the disk of broker ${id} is full (${safeLine(folder)})`);
+    const causes = disks.map(({ id, directory }) => `the disk of broker ${id} is full (${safeLine(directory)})`);
     super('KAFKA_STORAGE_ERROR', `${problem.replace(/\.$/, '')}; ${causes.join(', and ')}`, { cause });
   }
 }
@@ -40,16 +42,16 @@ export class FullDiskError extends KafkaError {
  * Removes the records of the tests' topics from these disks, and waits until their brokers serve again. It does not wait for a disk
  * that stays full. The caller must go on to empty all topics, because the other replicas still have the records.
  */
-export async function makeRoom(session: Session, disks: readonly FullDisk[]): Promise<void> {
+export async function freeDiskSpace(session: Session, disks: readonly FullDisk[]): Promise<void> {
   const { clock } = session;
-  const noticedMs = clock.monotonicMs() + NOTICE_ROOM_MS;
+  const detectionDeadlineMs = clock.monotonicMs() + FREE_SPACE_DETECTION_MS;
   const free = async (disk: FullDisk): Promise<void> => {
     const { id, operations } = disk;
-    await answerOf(session, () => operations.emptyReplicas());
-    await pollUntil({ clock, timeoutMs: RETURN_MS, pauseMs: POLL_MS }, async () => {
-      const { isReady, activeIds } = await answerOf(session, () => operations.viewState(), ANSWER_MS);
+    await callBroker(session, () => operations.emptyReplicas());
+    await pollUntil({ clock, timeoutMs: RECOVERY_TIMEOUT_MS, pauseMs: POLL_MS }, async () => {
+      const { isReady, activeIds } = await callBroker(session, () => operations.viewState(), RESPONSE_TIMEOUT_MS);
       if (isReady && activeIds.includes(id)) return true;
-      return clock.monotonicMs() > noticedMs && (await fullDisks(session, [disk])).length > 0;
+      return clock.monotonicMs() > detectionDeadlineMs && (await findFullDisks(session, [disk])).length > 0;
     });
   };
   // The caller's next steps report a broker that is still failing.

@@ -3,8 +3,8 @@ import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { contentOfJson } from '../../client/record-json.ts';
-import { wholeNumber } from '../fields.ts';
-import { Listing } from '../listing.ts';
+import { integerField } from '../fields.ts';
+import { StreamedList } from '../listing.ts';
 import { bytes, headerBytes } from './fields.ts';
 import type { ReadRecord } from './records.ts';
 
@@ -26,21 +26,21 @@ export function exactRecords(json: string): unknown {
 }
 
 /** Extends a body schema to allow a string as a record, as {@link exactRecords} does. */
-export function withTextsAsRecords(body: JsonSchema): JsonSchema {
+export function allowStringRecords(body: JsonSchema): JsonSchema {
   const list = body.properties?.['records'];
   if (typeof list !== 'object' || list.items === undefined) return body;
   const items: JsonSchema = { anyOf: [{ type: 'string' }, ...[list.items].flat()] };
   return { ...body, properties: { ...body.properties, records: { ...list, items } } };
 }
 
-const text = (meaning: string) => v.pipe(v.nullable(v.string()), v.description(meaning));
+const text = (description: string) => v.pipe(v.nullable(v.string()), v.description(description));
 
 export type StoredRecordJson = v.InferOutput<typeof storedRecord>;
 
 export const storedRecord = v.object({
-  partition: wholeNumber('The partition.'),
-  offset: wholeNumber('The offset.', 0, Number.MAX_SAFE_INTEGER),
-  timestamp: wholeNumber('Milliseconds since the Unix epoch; -1 for none.', -1, Number.MAX_SAFE_INTEGER),
+  partition: integerField('The partition.'),
+  offset: integerField('The offset.', 0, Number.MAX_SAFE_INTEGER),
+  timestamp: integerField('Milliseconds since the Unix epoch; -1 for none.', -1, Number.MAX_SAFE_INTEGER),
   key: text('The key as text; with a schema, its decoded content.'),
   value: text('The value as text; with a schema, its decoded content.'),
   headers: v.record(v.string(), text('The last value of this name, as text.')),
@@ -66,6 +66,6 @@ function storedRecordJson(record: ReadRecord): StoredRecordJson {
 }
 
 /** The streamed result `{ records }`. Rejects when the first chunk fails. */
-export function recordListing(pieces: AsyncGenerator<ReadRecord[], void>): Promise<Listing> {
-  return Listing.open('records', pieces, storedRecordJson);
+export function streamedRecordList(chunks: AsyncGenerator<ReadRecord[], void>): Promise<StreamedList> {
+  return StreamedList.open('records', chunks, storedRecordJson);
 }

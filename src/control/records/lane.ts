@@ -2,10 +2,10 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { reusingAllocator } from '../../network/frame-splitter.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import type { Fetched, Position } from './topic-reader.ts';
+import type { FetchedBatches, FetchPosition } from './topic-reader.ts';
 
 /** An offset range of a partition; `endOffset` is exclusive. */
-export interface Range {
+export interface PartitionRange {
   readonly partition: number;
   readonly startOffset: number;
   readonly endOffset: number;
@@ -17,7 +17,7 @@ export interface Range {
  * Buffers the unread records of one partition in a merge. Under memory pressure it drops records, which are fetched
  * again later.
  */
-export class Lane implements Position {
+export class PartitionBuffer implements FetchPosition {
   readonly partition: number;
   /** Positioned on the next record while {@link hasRecord}. */
   readonly cursor = new RecordCursor();
@@ -25,30 +25,30 @@ export class Lane implements Position {
   /** The offset after the records that it holds. */
   fetchOffset: number;
   /** The merge key: the highest timestamp so far, including the next record's if known. It never decreases. */
-  atMs: number;
+  sortTimestampMs: number;
   readonly #endOffset: number;
-  readonly #shareBytes: number;
+  readonly #budgetBytes: number;
   /** The buffer is long-lived, so a new allocation per fetch would be freed only by a major GC. */
-  readonly #ownMemory = reusingAllocator();
-  readonly #onBatch: (lane: Lane) => void;
+  readonly #allocate = reusingAllocator();
+  readonly #onBatch: (buffer: PartitionBuffer) => void;
   /** A fetched batch may begin with earlier records. */
   #firstOffset = 0;
   #bytes: Buffer = EMPTY_BUFFER;
   /** The positions of the unopened batches in `#bytes`, the next one last. */
   #starts: number[] = [];
-  #batchAt = 0;
+  #batchPosition = 0;
 
   /** @param onBatch called after opening a batch, when the buffer may exceed its memory budget */
   constructor(
-    { partition, startOffset, endOffset, latestMs }: Range,
-    shareBytes: number,
-    onBatch: (lane: Lane) => void,
+    { partition, startOffset, endOffset, latestMs }: PartitionRange,
+    budgetBytes: number,
+    onBatch: (buffer: PartitionBuffer) => void,
   ) {
     this.partition = partition;
     this.fetchOffset = startOffset;
-    this.atMs = latestMs ?? Number.NEGATIVE_INFINITY;
+    this.sortTimestampMs = latestMs ?? Number.NEGATIVE_INFINITY;
     this.#endOffset = endOffset;
-    this.#shareBytes = shareBytes;
+    this.#budgetBytes = budgetBytes;
     this.#onBatch = onBatch;
   }
 
@@ -57,18 +57,18 @@ export class Lane implements Position {
   }
 
   /** The fetched bytes plus the decompressed bytes of the current batch. */
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.#bytes.length + (this.cursor.buffer === this.#bytes ? 0 : this.cursor.buffer.length);
   }
 
-  take({ bytes, starts, nextOffset }: Fetched): void {
+  onFetched({ bytes, starts, nextOffset }: FetchedBatches): void {
     this.#firstOffset = this.fetchOffset;
     this.fetchOffset = nextOffset;
     this.#starts = starts.toReversed();
     const [last] = this.#starts;
     if (last !== undefined) {
       const sizeBytes = last + batch.batchSizeBytes(bytes, last);
-      this.#bytes = sizeBytes <= this.#shareBytes ? this.#ownMemory(sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
+      this.#bytes = sizeBytes <= this.#budgetBytes ? this.#allocate(sizeBytes) : Buffer.allocUnsafeSlow(sizeBytes);
       bytes.copy(this.#bytes, 0, 0, sizeBytes);
     }
     this.advance();
@@ -88,7 +88,7 @@ export class Lane implements Position {
         this.#release();
         return;
       }
-      this.#batchAt = at;
+      this.#batchPosition = at;
       cursor.open(this.#bytes, at);
       isNewBatch = true;
     }
@@ -97,14 +97,14 @@ export class Lane implements Position {
       return;
     }
     this.hasRecord = true;
-    this.atMs = Math.max(this.atMs, cursor.timestamp);
+    this.sortTimestampMs = Math.max(this.sortTimestampMs, cursor.timestamp);
     if (isNewBatch) this.#onBatch(this);
   }
 
   /** Keeps only the next records of the current batch that fit the memory budget, possibly none. */
   shrink(): void {
-    const maxBytes = this.#shareBytes;
-    if (this.heldBytes <= maxBytes) return;
+    const maxBytes = this.#budgetBytes;
+    if (this.bufferedBytes <= maxBytes) return;
     const { cursor } = this;
     const { buffer, start } = cursor;
     let [end, count] = [start, 0];
@@ -115,13 +115,13 @@ export class Lane implements Position {
       this.fetchOffset = cursor.offset + 1;
       if (!cursor.next()) break;
     }
-    const kept = this.#ownMemory(batch.BATCH_HEADER_SIZE + end - start);
-    batch.writePart(kept, this.#bytes, this.#batchAt, buffer.subarray(start, end), count);
+    const trimmedBatch = this.#allocate(batch.BATCH_HEADER_SIZE + end - start);
+    batch.writeSubBatch(trimmedBatch, this.#bytes, this.#batchPosition, buffer.subarray(start, end), count);
     this.#release();
     if (count === 0) return;
-    this.#bytes = kept;
-    this.#batchAt = 0;
-    cursor.open(kept, 0);
+    this.#bytes = trimmedBatch;
+    this.#batchPosition = 0;
+    cursor.open(trimmedBatch, 0);
     this.hasRecord = cursor.next();
   }
 

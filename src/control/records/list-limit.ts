@@ -4,33 +4,33 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 
 /** The overhead counted per record, on top of its bytes. */
-export const RECORD_BYTES = 100;
+export const RECORD_OVERHEAD_BYTES = 100;
 /** The V8 heap size of one record's objects, excluding its strings. */
 const RECORD_HEAP_BYTES = 330;
 const MIB = 1024 * 1024;
 /** The heap reserved for the rest of the process. */
-const PROGRAM_BYTES = 8 * MIB;
+const RESERVED_HEAP_BYTES = 8 * MIB;
 
 /** The memory limit for a list of records. */
-export interface Room {
+export interface ListLimit {
   readonly maxBytes: number;
   bytesOf(record: RecordCursor): number;
   /** For the error message: a description of the limit, and how to avoid it. */
   readonly name: string;
-  readonly advice: string;
+  readonly hint: string;
 }
 
 export function sizeOf({ start, end }: RecordCursor): number {
-  return RECORD_BYTES + end - start;
+  return RECORD_OVERHEAD_BYTES + end - start;
 }
 
 /** A limit set by an HTTP caller. */
-export function sizeLimit(maxBytes: number): Room {
+export function sizeLimit(maxBytes: number): ListLimit {
   return {
     maxBytes,
     bytesOf: sizeOf,
     name: `the ${maxBytes} bytes that this list may have`,
-    advice: 'go through the records one at a time (each_record in Python, eachRecord in Java, no maxBytes by HTTP)',
+    hint: 'go through the records one at a time (each_record in Python, eachRecord in Java, no maxBytes by HTTP)',
   };
 }
 
@@ -43,7 +43,7 @@ function textBytes(bytes: Buffer | null): number {
 
 function heapBytesOf(record: RecordCursor): number {
   let sum = RECORD_HEAP_BYTES + textBytes(record.key()) + textBytes(record.value());
-  for (const { value } of record.headers()) sum += RECORD_BYTES + textBytes(value);
+  for (const { value } of record.headers()) sum += RECORD_OVERHEAD_BYTES + textBytes(value);
   return sum;
 }
 
@@ -53,25 +53,27 @@ function heapBytesOf(record: RecordCursor): number {
  */
 function oldSpaceBytes(limitBytes: number): number {
   const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
-  const given = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
-  return given > 0 && given < limitBytes ? given : limitBytes - Math.max(48 * MIB, limitBytes / 10);
+  const configuredBytes = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
+  return configuredBytes > 0 && configuredBytes < limitBytes
+    ? configuredBytes
+    : limitBytes - Math.max(48 * MIB, limitBytes / 10);
 }
 
 /** The limit set by this process's heap. A larger list would crash the process. */
-export async function heapLimit(): Promise<Room> {
+export async function heapLimit(): Promise<ListLimit> {
   const { getHeapStatistics } = await import('node:v8');
   const limitBytes = getHeapStatistics().heap_size_limit;
-  const maxBytes = Math.max(oldSpaceBytes(limitBytes) - PROGRAM_BYTES, PROGRAM_BYTES);
+  const maxBytes = Math.max(oldSpaceBytes(limitBytes) - RESERVED_HEAP_BYTES, RESERVED_HEAP_BYTES);
   return {
     maxBytes,
     bytesOf: heapBytesOf,
     name: `the ${Math.round(maxBytes / MIB)} MiB that the heap of this process has for a list`,
-    advice: 'go through the records one at a time with eachRecord',
+    hint: 'go through the records one at a time with eachRecord',
   };
 }
 
 /** @param count the number of records at which the limit was exceeded */
-export function tooLarge(topic: string, count: number, { name, advice }: Room): KafkaError {
+export function listTooLargeError(topic: string, count: number, { name, hint }: ListLimit): KafkaError {
   const text = `${topic} is too large for one list: its first ${count} records need more than ${name}`;
-  return new KafkaError('MESSAGE_TOO_LARGE', `${text}; give a limit, or ${advice}`);
+  return new KafkaError('MESSAGE_TOO_LARGE', `${text}; give a limit, or ${hint}`);
 }

@@ -1,5 +1,5 @@
 import type { RecordCursor } from '../../records/record-cursor.ts';
-import { Lane, type Range } from './lane.ts';
+import { PartitionBuffer, type PartitionRange } from './lane.ts';
 import { sizeOf } from './list-limit.ts';
 import { FETCH_BYTES, FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
 
@@ -13,102 +13,103 @@ const STEP_BYTES = 16 * 1024;
 /** Gets a record, which is only valid during the call. */
 export type Visitor = (cursor: RecordCursor, partition: number) => void;
 
-const order = (a: Lane, b: Lane): number => (a.atMs === b.atMs ? a.partition - b.partition : a.atMs - b.atMs);
+const compare = (a: PartitionBuffer, b: PartitionBuffer): number =>
+  a.sortTimestampMs === b.sortTimestampMs ? a.partition - b.partition : a.sortTimestampMs - b.sortTimestampMs;
 
 /**
  * A k-way merge of partitions by timestamp that keeps offset order within each partition. Memory is bounded: a batch
  * that does not fit is fetched again for its later records.
  */
-export class Merge {
+export class PartitionMerger {
   /** The number of records so far. */
   count = 0;
   readonly #reader: TopicReader;
   readonly #limit: number;
   /** A binary min-heap. */
-  readonly #lanes: Lane[];
-  readonly #shareBytes: number;
+  readonly #buffers: PartitionBuffer[];
+  readonly #budgetBytes: number;
   /** The buffers that exceed their budget, with their sizes, oldest first. */
-  readonly #large = new Map<Lane, number>();
-  #largeBytes = 0;
+  readonly #oversized = new Map<PartitionBuffer, number>();
+  #oversizedBytes = 0;
   #hasBegun = false;
 
-  constructor(reader: TopicReader, ranges: readonly Range[], limit = Number.POSITIVE_INFINITY) {
+  constructor(reader: TopicReader, ranges: readonly PartitionRange[], limit = Number.POSITIVE_INFINITY) {
     this.#reader = reader;
     this.#limit = limit;
-    const filled = ranges.filter(({ startOffset, endOffset }) => startOffset < endOffset);
-    this.#shareBytes = Math.min(FETCH_BYTES, Math.ceil(SHARED_BYTES / filled.length));
-    this.#lanes = filled.map((range) => new Lane(range, this.#shareBytes, this.#makeRoom));
+    const nonEmpty = ranges.filter(({ startOffset, endOffset }) => startOffset < endOffset);
+    this.#budgetBytes = Math.min(FETCH_BYTES, Math.ceil(SHARED_BYTES / nonEmpty.length));
+    this.#buffers = nonEmpty.map((range) => new PartitionBuffer(range, this.#budgetBytes, this.#enforceBudget));
   }
 
   get isFinished(): boolean {
-    return this.#lanes.length === 0 || this.count >= this.#limit;
+    return this.#buffers.length === 0 || this.count >= this.#limit;
   }
 
   /** Yields to the event loop, then visits the next records. Visits none only at the end. Throws TopicChangedError. */
   async step(visit: Visitor): Promise<void> {
-    const lanes = this.#lanes;
+    const buffers = this.#buffers;
     if (this.#hasBegun) await this.#reader.client.sleep(0);
     else await this.#begin();
-    for (let sizeBytes = 0; this.count < this.#limit; this.#sinkFirst()) {
-      const [lane] = lanes;
-      if (lane === undefined) return;
-      if (lane.hasRecord) {
+    for (let sizeBytes = 0; this.count < this.#limit; this.#siftDown()) {
+      const [buffer] = buffers;
+      if (buffer === undefined) return;
+      if (buffer.hasRecord) {
         if (sizeBytes >= STEP_BYTES) return;
-        sizeBytes += sizeOf(lane.cursor);
+        sizeBytes += sizeOf(buffer.cursor);
         this.count++;
-        visit(lane.cursor, lane.partition);
-        lane.advance();
-      } else if (!lane.isFinished) await this.#fetch([lane]);
-      if (!lane.isFinished) continue;
-      const last = lanes.pop();
-      if (last !== undefined && last !== lane) lanes[0] = last;
+        visit(buffer.cursor, buffer.partition);
+        buffer.advance();
+      } else if (!buffer.isFinished) await this.#fetch([buffer]);
+      if (!buffer.isFinished) continue;
+      const last = buffers.pop();
+      if (last !== undefined && last !== buffer) buffers[0] = last;
     }
   }
 
   async #begin(): Promise<void> {
     this.#hasBegun = true;
-    for (let i = 0; i < this.#lanes.length; i += FETCH_PARTITIONS)
-      await this.#fetch(this.#lanes.slice(i, i + FETCH_PARTITIONS));
-    this.#lanes.sort(order);
+    for (let i = 0; i < this.#buffers.length; i += FETCH_PARTITIONS)
+      await this.#fetch(this.#buffers.slice(i, i + FETCH_PARTITIONS));
+    this.#buffers.sort(compare);
   }
 
   /** Half of the budget is left for decompressed records. */
-  #fetch(lanes: readonly Lane[]): Promise<void> {
-    return this.#reader.fetch(lanes, Math.ceil(this.#shareBytes / 2));
+  #fetch(buffers: readonly PartitionBuffer[]): Promise<void> {
+    return this.#reader.fetch(buffers, Math.ceil(this.#budgetBytes / 2));
   }
 
-  readonly #makeRoom = (lane: Lane): void => {
-    this.#forget(lane);
-    const { heldBytes } = lane;
-    if (heldBytes <= this.#shareBytes) return;
-    for (const other of this.#large.keys()) {
-      if (this.#largeBytes + heldBytes <= SPARE_BYTES) break;
+  readonly #enforceBudget = (buffer: PartitionBuffer): void => {
+    this.#untrack(buffer);
+    const { bufferedBytes } = buffer;
+    if (bufferedBytes <= this.#budgetBytes) return;
+    for (const other of this.#oversized.keys()) {
+      if (this.#oversizedBytes + bufferedBytes <= SPARE_BYTES) break;
       other.shrink();
-      this.#forget(other);
+      this.#untrack(other);
     }
-    this.#large.set(lane, heldBytes);
-    this.#largeBytes += heldBytes;
+    this.#oversized.set(buffer, bufferedBytes);
+    this.#oversizedBytes += bufferedBytes;
   };
 
-  #forget(lane: Lane): void {
-    this.#largeBytes -= this.#large.get(lane) ?? 0;
-    this.#large.delete(lane);
+  #untrack(buffer: PartitionBuffer): void {
+    this.#oversizedBytes -= this.#oversized.get(buffer) ?? 0;
+    this.#oversized.delete(buffer);
   }
 
-  #sinkFirst(): void {
-    const lanes = this.#lanes;
-    const [lane] = lanes;
-    if (lane === undefined) return;
+  #siftDown(): void {
+    const buffers = this.#buffers;
+    const [buffer] = buffers;
+    if (buffer === undefined) return;
     let at = 0;
     for (;;) {
-      const left = lanes[2 * at + 1];
-      const right = lanes[2 * at + 2];
-      const isRight = left !== undefined && right !== undefined && order(right, left) < 0;
+      const left = buffers[2 * at + 1];
+      const right = buffers[2 * at + 2];
+      const isRight = left !== undefined && right !== undefined && compare(right, left) < 0;
       const earlier = isRight ? right : left;
-      if (earlier === undefined || order(lane, earlier) < 0) break;
-      lanes[at] = earlier;
+      if (earlier === undefined || compare(buffer, earlier) < 0) break;
+      buffers[at] = earlier;
       at = 2 * at + (isRight ? 2 : 1);
     }
-    lanes[at] = lane;
+    buffers[at] = buffer;
   }
 }

@@ -3,23 +3,23 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import { within } from '../../base/waiting/deadline.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
 import { describeTopics, type TopicDescription } from '../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { allSucceeded } from '../../client/results.ts';
+import { unwrapResults } from '../../client/results.ts';
 import { partitionName } from '../../client/types.ts';
-import { listed } from '../../inspect/words.ts';
+import { formatList } from '../../inspect/words.ts';
 
 export const POLL_MS = 50;
 
-export interface Outline {
+export interface TopicOffsets {
   readonly topicId: Uuid;
   /** Indexed by partition. */
-  readonly partitions: readonly OutlinedPartition[];
+  readonly partitions: readonly PartitionOffsets[];
 }
 
-interface OutlinedPartition {
+interface PartitionOffsets {
   readonly partition: number;
   /** -1 for none. */
   readonly leaderId: number;
@@ -31,14 +31,14 @@ interface OutlinedPartition {
 }
 
 /** Records were removed after the offsets were listed. A read that has not yielded any record yet can restart. */
-export class TopicChanged extends KafkaError {
+export class TopicChangedError extends KafkaError {
   constructor(topic: string) {
     super('OFFSET_OUT_OF_RANGE', `records of ${topic} were removed while it was read; read it again`);
   }
 }
 
 /** True when the only changes are appends. Compaction is not visible in the offsets. */
-export function hasOnlyGrown(before: Outline | undefined, after: Outline): boolean {
+export function hasOnlyGrown(before: TopicOffsets | undefined, after: TopicOffsets): boolean {
   if (before?.topicId !== after.topicId || before.partitions.length !== after.partitions.length) return false;
   return before.partitions.every(({ startOffset, leaderEpoch }, i) => {
     return startOffset === after.partitions[i]?.startOffset && leaderEpoch === after.partitions[i].leaderEpoch;
@@ -55,46 +55,46 @@ async function describe(client: KafkaClient, topic: string): Promise<TopicDescri
 /** Says which partitions have no leader; undefined when all have one. */
 function leaderlessText(topic: string, { partitions }: TopicDescription): string | undefined {
   const names = partitions.flatMap(({ partition, leader }) => (leader ? [] : partitionName(topic, partition)));
-  return names.length === 0 ? undefined : `${listed(names)} ${plural(names.length, 'has', 'have')} no leader`;
+  return names.length === 0 ? undefined : `${formatList(names)} ${plural(names.length, 'has', 'have')} no leader`;
 }
 
 /**
  * Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic.
  * @param onLeaderless receives a message that names the leaderless partitions, or undefined when there are none
  */
-export async function outlineOf(
+export async function readTopicOffsets(
   client: KafkaClient,
   topic: string,
-  onHindrance: (text: string | undefined) => void,
-): Promise<Outline> {
-  const look = async (): Promise<TopicDescription> => {
+  onLeaderless: (text: string | undefined) => void,
+): Promise<TopicOffsets> {
+  const refreshMetadata = async (): Promise<TopicDescription> => {
     const description = await describe(client, topic);
-    onHindrance(leaderlessText(topic, description));
+    onLeaderless(leaderlessText(topic, description));
     return description;
   };
-  const { topicId, partitions } = await look();
-  const named = partitions.map(({ partition }) => ({ topic, partition }));
+  const { topicId, partitions } = await refreshMetadata();
+  const topicPartitions = partitions.map(({ partition }) => ({ topic, partition }));
   const offsetsAt = async (timestamp: number) =>
-    allSucceeded(await listOffsetsAt(client, named, timestamp, { readCommitted: true }));
-  const asked = Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
+    unwrapResults(await listOffsetsAt(client, topicPartitions, timestamp, { readCommitted: true }));
+  const pendingOffsets = Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
   // For a deleted topic the client would retry ListOffsets until its timeout.
-  while ((await within(client.environment.clock, POLL_MS, asked)) === undefined)
-    if ((await look()).topicId !== topicId) return outlineOf(client, topic, onHindrance);
-  const [starts, ends] = await asked;
-  const outlined = partitions.map(({ partition, leader }) => {
+  while ((await withTimeout(client.environment.clock, POLL_MS, pendingOffsets)) === undefined)
+    if ((await refreshMetadata()).topicId !== topicId) return readTopicOffsets(client, topic, onLeaderless);
+  const [starts, ends] = await pendingOffsets;
+  const partitionOffsets = partitions.map(({ partition, leader }) => {
     const name = partitionName(topic, partition);
     const { offset: endOffset = 0, leaderEpoch = -1 } = ends.get(name) ?? {};
     const startOffset = starts.get(name)?.offset ?? 0;
     return { partition, leaderId: leader?.id ?? -1, startOffset, endOffset, leaderEpoch };
   });
-  return { topicId, partitions: outlined };
+  return { topicId, partitions: partitionOffsets };
 }
 
 export function isUnknownTopic(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
 }
 
-export function noneWithoutTopic(error: unknown): undefined {
+export function ignoreUnknownTopic(error: unknown): undefined {
   if (isUnknownTopic(error)) return undefined;
   throw error;
 }

@@ -1,11 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { counted } from '../../base/text/counts.ts';
-import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { pluralize } from '../../base/text/counts.ts';
+import { withClientDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { countControllers } from '../../cluster/faults/unavailable-nodes.ts';
 import type { Session } from '../session.ts';
-import type { Target } from '../target.ts';
-import { checkOwnTopics, ensureOwnTopic } from '../use/ownership.ts';
+import type { TestCluster } from '../target.ts';
+import { checkOwnedTopics, ensureOwnedTopic } from '../use/ownership.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import type { RecordToProduce } from './records.ts';
 import { encodeRecords } from './schemas.ts';
@@ -20,19 +20,19 @@ const lastTimestamps = new Map<string, number>();
 
 /** Gives each record without a timestamp a different one, which shows the order of records from different partitions. */
 function withTimestamps({ target, clock }: Session, records: readonly RecordToProduce[]): RecordToProduce[] {
-  const { bootstrapServers } = target.forClients();
+  const { bootstrapServers } = target.connectionInfo();
   let lastMs = Math.max(lastTimestamps.get(bootstrapServers) ?? 0, clock.nowMs() - 1);
-  const timed = records.map((record) =>
+  const timestamped = records.map((record) =>
     record.timestampMs === undefined ? { ...record, timestampMs: ++lastMs } : record,
   );
   lastTimestamps.set(bootstrapServers, lastMs);
-  return timed;
+  return timestamped;
 }
 
 /**
  * In a cluster a produce request may be retried after a timeout. But allocating producer ids needs a controller quorum.
  */
-function needsIdempotence({ kind, nodes }: Target): boolean {
+function needsIdempotence({ kind, nodes }: TestCluster): boolean {
   if (nodes === undefined) return kind !== 'broker';
   const { all, present } = countControllers(nodes.nodes);
   return 2 * present > all;
@@ -41,8 +41,8 @@ function needsIdempotence({ kind, nodes }: Target): boolean {
 /** Writes records, and resolves when they are in the topic. Nothing is written when one does not fit its schema or has no partition. */
 export async function produce(session: Session, topic: string, records: readonly RecordToProduce[]): Promise<void> {
   const all = await encodeRecords(session, topic, withTimestamps(session, records));
-  if (session.target.use !== undefined)
-    await session.withClient((client) => ensureOwnTopic(client, session.target, topic));
+  if (session.target.external !== undefined)
+    await session.withClient((client) => ensureOwnedTopic(client, session.target, topic));
   await writeRecords(session, topic, all);
 }
 
@@ -53,11 +53,11 @@ async function writeRecords(session: Session, topic: string, records: readonly P
   };
   await withProducer(session, { topics: [topic], onBatch }, async (producer) => {
     const partitions = await producer.connectTopic(topic);
-    const astray = records.find(({ partition = 0 }) => partition >= partitions);
-    if (astray !== undefined)
+    const outOfRange = records.find(({ partition = 0 }) => partition >= partitions);
+    if (outOfRange !== undefined)
       throw new KafkaError(
         'INVALID_RECORD',
-        `${topic} has ${counted(partitions, 'partition', String)}, received ${astray.partition}`,
+        `${topic} has ${pluralize(partitions, 'partition', String)}, received ${outOfRange.partition}`,
       );
     for (const record of records) if (!producer.send(topic, record)) await producer.drained();
     await producer.flush();
@@ -65,24 +65,24 @@ async function writeRecords(session: Session, topic: string, records: readonly P
   });
 }
 
-interface ProducerUse {
+interface WithProducerOptions {
   readonly topics: readonly string[];
   readonly maxBatchBytes?: number;
   /** True to fail at the first rejection. */
-  readonly triesOnce?: boolean;
+  readonly disablesRetries?: boolean;
   onBatch(result: BatchResult): void;
 }
 
 /** Runs an action with a new producer for the given topics. */
 export async function withProducer(
   session: Session,
-  { topics, maxBatchBytes = BATCH_BYTES, triesOnce = false, onBatch }: ProducerUse,
-  work: (producer: Producer) => Promise<void>,
+  { topics, maxBatchBytes = BATCH_BYTES, disablesRetries = false, onBatch }: WithProducerOptions,
+  action: (producer: Producer) => Promise<void>,
 ): Promise<void> {
   const { clientProperties, target } = session;
   const timeoutMs = clientProperties.get('default.api.timeout.ms') ?? '';
   const timeouts = {
-    'max.block.ms': target.use === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs,
+    'max.block.ms': target.external === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs,
     'delivery.timeout.ms': timeoutMs,
   };
   // Overrides the user's producer configs, so that a call returns its offsets without delay.
@@ -93,19 +93,19 @@ export async function withProducer(
     ['batch.size', String(Math.min(BATCH_BYTES, maxBatchBytes))],
     ['max.request.size', String(MAX_REQUEST_BYTES)],
     ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
-    ['enable.idempotence', String(!triesOnce && needsIdempotence(target))],
+    ['enable.idempotence', String(!disablesRetries && needsIdempotence(target))],
   ]);
   for (const name of ['transactional.id', 'retries']) settings.delete(name);
-  const properties = withOwnDefaults(Object.entries(timeouts), settings);
+  const properties = withClientDefaults(Object.entries(timeouts), settings);
   // A single broker has no failover, and a retry would duplicate the records.
   if (target.kind === 'broker') properties.set('request.timeout.ms', properties.get('delivery.timeout.ms') ?? '');
-  if (triesOnce) properties.set('retries', '0');
-  const topicIds = target.use && (await session.withClient((client) => checkOwnTopics(client, target, topics)));
+  if (disablesRetries) properties.set('retries', '0');
+  const topicIds = target.external && (await session.withClient((client) => checkOwnedTopics(client, target, topics)));
   const producer = await Producer.create(properties, {
     topicIds,
-    keepsBatches: true,
+    disableSplitting: true,
     environment: session.clientEnvironment,
     onBatch,
   });
-  await session.using({ close: () => void producer.close(0) }, () => work(producer)).finally(() => producer.close());
+  await session.using({ close: () => void producer.close(0) }, () => action(producer)).finally(() => producer.close());
 }

@@ -2,17 +2,17 @@
 import type { Session } from '../session.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import { RecordCounter } from './counter.ts';
-import { heapLimit, type Room, sizeOf, tooLarge } from './list-limit.ts';
-import { Merge } from './merge.ts';
-import { noneWithoutTopic, TopicChanged } from './outline.ts';
+import { heapLimit, type ListLimit, listTooLargeError, sizeOf } from './list-limit.ts';
+import { PartitionMerger } from './merge.ts';
+import { ignoreUnknownTopic, TopicChangedError } from './outline.ts';
 import { ReadRecord } from './records.ts';
 import { TopicReader } from './topic-reader.ts';
 import { type RecordWait, waitForCount } from './wait.ts';
 
 /** Buffered before the first record is yielded, so that the read of a small topic can restart if the topic changes. */
-const FIRST_BYTES = 512 * 1024;
+const READ_AHEAD_BYTES = 512 * 1024;
 
-export interface Reading {
+export interface ReadRequest {
   readonly topic: string;
   /** The number of records to wait for. The topic may then be created later. */
   readonly count?: number | undefined;
@@ -20,26 +20,30 @@ export interface Reading {
   /** Reads only the first this many records. */
   readonly limit?: number | undefined;
   /** When set, the total size is checked against it before the first record is yielded. */
-  readonly room?: Room | undefined;
+  readonly listLimit?: ListLimit | undefined;
 }
 
 /** Lazily yields the records in timestamp order, in non-empty chunks. Throws KafkaError. */
-export async function* recordPieces(session: Session, reading: Reading): AsyncGenerator<ReadRecord[], void> {
-  const reader = await TopicReader.open(session, reading.topic);
-  yield* session.streaming(reader, piecesOf(session, reader, reading));
+export async function* readRecordChunks(session: Session, request: ReadRequest): AsyncGenerator<ReadRecord[], void> {
+  const reader = await TopicReader.open(session, request.topic);
+  yield* session.streaming(reader, readChunks(session, reader, request));
 }
 
-async function* piecesOf(session: Session, reader: TopicReader, reading: Reading): AsyncGenerator<ReadRecord[], void> {
+async function* readChunks(
+  session: Session,
+  reader: TopicReader,
+  request: ReadRequest,
+): AsyncGenerator<ReadRecord[], void> {
   const first: ReadRecord[][] = [];
-  const rest = await againAfterChange(async () => {
-    const read = { bytes: 0 };
-    const pieces = readOnce(session, reader, reading, read);
-    for (first.length = 0; read.bytes < FIRST_BYTES; ) {
-      const { done, value } = await pieces.next();
+  const rest = await retryOnTopicChange(async () => {
+    const progress = { bytes: 0 };
+    const chunks = readOnce(session, reader, request, progress);
+    for (first.length = 0; progress.bytes < READ_AHEAD_BYTES; ) {
+      const { done, value } = await chunks.next();
       if (done) break;
       first.push(value);
     }
-    return pieces;
+    return chunks;
   });
   while (first.length > 0) yield first.shift() ?? [];
   yield* rest;
@@ -52,69 +56,70 @@ async function* piecesOf(session: Session, reader: TopicReader, reading: Reading
 async function* readOnce(
   session: Session,
   reader: TopicReader,
-  reading: Reading,
-  read = { bytes: 0 },
+  request: ReadRequest,
+  progress = { bytes: 0 },
 ): AsyncGenerator<ReadRecord[], void> {
-  const { count, timeoutMs = DEFAULT_TIMEOUT_MS, limit = Number.POSITIVE_INFINITY, room } = reading;
+  const { count, timeoutMs = DEFAULT_TIMEOUT_MS, limit = Number.POSITIVE_INFINITY, listLimit } = request;
   const { partitions } = await (count === undefined
-    ? reader.look()
+    ? reader.refreshOffsets()
     : waitForCount(session, reader, { count, timeoutMs }));
-  if (room !== undefined) await checkRoom(reader.topic, new Merge(reader, partitions, limit), room);
-  const merge = new Merge(reader, partitions, limit);
+  if (listLimit !== undefined)
+    await checkListLimit(reader.topic, new PartitionMerger(reader, partitions, limit), listLimit);
+  const merge = new PartitionMerger(reader, partitions, limit);
   while (!merge.isFinished) {
-    const piece: ReadRecord[] = [];
+    const chunk: ReadRecord[] = [];
     await merge.step((cursor, partition) => {
-      read.bytes += sizeOf(cursor);
-      piece.push(new ReadRecord(cursor, partition));
+      progress.bytes += sizeOf(cursor);
+      chunk.push(new ReadRecord(cursor, partition));
     });
-    await reader.decode(piece);
-    if (piece.length > 0) yield piece;
+    await reader.decode(chunk);
+    if (chunk.length > 0) yield chunk;
   }
   // Compaction may have run since the count.
-  if (merge.count < Math.min(count ?? 0, limit)) throw new TopicChanged(reader.topic);
+  if (merge.count < Math.min(count ?? 0, limit)) throw new TopicChangedError(reader.topic);
 }
 
 /** Measures the records without retaining them, and throws as soon as the limit is exceeded. */
-async function checkRoom(topic: string, merge: Merge, room: Room): Promise<void> {
+async function checkListLimit(topic: string, merge: PartitionMerger, listLimit: ListLimit): Promise<void> {
   let sizeBytes = 0;
   while (!merge.isFinished) {
     await merge.step((cursor) => {
-      sizeBytes += room.bytesOf(cursor);
-      if (sizeBytes > room.maxBytes) throw tooLarge(topic, merge.count, room);
+      sizeBytes += listLimit.bytesOf(cursor);
+      if (sizeBytes > listLimit.maxBytes) throw listTooLargeError(topic, merge.count, listLimit);
     });
   }
 }
 
-async function againAfterChange<T>(work: () => Promise<T>): Promise<T> {
+async function retryOnTopicChange<T>(action: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
-      return await work();
+      return await action();
     } catch (error) {
-      if (!(error instanceof TopicChanged)) throw error;
+      if (!(error instanceof TopicChangedError)) throw error;
     }
   }
 }
 
-async function withReader<T>(session: Session, topic: string, work: (reader: TopicReader) => Promise<T>): Promise<T> {
+async function withReader<T>(session: Session, topic: string, action: (reader: TopicReader) => Promise<T>): Promise<T> {
   const reader = await TopicReader.open(session, topic);
   try {
-    return await session.using(reader, () => work(reader));
+    return await session.using(reader, () => action(reader));
   } finally {
     reader.close();
   }
 }
 
-export async function* eachRecord(session: Session, reading: Reading): AsyncGenerator<ReadRecord, void> {
-  for await (const piece of recordPieces(session, reading)) yield* piece;
+export async function* eachRecord(session: Session, request: ReadRequest): AsyncGenerator<ReadRecord, void> {
+  for await (const chunk of readRecordChunks(session, request)) yield* chunk;
 }
 
 /** Throws KafkaError MESSAGE_TOO_LARGE when the list would not fit into the heap. */
-export async function listRecords(session: Session, reading: Reading): Promise<ReadRecord[]> {
-  const room = await heapLimit();
-  return withReader(session, reading.topic, (reader) =>
-    againAfterChange(async () => {
+export async function listRecords(session: Session, request: ReadRequest): Promise<ReadRecord[]> {
+  const listLimit = await heapLimit();
+  return withReader(session, request.topic, (reader) =>
+    retryOnTopicChange(async () => {
       const records: ReadRecord[] = [];
-      for await (const piece of readOnce(session, reader, { ...reading, room })) records.push(...piece);
+      for await (const chunk of readOnce(session, reader, { ...request, listLimit })) records.push(...chunk);
       return records;
     }),
   );
@@ -135,7 +140,7 @@ export function waitAndCount(session: Session, topic: string, wait: RecordWait):
     const counter = new RecordCounter(reader);
     await waitForCount(session, reader, wait, counter);
     const { count } = counter;
-    await counter.catchUp(Number.POSITIVE_INFINITY).catch(noneWithoutTopic);
+    await counter.catchUp(Number.POSITIVE_INFINITY).catch(ignoreUnknownTopic);
     // Records deleted after the wait do not lower the result.
     return Math.max(count, counter.count);
   });

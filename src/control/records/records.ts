@@ -4,7 +4,7 @@ import type { RecordCursor } from '../../records/record-cursor.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
 import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
 import { checkFields } from '../call.ts';
-import { shown } from '../options.ts';
+import { formatInput } from '../options.ts';
 import { producerRecord, recordFields } from './fields.ts';
 
 /** A key, value or header to write. An object is written as JSON. */
@@ -62,7 +62,7 @@ export interface ReadOptions {
 /** Library callers pass raw bytes, so the base64 fields are left out. */
 const { keyBytes: _key, valueBytes: _value, headerBytes: _headers, ...LIBRARY_FIELDS } = recordFields.entries;
 
-function refuseBigInt(_name: string, value: unknown): unknown {
+function rejectBigInt(_name: string, value: unknown): unknown {
   if (typeof value !== 'bigint') return value;
   throw new KafkaError('INVALID_RECORD', `JSON.stringify cannot write the BigInt ${value}; pass the JSON as a string`);
 }
@@ -71,21 +71,24 @@ function bytesOf(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null;
   // `instanceof` would fail, because test runners give each file its own global classes.
   if (ArrayBuffer.isView(content)) return Buffer.from(content.buffer, content.byteOffset, content.byteLength);
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, refuseBigInt));
+  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, rejectBigInt));
 }
 
 /** Converts a test's record to the producer's form. Throws KafkaError INVALID_RECORD for an invalid record. */
 export function recordToProduce(record: string | RecordToWrite): RecordToProduce {
   if (typeof record === 'string') return { key: null, value: Buffer.from(record), headers: [], needsSchema: false };
   if (typeof record !== 'object' || record === null)
-    throw new KafkaError('INVALID_RECORD', `a record is a string or { key, value, … }, received ${shown(record)}`);
+    throw new KafkaError(
+      'INVALID_RECORD',
+      `a record is a string or { key, value, … }, received ${formatInput(record)}`,
+    );
   const entries = Object.entries(record.headers ?? {});
   const headers = new Map(entries.map(([name, value]) => [name.toWellFormed(), bytesOf(value)]));
   // The fields are named, because a spread leaves out the getters of a class.
   const { key, value, partition, timestamp, schema } = record;
-  const given = { ...record, key: bytesOf(key), value: bytesOf(value), headers, partition, timestamp, schema };
+  const input = { ...record, key: bytesOf(key), value: bytesOf(value), headers, partition, timestamp, schema };
   try {
-    return producerRecord(checkFields('a record', LIBRARY_FIELDS, given));
+    return producerRecord(checkFields('a record', LIBRARY_FIELDS, input));
   } catch (error) {
     throw error instanceof KafkaError ? new KafkaError('INVALID_RECORD', error.message) : error;
   }

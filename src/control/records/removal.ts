@@ -16,12 +16,12 @@ import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts'
 import type { KafkaClient } from '../../client/index.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../client/types.ts';
 import { isRetriable } from '../../network/errors.ts';
-import { emptyLogs } from '../../operations/empty-topics.ts';
-import { reportOf, throwUnlessDone } from '../../operations/outcome.ts';
-import { alterEverywhere, type TopicIds, topicIdsOf } from '../changes.ts';
-import { answerOf } from '../force/brokers.ts';
+import { purgePartitions } from '../../operations/empty-topics.ts';
+import { resourceReport, throwUnlessDone } from '../../operations/outcome.ts';
+import { alterConfigsAndWait, type TopicIds, topicIdsOf } from '../changes.ts';
+import { callBroker } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
-import { ownTopics } from '../use/ownership.ts';
+import { listOwnedTopics } from '../use/ownership.ts';
 
 const POLICY = 'cleanup.policy';
 const POLL_MS = 2;
@@ -32,42 +32,42 @@ const CATCH_UP_MS = 30_000;
 const OPERATION_TIMEOUT_MS = 2500;
 
 /** A non-empty partition with its end offset. */
-type Filled = TopicPartition & LogStart;
+type NonEmptyPartition = TopicPartition & LogStart;
 
 /**
  * Advances log start offsets on all ottla brokers, so that the change survives a kill. Returns the ids of the brokers
  * that applied it.
  */
-export async function startLogsAt(session: Session, starts: readonly LogStart[]): Promise<Set<number>> {
+export async function advanceLogStartOffsets(session: Session, starts: readonly LogStart[]): Promise<Set<number>> {
   const { clock, target } = session;
-  const obeyed = new Set<number>();
+  const appliedBrokerIds = new Set<number>();
   await Promise.all(
     target.brokers().map(async ({ id, operations }) => {
       let error: Partial<KafkaError> | undefined;
-      const hasAnswered = await pollUntil({ clock, timeoutMs: CATCH_UP_MS, pauseMs: POLL_MS }, async () => {
-        error = await answerOf(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).then(
+      const hasCompleted = await pollUntil({ clock, timeoutMs: CATCH_UP_MS, pauseMs: POLL_MS }, async () => {
+        error = await callBroker(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).then(
           () => undefined,
           (failure: Partial<KafkaError>) => failure,
         );
         return error?.errorName !== 'OFFSET_NOT_AVAILABLE';
       });
-      if (!hasAnswered) throw error;
-      if (error === undefined) obeyed.add(id);
+      if (!hasCompleted) throw error;
+      if (error === undefined) appliedBrokerIds.add(id);
     }),
   );
   session.checkOpen();
-  return obeyed;
+  return appliedBrokerIds;
 }
 
 /** Throws the first error of a partition that still exists. */
-async function findFilled(client: KafkaClient, topics: TopicIds): Promise<Filled[]> {
+async function findNonEmpty(client: KafkaClient, topics: TopicIds): Promise<NonEmptyPartition[]> {
   const partitions = [...topics].flatMap(([topic, topicId]) =>
     (client.metadata.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, topicId, partition })),
   );
   // A new leader's high watermark lags at first, and records above it would survive. ListOffsets returns no end offset
   // until it has caught up.
-  const at = (time: number) => listOffsetsAt(client, partitions, time);
-  const [starts, ends] = await Promise.all([at(OffsetSpec.EARLIEST), at(OffsetSpec.LATEST)]);
+  const offsetsAt = (time: number) => listOffsetsAt(client, partitions, time);
+  const [starts, ends] = await Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
   return partitions.flatMap((found) => {
     const [start, end] = [starts, ends].map((offsets) => offsets.get(partitionName(found.topic, found.partition)));
     if (start instanceof KafkaError || end instanceof KafkaError) throw end instanceof KafkaError ? end : start;
@@ -76,23 +76,25 @@ async function findFilled(client: KafkaClient, topics: TopicIds): Promise<Filled
 }
 
 /** Empties the topics that this test run owns in the external cluster (OTTLA_USE), optionally only the named ones. */
-export function removeOwnRecords(session: Session, names?: readonly string[]): Promise<void> {
+export function removeOwnedRecords(session: Session, names?: readonly string[]): Promise<void> {
   return removeByProtocol(session, async (client) => {
-    const own = [...((await ownTopics(client, session.target)) ?? [])];
-    return new Map(own.filter(([name]) => names?.includes(name) !== false));
+    const ownedTopics = [...((await listOwnedTopics(client, session.target)) ?? [])];
+    return new Map(ownedTopics.filter(([name]) => names?.includes(name) !== false));
   });
 }
 
 export async function removeRecords(session: Session, client: KafkaClient): Promise<void> {
-  const listed = (await listTopics(client)).filter(({ name }) => name !== SCHEMAS_TOPIC);
-  const topics = new Map(listed.map(({ name, topicId }) => [name, topicId]));
-  const filled = await findFilled(client, topics);
-  if (filled.length === 0) return;
-  const obeyed = await startLogsAt(session, filled);
+  const listings = (await listTopics(client)).filter(({ name }) => name !== SCHEMAS_TOPIC);
+  const topics = new Map(listings.map(({ name, topicId }) => [name, topicId]));
+  const nonEmpty = await findNonEmpty(client, topics);
+  if (nonEmpty.length === 0) return;
+  const appliedBrokerIds = await advanceLogStartOffsets(session, nonEmpty);
   // The remaining leaders are Apache Kafka brokers, or do not accept ottla's operations.
-  const rest = filled.filter(({ topic, partition }) => !obeyed.has(client.metadata.leader(topic, partition)?.id ?? -1));
+  const rest = nonEmpty.filter(
+    ({ topic, partition }) => !appliedBrokerIds.has(client.metadata.leader(topic, partition)?.id ?? -1),
+  );
   const names = rest.map(({ topic }) => topic);
-  if (rest.length > 0) await removeByProtocol(session, (single) => topicIdsOf(single, names));
+  if (rest.length > 0) await removeByProtocol(session, (noRetryClient) => topicIdsOf(noRetryClient, names));
 }
 
 type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
@@ -102,27 +104,27 @@ type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
  * and each retry.
  */
 function removeByProtocol(session: Session, topicsOf: TopicsOf): Promise<void> {
-  const isPassing = (error: unknown): boolean =>
+  const isTransient = (error: unknown): boolean =>
     hasName(error, 'POLICY_VIOLATION') || hasName(error, 'OFFSET_OUT_OF_RANGE');
   return session.withClient(
-    (client) => retried(client, () => tryRemoval(client, topicsOf), isPassing),
+    (client) => withRetries(client, () => tryRemoval(client, topicsOf), isTransient),
     [['retries', '0']],
   );
 }
 
 /** Retries on retriable errors until `default.api.timeout.ms`. */
-async function retried(
+async function withRetries(
   client: KafkaClient,
-  work: () => Promise<void>,
-  isPassing = (_error: unknown): boolean => false,
+  action: () => Promise<void>,
+  isTransient = (_error: unknown): boolean => false,
 ): Promise<void> {
   const polling = client.polling(client.config.defaultApiTimeoutMs, RETRY_MS);
   let lastError: unknown;
   const isDone = await pollUntil(polling, () =>
-    work().then(
+    action().then(
       () => true,
       (error: unknown) => {
-        if (!isRetriable(error) && !isPassing(error)) throw error;
+        if (!isRetriable(error) && !isTransient(error)) throw error;
         lastError = error;
       },
     ),
@@ -135,44 +137,44 @@ function hasName(error: unknown, errorName: string): boolean {
 }
 
 async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void> {
-  let filled = await findFilled(client, await topicsOf(client));
+  let nonEmpty = await findNonEmpty(client, await topicsOf(client));
   const check = async (): Promise<void> => {
-    const present = filled.length === 0 ? undefined : await topicsOf(client);
-    filled = filled.filter(({ topic, topicId }) => present?.get(topic) === topicId);
+    const currentIds = nonEmpty.length === 0 ? undefined : await topicsOf(client);
+    nonEmpty = nonEmpty.filter(({ topic, topicId }) => currentIds?.get(topic) === topicId);
   };
   /** Leaves in `nonEmpty` the partitions whose deletion was rejected because they are compacted. */
   const remove = async (): Promise<KafkaError | undefined> => {
     await check();
-    const logs = filled.map((found) => ({ ...found, endOffset: found.offset }));
-    const endings = await emptyLogs({ client }, logs);
+    const logs = nonEmpty.map((found) => ({ ...found, endOffset: found.offset }));
+    const results = await purgePartitions({ client }, logs);
     const reports = logs.map((log) => {
-      const ending = endings.get(nameOfPartition(log)) ?? { outcome: 'done' };
-      return reportOf({ client }, 'topic', log.topic, 'emptied', ending);
+      const result = results.get(nameOfPartition(log)) ?? { outcome: 'done' };
+      return resourceReport({ client }, 'topic', log.topic, 'emptied', result);
     });
     throwUnlessDone(reports, (failure) => hasName(failure, 'POLICY_VIOLATION'));
-    filled = filled.filter((_, i) => reports[i]?.outcome !== 'done');
+    nonEmpty = nonEmpty.filter((_, i) => reports[i]?.outcome !== 'done');
     return reports.find(({ failure }) => failure !== undefined)?.failure;
   };
   if ((await remove()) === undefined) return;
   // Kafka does not delete records of topics that are only compacted, so `delete` is added to their policy for a moment.
-  const policies = await policiesOf(client, [...new Set(filled.map(({ topic }) => topic))]);
+  const policies = await policiesOf(client, [...new Set(nonEmpty.map(({ topic }) => topic))]);
   await check();
-  const changed = new Map(filled.flatMap(({ topic, topicId }) => (policies.has(topic) ? [[topic, topicId]] : [])));
+  const changed = new Map(nonEmpty.flatMap(({ topic, topicId }) => (policies.has(topic) ? [[topic, topicId]] : [])));
   const ops = [{ name: POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
   try {
-    await alterEverywhere(client, new Map(Array.from(changed.keys(), (topic) => [topic, ops])));
+    await alterConfigsAndWait(client, new Map(Array.from(changed.keys(), (topic) => [topic, ops])));
     // A broker reports a new config shortly before its logs apply it.
-    let refusal: KafkaError | undefined;
+    let rejection: KafkaError | undefined;
     const polling = {
       clock: client.environment.clock,
       timeoutMs: client.config.defaultApiTimeoutMs / 10,
       pauseMs: POLL_MS,
     };
     await pollUntil(polling, async () => {
-      refusal = await remove();
-      return refusal === undefined;
+      rejection = await remove();
+      return rejection === undefined;
     });
-    if (refusal !== undefined) throw refusal;
+    if (rejection !== undefined) throw rejection;
   } finally {
     await restorePolicies(client, topicsOf, changed, policies);
   }
@@ -188,8 +190,8 @@ async function policiesOf(client: KafkaClient, topics: readonly string[]): Promi
   for (const { resource, error, entries } of await describeConfigs(client, resources, { names: [POLICY] })) {
     if (error !== undefined) throw error;
     const { source, value = null } = entries[0] ?? {};
-    const isOwn = source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
-    const op = isOwn ? { op: AlterConfigOpType.SET, value } : { op: AlterConfigOpType.DELETE, value: null };
+    const isTopicOverride = source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
+    const op = isTopicOverride ? { op: AlterConfigOpType.SET, value } : { op: AlterConfigOpType.DELETE, value: null };
     if (value?.includes('delete') === false) policies.set(resource.name, { name: POLICY, ...op });
   }
   return policies;
@@ -203,11 +205,11 @@ async function restorePolicies(
   policies: ReadonlyMap<string, AlterConfigOp>,
 ): Promise<void> {
   if (changed.size === 0) return;
-  await retried(client, async () => {
-    const present = await topicsOf(client);
+  await withRetries(client, async () => {
+    const currentIds = await topicsOf(client);
     const remaining = [...policies].filter(
-      ([topic]) => changed.has(topic) && present.get(topic) === changed.get(topic),
+      ([topic]) => changed.has(topic) && currentIds.get(topic) === changed.get(topic),
     );
-    await alterEverywhere(client, new Map(remaining.map(([topic, op]) => [topic, [op]])));
+    await alterConfigsAndWait(client, new Map(remaining.map(([topic, op]) => [topic, [op]])));
   });
 }

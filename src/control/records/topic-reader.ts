@@ -3,16 +3,16 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { BatchFilter } from '../../client/consumer/batch-filter.ts';
-import { checkBatch, wholeBatches } from '../../client/consumer/fetch-partition.ts';
+import { checkBatch, completeBatches } from '../../client/consumer/fetch-partition.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { topicsDenied } from '../../client/refusals/denials.ts';
+import { topicAuthorizationError } from '../../client/refusals/denials.ts';
 import { partitionName } from '../../client/types.ts';
 import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../network/errors.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
 import type { Session } from '../session.ts';
-import { noneWithoutTopic, type Outline, outlineOf, TopicChanged } from './outline.ts';
+import { ignoreUnknownTopic, readTopicOffsets, TopicChangedError, type TopicOffsets } from './outline.ts';
 import type { ReadRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 
@@ -31,7 +31,7 @@ const READ_COMMITTED = 1;
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The committed batches that a fetch has found in one partition. */
-export interface Fetched {
+export interface FetchedBatches {
   /** Reused by the next response. */
   readonly bytes: Buffer;
   /** The positions of the batches in `bytes`. The first one may begin before the offset that was asked for. */
@@ -40,11 +40,11 @@ export interface Fetched {
 }
 
 /** A fetch position in a partition. */
-export interface Position {
+export interface FetchPosition {
   readonly partition: number;
   readonly fetchOffset: number;
   /** Receives the batches, and advances `fetchOffset` past them. */
-  take(fetched: Fetched): void;
+  onFetched(fetched: FetchedBatches): void;
 }
 
 /** Fetches the committed batches of one topic on demand, without buffering. */
@@ -52,12 +52,12 @@ export class TopicReader {
   readonly topic: string;
   readonly client: KafkaClient;
   /** The partitions whose last stable offset was below the high watermark in the last response. */
-  readonly heldBack = new Set<number>();
+  readonly unstablePartitions = new Set<number>();
   /** Names the partitions that had no leader at the last refresh. */
-  hindrance: string | undefined;
+  leaderlessMessage: string | undefined;
   readonly #session: Session;
   /** The result of the last refresh. */
-  #outline: Outline = { topicId: ZERO_UUID, partitions: [] };
+  #offsets: TopicOffsets = { topicId: ZERO_UUID, partitions: [] };
   #decoder: Promise<TopicDecoder> | undefined;
 
   private constructor(session: Session, topic: string, client: KafkaClient) {
@@ -83,38 +83,38 @@ export class TopicReader {
   }
 
   /** Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic. */
-  async look(): Promise<Outline> {
-    const present = await outlineOf(this.client, this.topic, (text) => {
-      this.hindrance = text;
+  async refreshOffsets(): Promise<TopicOffsets> {
+    const current = await readTopicOffsets(this.client, this.topic, (text) => {
+      this.leaderlessMessage = text;
     }).catch((error: unknown) => {
-      const isLate = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
-      throw isLate && this.hindrance !== undefined
-        ? withReason(timeoutError(this.hindrance, error), 'no-leader')
+      const isTimeout = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
+      throw isTimeout && this.leaderlessMessage !== undefined
+        ? withReason(timeoutError(this.leaderlessMessage, error), 'no-leader')
         : error;
     });
-    if (present.topicId !== this.#outline.topicId) this.heldBack.clear();
-    this.#outline = present;
-    return present;
+    if (current.topicId !== this.#offsets.topicId) this.unstablePartitions.clear();
+    this.#offsets = current;
+    return current;
   }
 
   /**
    * Fetches until the first position has received batches. The others are requested once, and may get none. Throws
    * {@link TopicChangedError}.
    */
-  async fetch([first, ...others]: readonly Position[], partitionMaxBytes: number): Promise<void> {
+  async fetch([first, ...others]: readonly FetchPosition[], partitionMaxBytes: number): Promise<void> {
     if (first === undefined) return;
     const { partition, fetchOffset } = first;
     // `fetchOffset` does not show this, because the receiver may drop its batches at once.
     let isServed = false;
-    const take = (fetched: Fetched): void => {
+    const onFetched = (fetched: FetchedBatches): void => {
       isServed = true;
-      first.take(fetched);
+      first.onFetched(fetched);
     };
     let failure: unknown;
     const pauseMs = (pauses: number): number => Math.min(RETRY_MS * 2 ** pauses, MAX_RETRY_MS);
     await pollUntil(this.client.polling(this.client.config.defaultApiTimeoutMs, pauseMs), async (_, pauses) => {
       if (pauses > 0) await this.#checkUnchanged(partition, fetchOffset);
-      failure = await this.tryFetch([{ partition, fetchOffset, take }, ...others.splice(0)], partitionMaxBytes, 0);
+      failure = await this.tryFetch([{ partition, fetchOffset, onFetched }, ...others.splice(0)], partitionMaxBytes, 0);
       return isServed;
     });
     if (!isServed)
@@ -122,35 +122,46 @@ export class TopicReader {
   }
 
   async #checkUnchanged(partition: number, fetchOffset: number): Promise<void> {
-    const before = this.#outline;
-    const present = await this.look().catch(noneWithoutTopic);
-    if (present?.topicId !== before.topicId || (present.partitions[partition]?.endOffset ?? 0) <= fetchOffset)
-      throw new TopicChanged(this.topic);
+    const before = this.#offsets;
+    const current = await this.refreshOffsets().catch(ignoreUnknownTopic);
+    if (current?.topicId !== before.topicId || (current.partitions[partition]?.endOffset ?? 0) <= fetchOffset)
+      throw new TopicChangedError(this.topic);
   }
 
   /**
    * Sends one fetch to each leader. Returns a retriable error, and throws any other once all leaders have responded.
    */
-  async tryFetch(positions: readonly Position[], partitionMaxBytes: number, maxWaitMs: number): Promise<unknown> {
-    const byLeader = new Map<number, Position[]>();
+  async tryFetch(positions: readonly FetchPosition[], partitionMaxBytes: number, maxWaitMs: number): Promise<unknown> {
+    const byLeader = new Map<number, FetchPosition[]>();
     for (const position of positions)
-      getOrInsert(byLeader, this.#outline.partitions[position.partition]?.leaderId ?? -1, () => []).push(position);
+      getOrInsert(byLeader, this.#offsets.partitions[position.partition]?.leaderId ?? -1, () => []).push(position);
     const results = await Promise.allSettled(
-      Array.from(byLeader, ([leaderId, led]) => this.#fetchFrom(leaderId, led, partitionMaxBytes, maxWaitMs)),
+      Array.from(byLeader, ([leaderId, leaderPositions]) =>
+        this.#fetchFrom(leaderId, leaderPositions, partitionMaxBytes, maxWaitMs),
+      ),
     );
     const failures = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
-    for (const failure of failures) if (!mayPass(failure)) throw failure;
+    for (const failure of failures) if (!shouldRetry(failure)) throw failure;
     return failures[0];
   }
 
-  async #fetchFrom(leaderId: number, led: Position[], partitionMaxBytes: number, maxWaitMs: number): Promise<void> {
+  async #fetchFrom(
+    leaderId: number,
+    leaderPositions: FetchPosition[],
+    partitionMaxBytes: number,
+    maxWaitMs: number,
+  ): Promise<void> {
     const { topic, client } = this;
     if (leaderId < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `a partition of ${topic} has no leader`);
-    const { topicId } = this.#outline;
+    const { topicId } = this.#offsets;
     const connection = await client.assign(leaderId, this.#session.clock.nowMs() + CONNECT_MS, 'fetch');
     const bounds = topicId === ZERO_UUID ? { maxVersion: LAST_VERSION_WITH_NAMES } : {};
     const version = connection.versions.choose(fetchRequest, bounds);
-    const partitions = led.map(({ partition, fetchOffset }) => ({ partition, fetchOffset, partitionMaxBytes }));
+    const partitions = leaderPositions.map(({ partition, fetchOffset }) => ({
+      partition,
+      fetchOffset,
+      partitionMaxBytes,
+    }));
     const topics = [{ ...(version > LAST_VERSION_WITH_NAMES ? { topicId } : { topic }), partitions }];
     const body = { maxWaitMs, minBytes: 1, maxBytes: FETCH_BYTES, isolationLevel: READ_COMMITTED, topics };
     await new Promise<void>((resolve, reject) => {
@@ -158,7 +169,7 @@ export class TopicReader {
       connection.request(fetchRequest, fetchResponse, version, body, requestTimeoutMs, (error, response) => {
         try {
           if (response === undefined) throw error;
-          resolve(this.#deliver(response, led));
+          resolve(this.#deliver(response, leaderPositions));
         } catch (failure) {
           reject(failure);
         }
@@ -166,31 +177,32 @@ export class TopicReader {
     });
   }
 
-  #deliver(response: FetchResponse, led: readonly Position[]): void {
+  #deliver(response: FetchResponse, leaderPositions: readonly FetchPosition[]): void {
     throwIfError(response.errorCode);
-    const positions = new Map(led.map((position) => [position.partition, position]));
+    const positions = new Map(leaderPositions.map((position) => [position.partition, position]));
     let failure: KafkaError | undefined;
     for (const data of response.responses.flatMap(({ partitions }) => partitions)) {
       const position = positions.get(data.partitionIndex);
       const error = errorOf(data.errorCode);
-      if (error?.errorName === 'OFFSET_OUT_OF_RANGE') throw new TopicChanged(this.topic);
-      if (error?.errorName === 'TOPIC_AUTHORIZATION_FAILED') throw topicsDenied([this.topic]);
+      if (error?.errorName === 'OFFSET_OUT_OF_RANGE') throw new TopicChangedError(this.topic);
+      if (error?.errorName === 'TOPIC_AUTHORIZATION_FAILED') throw topicAuthorizationError([this.topic]);
       if (error !== undefined) failure ??= error;
       else if (position !== undefined) this.#deliverPartition(data, position);
     }
     if (failure !== undefined) throw failure;
   }
 
-  #deliverPartition(data: PartitionData, position: Position): void {
+  #deliverPartition(data: PartitionData, position: FetchPosition): void {
     const { partition, fetchOffset } = position;
-    if (data.lastStableOffset >= 0 && data.highWatermark > data.lastStableOffset) this.heldBack.add(partition);
-    else this.heldBack.delete(partition);
+    if (data.lastStableOffset >= 0 && data.highWatermark > data.lastStableOffset)
+      this.unstablePartitions.add(partition);
+    else this.unstablePartitions.delete(partition);
     // A response may end with a partial batch.
-    if (data.records === null || !hasWholeBatch(data.records)) return;
+    if (data.records === null || !hasCompleteBatch(data.records)) return;
     const name = partitionName(this.topic, partition);
-    const whole = wholeBatches({ name, fetchOffset }, data.records, true);
-    if (whole instanceof KafkaError) throw whole;
-    const { records: bytes, nextOffset } = whole;
+    const complete = completeBatches({ name, fetchOffset }, data.records, true);
+    if (complete instanceof KafkaError) throw complete;
+    const { records: bytes, nextOffset } = complete;
     const filter = new BatchFilter(data.abortedTransactions ?? []);
     const starts: number[] = [];
     for (const at of batch.batchesIn(bytes)) {
@@ -198,7 +210,7 @@ export class TopicReader {
       const isWanted = batch.recordCount(bytes, at) > 0 && batch.lastOffset(bytes, at) >= fetchOffset;
       if (filter.hasVisibleRecords(bytes, at) && isWanted) starts.push(at);
     }
-    if (nextOffset > fetchOffset) position.take({ bytes, starts, nextOffset });
+    if (nextOffset > fetchOffset) position.onFetched({ bytes, starts, nextOffset });
   }
 
   /** Decodes schema-encoded records in place. */
@@ -212,11 +224,11 @@ export class TopicReader {
 }
 
 /** All message formats begin with an offset and a length. */
-function hasWholeBatch(records: Buffer): boolean {
+function hasCompleteBatch(records: Buffer): boolean {
   return records.length >= batch.LOG_OVERHEAD && batch.batchSizeBytes(records, 0) <= records.length;
 }
 
 /** Kafka marks CORRUPT_MESSAGE as retriable, but a retry would fetch the same bytes. */
-function mayPass(error: unknown): boolean {
+function shouldRetry(error: unknown): boolean {
   return isRetriable(error) && !(error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE');
 }

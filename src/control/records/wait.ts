@@ -1,14 +1,14 @@
 /** Waits until a topic has a given number of records, counting them without decoding. */
 
-import { counted, plural } from '../../base/text/counts.ts';
+import { plural, pluralize } from '../../base/text/counts.ts';
 import { waitText } from '../../base/text/durations.ts';
-import { shown } from '../options.ts';
+import { formatInput } from '../options.ts';
 import type { Session } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 import { type CountedBatch, LAST_RECORDS, RecordCounter } from './counter.ts';
-import type { Range } from './lane.ts';
-import { Merge } from './merge.ts';
-import { noneWithoutTopic, type Outline, POLL_MS, TopicChanged } from './outline.ts';
+import type { PartitionRange } from './lane.ts';
+import { PartitionMerger } from './merge.ts';
+import { ignoreUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './outline.ts';
 import { ReadRecord } from './records.ts';
 import type { TopicReader } from './topic-reader.ts';
 
@@ -26,39 +26,39 @@ export function waitForCount(
   reader: TopicReader,
   { count, timeoutMs }: RecordWait,
   counter = new RecordCounter(reader),
-): Promise<Outline> {
+): Promise<TopicOffsets> {
   const { topic } = reader;
-  let found: string | undefined;
-  const unfinished = (): string =>
+  let statusText: string | undefined;
+  const progressText = (): string =>
     counter.count === 0
       ? `no broker responded about ${topic}`
-      : `the count of ${topic} had only reached ${counted(counter.count, 'record', String)}`;
+      : `the count of ${topic} had only reached ${pluralize(counter.count, 'record', String)}`;
   let described: readonly CountedBatch[] | undefined;
   let isEmpty = false;
-  const lastLooksMs = session.clock.monotonicMs() + timeoutMs - 2 * POLL_MS;
+  const finalPollsFromMs = session.clock.monotonicMs() + timeoutMs - 2 * POLL_MS;
   let hasEarlierRecords = false;
   const waiting = waitUntil(session, {
     client: reader,
     timeoutMs,
     about: { topic },
-    missing() {
-      const hint = reader.heldBack.size > 0 ? '; an open transaction holds back further records' : '';
-      return `${reader.hindrance ?? found ?? unfinished()} after ${waitText(timeoutMs)}, expected ${count}${hint}`;
+    timeoutMessage() {
+      const hint = reader.unstablePartitions.size > 0 ? '; an open transaction holds back further records' : '';
+      return `${reader.leaderlessMessage ?? statusText ?? progressText()} after ${waitText(timeoutMs)}, expected ${count}${hint}`;
     },
     async attempt() {
-      let outline = await counter.catchUp(count).catch(noneWithoutTopic);
-      const mayEnd = counter.count >= count || session.clock.monotonicMs() > lastLooksMs;
+      let offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
+      const mayEnd = counter.count >= count || session.clock.monotonicMs() > finalPollsFromMs;
       if (mayEnd && hasEarlierRecords) {
         // Only a new count shows whether compaction has removed some of them.
-        counter.forget();
-        outline = await counter.catchUp(count).catch(noneWithoutTopic);
+        counter.reset();
+        offsets = await counter.catchUp(count).catch(ignoreUnknownTopic);
       }
-      if (outline !== undefined && counter.count >= count) return outline;
+      if (offsets !== undefined && counter.count >= count) return offsets;
       isEmpty = counter.count === 0;
       hasEarlierRecords = !isEmpty;
-      if (outline === undefined) found = `there is no topic ${topic}`;
-      else if (described !== counter.lastBatches) found = await describe(reader, counter);
-      described = outline && counter.lastBatches;
+      if (offsets === undefined) statusText = `there is no topic ${topic}`;
+      else if (described !== counter.lastBatches) statusText = await describe(reader, counter);
+      described = offsets && counter.lastBatches;
       await counter.waitForMore();
       return undefined;
     },
@@ -68,22 +68,22 @@ export function waitForCount(
 
 async function describe(reader: TopicReader, { count, lastBatches }: RecordCounter): Promise<string> {
   const records = await lastRecords(reader, lastBatches).catch((error) =>
-    error instanceof TopicChanged ? undefined : noneWithoutTopic(error),
+    error instanceof TopicChangedError ? undefined : ignoreUnknownTopic(error),
   );
-  const values = (records ?? []).map(({ value }) => shown(value));
+  const values = (records ?? []).map(({ value }) => formatInput(value));
   const last = values.length === 0 ? '' : `, the last ${plural(values.length, 'one')} ${values.join(', ')},`;
-  return `${reader.topic} has ${counted(count, 'record', String)}${last}`;
+  return `${reader.topic} has ${pluralize(count, 'record', String)}${last}`;
 }
 
 async function lastRecords(reader: TopicReader, lastBatches: readonly CountedBatch[]): Promise<ReadRecord[]> {
-  const ranges = new Map<number, Range>();
+  const ranges = new Map<number, PartitionRange>();
   let count = 0;
   for (const earlier of lastBatches) {
     const { endOffset } = ranges.get(earlier.partition) ?? earlier;
     ranges.set(earlier.partition, { ...earlier, endOffset });
     count += earlier.count;
   }
-  const merge = new Merge(reader, [...ranges.values()]);
+  const merge = new PartitionMerger(reader, [...ranges.values()]);
   const records: ReadRecord[] = [];
   while (!merge.isFinished) {
     await merge.step((cursor, partition) => {

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { defineCall } from '../call.ts';
-import { name, objectOf, WARNINGS, wholeNumber } from '../fields.ts';
+import { integerField, name, objectOf, WARNINGS } from '../fields.ts';
 import { seedBodySchema } from './body-schema.ts';
 import { SEED } from './fields.ts';
 import { withUploads } from './keeping/uploads.ts';
@@ -29,13 +29,13 @@ export const SEED_CALLS = {
     summary: 'Creates topics, schemas, records and group offsets, and remembers them for reseeds. It reads no file.',
     method: 'POST',
     path: '/seed',
-    disturbs: false,
+    isDisruptive: false,
     fields: { ...SEED.entries, source: v.optional(v.pipe(source, v.description('Replaces the other fields.'))) },
     output: v.object({
-      topics: wholeNumber('The number of topics in the seed.'),
-      schemas: wholeNumber('The number of schemas in the seed.'),
-      records: wholeNumber('The number of written records.'),
-      groups: wholeNumber('The number of groups in the seed.'),
+      topics: integerField('The number of topics in the seed.'),
+      schemas: integerField('The number of schemas in the seed.'),
+      records: integerField('The number of written records.'),
+      groups: integerField('The number of groups in the seed.'),
       warnings: WARNINGS,
     }),
     bodySchema: seedBodySchema,

@@ -1,13 +1,13 @@
 /** Compares two versions of a seed. */
 import { createHash } from 'node:crypto';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { Pace } from '../../base/waiting/steps.ts';
-import type { SeedParts } from './keeping/memory.ts';
+import { StepBudget } from '../../base/waiting/steps.ts';
+import type { SeedResources } from './keeping/memory.ts';
 import type { ParsedSeed, ParsedTopic } from './reading/parse.ts';
-import { RECORDS_A_PIECE, recordsOf } from './reading/records-file.ts';
+import { RECORDS_PER_CHUNK, recordsOf } from './reading/records-file.ts';
 
-const contentOf = (part: unknown): string =>
-  JSON.stringify(part, (name, value) => (['place', 'file', 'records'].includes(name) ? undefined : value));
+const contentOf = (resource: unknown): string =>
+  JSON.stringify(resource, (name, value) => (['place', 'file', 'records'].includes(name) ? undefined : value));
 
 async function digestOfRecords(topic: ParsedTopic): Promise<string> {
   const hash = createHash('sha256');
@@ -25,20 +25,20 @@ async function digestOfRecords(topic: ParsedTopic): Promise<string> {
  * Stored copies are content-addressed, so files with the same path need not be read. Different files may still have the
  * same records.
  */
-async function hasSameRecords(old: ParsedTopic, present: ParsedTopic): Promise<boolean> {
-  const [one, other] = [old, present].map(({ file }) => JSON.stringify([file?.content, file?.needsSchema]));
+async function hasSameRecords(old: ParsedTopic, current: ParsedTopic): Promise<boolean> {
+  const [one, other] = [old, current].map(({ file }) => JSON.stringify([file?.content, file?.needsSchema]));
   const digestOf = (topic: ParsedTopic) => digestOfRecords(one === other ? { ...topic, file: undefined } : topic);
-  return (await digestOf(old).catch(() => '')) === (await digestOf(present));
+  return (await digestOf(old).catch(() => '')) === (await digestOf(current));
 }
 
 /** The topics and groups that are in both seeds but differ. */
-export async function changedParts(before: ParsedSeed, after: ParsedSeed): Promise<SeedParts> {
+export async function changedResources(before: ParsedSeed, after: ParsedSeed): Promise<SeedResources> {
   const oldTopics = new Map(before.topics.map((topic) => [topic.name, topic]));
   const oldGroups = new Map(before.groups.map((group) => [group.id, group]));
   const topics: string[] = [];
-  const pace = new Pace(RECORDS_A_PIECE);
+  const pace = new StepBudget(RECORDS_PER_CHUNK);
   for (const topic of after.topics) {
-    if (pace.isDue(1 + topic.records.length)) await sleep(systemClock, 0);
+    if (pace.shouldYield(1 + topic.records.length)) await sleep(systemClock, 0);
     const old = oldTopics.get(topic.name);
     if (old && (contentOf(old) !== contentOf(topic) || !(await hasSameRecords(old, topic)))) topics.push(topic.name);
   }

@@ -1,6 +1,6 @@
 /** The fields of a seed, for openapi.json and as the parser's list of known names. */
 import * as v from 'valibot';
-import { flag, listOf, mapOf, name, objectOf, oneOf, wholeNumber } from '../fields.ts';
+import { flag, integerField, listOf, mapOf, name, objectOf, oneOf } from '../fields.ts';
 import { recordFields } from '../records/fields.ts';
 import { TOPIC_FIELDS } from '../topics.ts';
 
@@ -28,7 +28,7 @@ export const TOPIC = objectOf({
 export const REFERENCE = objectOf({
   name: name('The name by which the schema uses the other one.'),
   subject: name('The subject of the other schema.'),
-  version: v.optional(wholeNumber('The default is the version that the seed has registered last, or the newest.', 1)),
+  version: v.optional(integerField('The default is the version that the seed has registered last, or the newest.', 1)),
 });
 
 export const SCHEMA = objectOf({

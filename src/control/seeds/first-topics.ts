@@ -1,10 +1,10 @@
 /** Stores the library's `topics` option as the first seed. */
 import { type RecordToWrite, recordToProduce } from '../records/records.ts';
-import type { Target } from '../target.ts';
-import { type RememberedSeed, readMemory, writeMemory } from './keeping/memory.ts';
+import type { TestCluster } from '../target.ts';
+import { readSeedStore, type StoredSeed, writeSeedStore } from './keeping/memory.ts';
 import type { SeedTopic } from './types.ts';
 
-type FirstTopic = Pick<SeedTopic, 'name' | 'partitions' | 'replicationFactor' | 'configs'> & {
+type InitialTopic = Pick<SeedTopic, 'name' | 'partitions' | 'replicationFactor' | 'configs'> & {
   readonly records?: readonly (string | RecordToWrite)[];
 };
 
@@ -22,16 +22,16 @@ function seedRecord(record: string | RecordToWrite): object {
   };
 }
 
-export function rememberTopics(target: Target, definitions: readonly FirstTopic[]): void {
+export function storeInitialTopics(target: TestCluster, definitions: readonly InitialTopic[]): void {
   // The option may name a topic twice; then its first definition counts.
   const distinct = definitions.filter(({ name }, i) => definitions.findIndex((other) => other.name === name) === i);
   const topics = distinct.map(({ name, partitions, replicationFactor, configs = {}, records }) => ({
     ...{ name, partitions, replicationFactor, records: records?.map(seedRecord) },
     configs: Object.fromEntries(Object.entries(configs).map(([config, value]) => [config, String(value)])),
   }));
-  const first: RememberedSeed = { origin: 'topics', source: { text: JSON.stringify({ topics }) } };
-  const { seeds, shapes } = readMemory(target);
+  const first: StoredSeed = { origin: 'topics', source: { text: JSON.stringify({ topics }) } };
+  const { seeds, shapes } = readSeedStore(target);
   const others = seeds.filter(({ origin }) => origin !== 'topics');
   // The option is passed again on every start, so it needs no fsync unless there are other seeds.
-  writeMemory(target, { seeds: [first, ...others], shapes }, others.length > 0);
+  writeSeedStore(target, { seeds: [first, ...others], shapes }, others.length > 0);
 }

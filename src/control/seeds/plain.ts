@@ -7,15 +7,16 @@ const base64 = (view: ArrayBufferView): string =>
 
 /** Throws KafkaError INVALID_REQUEST for a value that JSON would change or lose. */
 function exactJson(value: unknown): string {
-  const refuse = (name: string, what: string): never => {
-    throw new KafkaError('INVALID_REQUEST', `the seed has ${what}${name === '' ? '' : ` in ${name}`}`);
+  const throwInvalid = (name: string, problem: string): never => {
+    throw new KafkaError('INVALID_REQUEST', `the seed has ${problem}${name === '' ? '' : ` in ${name}`}`);
   };
   const check = function (this: Record<string, unknown>, name: string, part: unknown): unknown {
     const kind = Object.prototype.toString.call(this[name]).slice('[object '.length, -1);
-    if (typeof part === 'number' && !Number.isFinite(part)) refuse(name, `${part}, which JSON cannot hold,`);
-    if (typeof part === 'bigint') refuse(name, 'a bigint, which must be given as a string,');
-    if (/^(?:Map|Set|Function|Promise|Uint8Array)$/.test(kind)) refuse(name, `a ${kind}, which JSON cannot hold,`);
-    return kind === 'Date' && part === null ? refuse(name, 'an invalid date') : part;
+    if (typeof part === 'number' && !Number.isFinite(part)) throwInvalid(name, `${part}, which JSON cannot hold,`);
+    if (typeof part === 'bigint') throwInvalid(name, 'a bigint, which must be given as a string,');
+    if (/^(?:Map|Set|Function|Promise|Uint8Array)$/.test(kind))
+      throwInvalid(name, `a ${kind}, which JSON cannot hold,`);
+    return kind === 'Date' && part === null ? throwInvalid(name, 'an invalid date') : part;
   };
   try {
     return JSON.stringify(value, check);

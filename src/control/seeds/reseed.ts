@@ -6,17 +6,24 @@ import type { KafkaClient } from '../../client/index.ts';
 import { partitionName } from '../../client/types.ts';
 import { type ClearOptions, clearWith } from '../clear.ts';
 import type { Session } from '../session.ts';
-import { checkOwnGroups } from '../use/own-groups.ts';
+import { checkOwnedGroups } from '../use/own-groups.ts';
 import { claimTopics } from '../use/ownership.ts';
 import { openSeed } from './keeping/copies.ts';
-import { changeMemory, pathIn, readMemory, type SeedMemory, type TopicShape, withWritten } from './keeping/memory.ts';
-import { withPending } from './keeping/pending.ts';
+import {
+  readSeedStore,
+  type SeededTopicSpec,
+  type SeedStore,
+  seedFilePath,
+  updateSeedStore,
+  withWritten,
+} from './keeping/memory.ts';
+import { withPendingMarker } from './keeping/pending.ts';
 import { checkCollisions, type ParsedSeed, type ParsedTopic } from './reading/parse.ts';
-import { carryOut } from './writing/carry-out.ts';
+import { executeSeedPlan } from './writing/carry-out.ts';
 import { checkNoMembers, type OffsetRange, resolveOffsets } from './writing/groups.ts';
-import { type Counts, checkContent, missingRecords, planSeed } from './writing/plan.ts';
+import { checkSeedRecords, missingRecords, planSeed, type RecordCounts } from './writing/plan.ts';
 import { needsRegistry, registerSchemas, withRegistryIf } from './writing/schemas.ts';
-import { findTopics, restoreShapes, tryShapes } from './writing/topics.ts';
+import { findTopics, restoreTopicSpecs, validateTopicSpecs } from './writing/topics.ts';
 
 async function defaultPartitions(client: KafkaClient): Promise<number> {
   await client.refreshNodes();
@@ -31,118 +38,123 @@ async function defaultPartitions(client: KafkaClient): Promise<number> {
  * The spec that each topic had after seeding. Without a stored one, as for the `topics` option, it is derived from the
  * definitions.
  */
-async function shapesOf(
+async function topicSpecsOf(
   client: KafkaClient,
   topics: readonly ParsedTopic[],
-  seeded: readonly TopicShape[],
-): Promise<TopicShape[]> {
-  const shapes = new Map<string, TopicShape>();
-  let usual: number | undefined;
+  seeded: readonly SeededTopicSpec[],
+): Promise<SeededTopicSpec[]> {
+  const specs = new Map<string, SeededTopicSpec>();
+  let defaultCount: number | undefined;
   for (const { name, partitions, replicationFactor, configs } of topics) {
-    const earlier = shapes.get(name);
-    let shape = seeded.find((known) => known.name === name);
-    if (shape === undefined && (partitions ?? earlier) === undefined) usual ??= await defaultPartitions(client);
-    shape ??= {
+    const earlier = specs.get(name);
+    let spec = seeded.find((known) => known.name === name);
+    if (spec === undefined && (partitions ?? earlier) === undefined) defaultCount ??= await defaultPartitions(client);
+    spec ??= {
       name,
-      partitions: partitions ?? earlier?.partitions ?? usual ?? 1,
+      partitions: partitions ?? earlier?.partitions ?? defaultCount ?? 1,
       replicationFactor: replicationFactor ?? earlier?.replicationFactor ?? -1,
       configs: { ...earlier?.configs, ...configs },
     };
-    shapes.set(name, shape);
+    specs.set(name, spec);
   }
-  return [...shapes.values()];
+  return [...specs.values()];
 }
 
 /** Validates one seed, adding to any error which seed failed and how to remove it. */
-async function ofSeed<T>(session: Session, { seeds }: SeedMemory, index: number, check: () => Promise<T>): Promise<T> {
+async function withSeedContext<T>(
+  session: Session,
+  { seeds }: SeedStore,
+  index: number,
+  check: () => Promise<T>,
+): Promise<T> {
   try {
     return await check();
   } catch (error) {
     if (!(error instanceof KafkaError) || session.isEnded) throw error;
     const { origin, source } = seeds[index] ?? {};
     const name = origin === 'topics' ? 'the option topics' : (source?.name ?? 'an object');
-    const remedy = `restore an earlier snapshot, or remove ${pathIn(session.target)}, which forgets all seeds`;
-    const which = safeLine(`This is seed ${index + 1} of ${seeds.length} (${name}); if it is outdated, ${remedy}`);
+    const hint = `restore an earlier snapshot, or remove ${seedFilePath(session.target)}, which forgets all seeds`;
+    const which = safeLine(`This is seed ${index + 1} of ${seeds.length} (${name}); if it is outdated, ${hint}`);
     throw new KafkaError(error.errorName, `${error.message}. ${which}`, { cause: error });
   }
 }
 
-interface Rehearsal {
+interface DryRunResult {
   readonly seeds: readonly ParsedSeed[];
-  readonly shapes: readonly TopicShape[];
+  readonly shapes: readonly SeededTopicSpec[];
   /** For each seed. */
-  readonly counts: readonly Counts[];
+  readonly counts: readonly RecordCounts[];
 }
 
 /** Validates all seeds against the broker as it will be after the clear. Changes nothing. */
-async function rehearse(
+async function dryRun(
   session: Session,
   client: KafkaClient,
-  memory: SeedMemory,
+  store: SeedStore,
   options: ClearOptions,
-): Promise<Rehearsal> {
+): Promise<DryRunResult> {
   const { target } = session;
   const seeds: ParsedSeed[] = [];
-  for (const [i, { source }] of memory.seeds.entries())
-    seeds.push(await ofSeed(session, memory, i, () => openSeed(target, source)));
+  for (const [i, { source }] of store.seeds.entries())
+    seeds.push(await withSeedContext(session, store, i, () => openSeed(target, source)));
   const [topics, groups] = [seeds.flatMap((seed) => seed.topics), seeds.flatMap((seed) => seed.groups)];
   const names = [
     ...topics.map(({ name }) => name),
     ...groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)),
   ];
   await claimTopics(client, target, names);
-  await checkOwnGroups(
+  await checkOwnedGroups(
     client,
     target,
     groups.map(({ id }) => id),
   );
-  const [shapes, known, listed] = await Promise.all([
-    shapesOf(client, topics, memory.shapes),
+  const [specs, known, listings] = await Promise.all([
+    topicSpecsOf(client, topics, store.shapes),
     findTopics(client, names),
     listTopics(client),
     checkNoMembers(client, groups),
   ]);
   checkCollisions(
     topics,
-    listed.map(({ name }) => name),
+    listings.map(({ name }) => name),
   );
-  for (const topic of await tryShapes(client, shapes, known, topics)) known.set(topic.name, topic);
-  const counts: Counts[] = [];
-  const filled = new Map<string, OffsetRange>();
+  for (const topic of await validateTopicSpecs(client, specs, known, topics)) known.set(topic.name, topic);
+  const counts: RecordCounts[] = [];
+  const seededRanges = new Map<string, OffsetRange>();
   const hasSchemas = seeds.some((seed) => needsRegistry(seed.schemas, seed.topics));
   await withRegistryIf(hasSchemas, session, true, async (registry) => {
-    if (options.schemas) await registry?.returnTo(new Map());
+    if (options.schemas) await registry?.restore(new Map());
     for (const [i, seed] of seeds.entries()) {
-      await ofSeed(session, memory, i, async () => {
-        const own = await checkContent(
+      await withSeedContext(session, store, i, async () => {
+        const seedCounts = await checkSeedRecords(
           session,
           await registerSchemas(session, registry, seed.schemas),
           seed.topics,
           known,
         );
-        counts.push(own);
-        const ranges = new Map(filled);
-        for (const [name, numbers] of own) {
+        counts.push(seedCounts);
+        const ranges = new Map(seededRanges);
+        for (const [name, partitionCounts] of seedCounts) {
           const topic = known.get(name);
-          if (topic === undefined || missingRecords(topic, numbers, ranges, {}) === undefined) continue;
-          for (const partition of numbers.keys()) {
+          if (topic === undefined || missingRecords(topic, partitionCounts, ranges, {}) === undefined) continue;
+          for (const partition of partitionCounts.keys()) {
             const key = partitionName(name, partition);
-            filled.set(key, { first: 0, end: ranges.get(key)?.end ?? 0 });
+            seededRanges.set(key, { first: 0, end: ranges.get(key)?.end ?? 0 });
           }
         }
         for (const group of seed.groups) resolveOffsets(group, known, ranges);
       });
     }
   });
-  return { seeds, shapes, counts };
+  return { seeds, shapes: specs, counts };
 }
 
-function withOutcome(session: Session, outcome: string, remedy = ''): (error: unknown) => never {
+function withOutcome(session: Session, outcome: string, hint = ''): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof KafkaError) || session.isEnded) throw error;
     throw new KafkaError(
       error.errorName,
-      `${outcome}: ${remedy === '' ? error.message : error.message.replace(/\.$/, '')}${remedy}`,
+      `${outcome}: ${hint === '' ? error.message : error.message.replace(/\.$/, '')}${hint}`,
       { cause: error },
     );
   };
@@ -151,8 +163,8 @@ function withOutcome(session: Session, outcome: string, remedy = ''): (error: un
 /** Clears, and rewrites all stored seeds in order. If validation fails, throws KafkaError before clearing. */
 export async function reseed(session: Session, options: ClearOptions, { keepsFaults = false } = {}): Promise<void> {
   const { target } = session;
-  const memory = readMemory(target);
-  if (memory.seeds.length === 0) {
+  const store = readSeedStore(target);
+  if (store.seeds.length === 0) {
     const ways = '--seed FILE, ottla seed FILE, the option or the call seed, or records in the option topics';
     throw new KafkaError(
       'INVALID_REQUEST',
@@ -160,21 +172,25 @@ export async function reseed(session: Session, options: ClearOptions, { keepsFau
     );
   }
   await session.withClient(async (client) => {
-    const { seeds, shapes, counts } = await rehearse(session, client, memory, options).catch(
+    const {
+      seeds,
+      shapes: specs,
+      counts,
+    } = await dryRun(session, client, store, options).catch(
       withOutcome(session, 'the reseed cannot succeed, so nothing was cleared'),
     );
     const failed = (outcome: string) => withOutcome(session, outcome, '. Reseed again');
-    await withPending(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
+    await withPendingMarker(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
       await clearWith(session, client, { ...options, keepsFaults });
-      await restoreShapes(client, target, shapes).catch(failed('the records are cleared, but no seed is written'));
+      await restoreTopicSpecs(client, target, specs).catch(failed('the records are cleared, but no seed is written'));
       for (const [i, seed] of seeds.entries()) {
-        await planSeed(session, client, seed, { trustsShapes: true, counts: counts[i] })
-          .then((plan) => carryOut(session, client, plan))
+        await planSeed(session, client, seed, { skipsTopicCheck: true, counts: counts[i] })
+          .then((plan) => executeSeedPlan(session, client, plan))
           .catch(failed(`the records are cleared, but only ${i} of ${seeds.length} seeds are written`));
       }
       // Any unfinished seed is now complete.
-      for (const seed of memory.seeds)
-        if (seed.unfinished) changeMemory(target, { like: seed, by: withWritten(seed, seed.unfinished) });
+      for (const seed of store.seeds)
+        if (seed.unfinished) updateSeedStore(target, { like: seed, by: withWritten(seed, seed.unfinished) });
     });
   });
 }

@@ -22,7 +22,7 @@ export interface DiskFile {
 }
 
 /** A seed whose content was copied to the broker's data directory. */
-export interface KeptSource extends Pick<SeedSource, 'name' | 'path'> {
+export interface StoredSeedSource extends Pick<SeedSource, 'name' | 'path'> {
   readonly digest: string;
   /** The digests of its files of records, by their names in the seed. */
   readonly copies: Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ export interface KeptSource extends Pick<SeedSource, 'name' | 'path'> {
 
 const digests = new WeakMap<SeedSource, string>();
 
-export function contentDigest({ text, files = {} }: SeedSource, copies: KeptSource['copies'] = {}): string {
+export function contentDigest({ text, files = {} }: SeedSource, copies: StoredSeedSource['copies'] = {}): string {
   const hash = createHash('sha256');
   for (const part of [text, ...Object.entries(files).flat(), ...Object.entries(copies).flat()])
     hash.update(`${part.length}:`).update(part);
@@ -38,7 +38,7 @@ export function contentDigest({ text, files = {} }: SeedSource, copies: KeptSour
 }
 
 /** The cached content digest of a seed. */
-export function digestOf(source: SeedSource | KeptSource): string {
+export function digestOf(source: SeedSource | StoredSeedSource): string {
   if ('digest' in source) return source.digest;
   const digest = digests.get(source) ?? contentDigest(source);
   digests.set(source, digest);

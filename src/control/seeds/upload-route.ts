@@ -1,18 +1,18 @@
 /** The route for uploading a records file in chunks. It is not in the table of calls, because its body is not JSON. */
-import { CONTROL_PATH, type Route, type RouteRequest } from '../../http/answer.ts';
-import { answerOf } from '../http/errors.ts';
+import { type Route, type RouteRequest, TEST_API_PATH } from '../../http/answer.ts';
+import { toHttpResult } from '../http/errors.ts';
 import { Session } from '../session.ts';
-import type { Target } from '../target.ts';
-import { addPiece } from './keeping/uploads.ts';
+import type { TestCluster } from '../target.ts';
+import { appendUploadChunk } from './keeping/uploads.ts';
 
-export const UPLOADS_PATH = `${CONTROL_PATH}/seed/uploads`;
+export const UPLOADS_PATH = `${TEST_API_PATH}/seed/uploads`;
 
-export function uploadRoute(targetOf: (request: RouteRequest) => Target): Route {
+export function uploadRoute(targetOf: (request: RouteRequest) => TestCluster): Route {
   const run = async (request: RouteRequest): Promise<object> => {
     const { target, clock } = new Session(targetOf(request));
     const { params, query } = request;
     return {
-      sizeBytes: addPiece(
+      sizeBytes: appendUploadChunk(
         target,
         params['id'] ?? '',
         query.get('position') ?? '0',
@@ -21,5 +21,5 @@ export function uploadRoute(targetOf: (request: RouteRequest) => Target): Route 
       ),
     };
   };
-  return { method: 'PUT', path: `${UPLOADS_PATH}/:id`, handle: (request) => answerOf(() => run(request)) };
+  return { method: 'PUT', path: `${UPLOADS_PATH}/:id`, handle: (request) => toHttpResult(() => run(request)) };
 }

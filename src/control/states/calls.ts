@@ -1,16 +1,16 @@
 import * as v from 'valibot';
 import { defineCall } from '../call.ts';
-import { flag, name, wholeNumber } from '../fields.ts';
-import { remember } from './remember.ts';
+import { flag, integerField, name } from '../fields.ts';
+import { takeSnapshot } from './remember.ts';
 import { restore } from './restore.ts';
 
-export const RETURN_CALLS = {
+export const SNAPSHOT_CALLS = {
   remember: defineCall({
     summary: 'Takes a snapshot of the topics, configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes.',
     method: 'POST',
     path: '/states',
     // Guarded, because a snapshot reads the brokers' credentials.
-    disturbs: true,
+    isDisruptive: true,
     fields: {
       base: v.optional(
         name('Derives the snapshot from this one, plus the changes between the snapshots since and until.'),
@@ -19,14 +19,14 @@ export const RETURN_CALLS = {
       until: v.optional(name('The id of a snapshot. The default is the present.')),
     },
     output: v.object({ state: name('The id of the snapshot.') }),
-    run: async (session, options) => ({ state: await remember(session, options) }),
+    run: async (session, options) => ({ state: await takeSnapshot(session, options) }),
   }),
 
   restore: defineCall({
     summary: 'Restores a snapshot. It removes all records, and writes the seeds of the snapshot again.',
     method: 'POST',
     path: '/states/:state/restore',
-    disturbs: true,
+    isDisruptive: true,
     fields: {
       state: name('The id that remember has returned.'),
       keepMembers: v.optional(flag('Keeps the members that have joined since, until another one joins their group.')),
@@ -34,7 +34,7 @@ export const RETURN_CALLS = {
         flag('Leaves the records in the topics that stay, unless a later seed has written there.'),
       ),
       timeoutMs: v.optional(
-        wholeNumber('The longest wait for work in flight. The default is 10000, or 3500 while nothing moves.'),
+        integerField('The longest wait for work in flight. The default is 10000, or 3500 while nothing moves.'),
       ),
     },
     output: v.object({

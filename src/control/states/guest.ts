@@ -1,50 +1,50 @@
 /** Snapshots on an external cluster (OTTLA_USE). They cover only the topics and seeds that this test run owns. */
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import { type DescribedGroup, describeGroups } from '../../inspect/groups.ts';
 import { clearWith } from '../clear.ts';
 import { readGroupStatus } from '../groups/status.ts';
-import { removeOwnRecords } from '../records/removal.ts';
-import { findTopics, restoreShapes } from '../seeds/writing/topics.ts';
-import { deleteOwnTopics, ownTopics } from '../use/ownership.ts';
-import { restoreSeedMemory, topicsSeededSince, writeSeeds } from './seeds.ts';
-import type { State } from './state.ts';
-import { isNeeded } from './topics.ts';
+import { removeOwnedRecords } from '../records/removal.ts';
+import { findTopics, restoreTopicSpecs } from '../seeds/writing/topics.ts';
+import { deleteOwnedTopics, listOwnedTopics } from '../use/ownership.ts';
+import { restoreSeedStore, topicsSeededSince, writeSeeds } from './seeds.ts';
+import type { ClusterSnapshot } from './state.ts';
+import { isTopicInUse } from './topics.ts';
 import type { RestoreOptions } from './types.ts';
-import type { Visit } from './visit.ts';
-import { awaitRest, noteBusyGroups, type Work } from './work.ts';
+import type { SnapshotContext } from './visit.ts';
+import { awaitIdle, type ClientActivity, warnOfBusyGroups } from './work.ts';
 
-async function ownNames(visit: Visit): Promise<string[]> {
-  return [...((await ownTopics(await visit.client(), visit.session.target))?.keys() ?? [])];
+async function ownedTopicNames(context: SnapshotContext): Promise<string[]> {
+  return [...((await listOwnedTopics(await context.client(), context.session.target))?.keys() ?? [])];
 }
 
-export async function ownShapes(visit: Visit): Promise<State['ownTopics']> {
-  const topics = await findTopics(await visit.client(), await ownNames(visit));
-  return new Map(Array.from(topics, ([name, { exists: _, effective: __, ...shape }]) => [name, shape]));
+export async function ownedTopicSpecs(context: SnapshotContext): Promise<ClusterSnapshot['ownTopics']> {
+  const topics = await findTopics(await context.client(), await ownedTopicNames(context));
+  return new Map(Array.from(topics, ([name, { exists: _, effectiveConfigs: __, ...spec }]) => [name, spec]));
 }
 
 function topicsOf({ members }: DescribedGroup): string[] {
   return members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic));
 }
 
-export async function restoreOwn(
-  visit: Visit,
-  state: State,
+export async function restoreExternal(
+  context: SnapshotContext,
+  snapshot: ClusterSnapshot,
   { keepRecords, timeoutMs }: RestoreOptions,
 ): Promise<void> {
-  const { session } = visit;
+  const { session } = context;
   const { target } = session;
-  const client = await visit.client();
-  const own = await ownNames(visit);
+  const client = await context.client();
+  const ownedNames = await ownedTopicNames(context);
   const liveIds = (await listGroups(client)).groups.flatMap(({ groupId, groupState }) =>
     ['Empty', 'Dead'].includes(groupState) ? [] : groupId,
   );
-  const readers = [...succeeded(await describeGroups(client, liveIds)).values()]
+  const consumingGroups = [...successfulResults(await describeGroups(client, liveIds)).values()]
     .map((group) => ({ groupId: group.groupId, topics: topicsOf(group) }))
-    .filter(({ topics }) => topics.some((topic) => own.includes(topic)));
-  const readWork = async (): Promise<Work> => {
+    .filter(({ topics }) => topics.some((topic) => ownedNames.includes(topic)));
+  const readActivity = async (): Promise<ClientActivity> => {
     const lags = new Map<string, number>();
-    for (const { groupId } of readers) {
+    for (const { groupId } of consumingGroups) {
       const { lag = 0, members } = await readGroupStatus(client, groupId, { lag: 0 });
       if (lag > 0 && members > 0) lags.set(groupId, lag);
     }
@@ -52,22 +52,24 @@ export async function restoreOwn(
       lags,
       isRebalancing: false,
       hasTransactions: false,
-      isStirred: false,
+      isSettling: false,
       progress: JSON.stringify([...lags]),
       // An external cluster does not expose who has fetched a record, nor which members are stale.
-      findHolders: async () => [],
+      findProcessingGroups: async () => [],
     };
   };
-  noteBusyGroups(visit, await awaitRest(visit, readWork, timeoutMs));
-  const seeded = topicsSeededSince(target, state);
-  await (keepRecords ? removeOwnRecords(session, seeded) : clearWith(session, client, {}));
-  const added = own.filter((name) => !state.ownTopics.has(name) && !isNeeded(name, readers, visit.notes));
-  await deleteOwnTopics(client, target, added);
-  const before = await ownTopics(client, target);
-  await restoreShapes(client, target, [...state.ownTopics.values()]);
-  const created = [...((await ownTopics(client, target)) ?? [])].flatMap(([name, id]) =>
+  warnOfBusyGroups(context, await awaitIdle(context, readActivity, timeoutMs));
+  const seeded = topicsSeededSince(target, snapshot);
+  await (keepRecords ? removeOwnedRecords(session, seeded) : clearWith(session, client, {}));
+  const added = ownedNames.filter(
+    (name) => !snapshot.ownTopics.has(name) && !isTopicInUse(name, consumingGroups, context.warnings),
+  );
+  await deleteOwnedTopics(client, target, added);
+  const before = await listOwnedTopics(client, target);
+  await restoreTopicSpecs(client, target, [...snapshot.ownTopics.values()]);
+  const created = [...((await listOwnedTopics(client, target)) ?? [])].flatMap(([name, id]) =>
     before?.get(name) === id ? [] : name,
   );
-  restoreSeedMemory(target, state);
-  await writeSeeds(visit, state, liveIds, keepRecords ? [...created, ...seeded] : undefined);
+  restoreSeedStore(target, snapshot);
+  await writeSeeds(context, snapshot, liveIds, keepRecords ? [...created, ...seeded] : undefined);
 }

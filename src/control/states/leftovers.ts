@@ -3,12 +3,12 @@
  * also be a long-lived application that joined late, so the wait gives a new consumer time to replace it, and probes
  * whether it is still polled.
  */
-import { within } from '../../base/waiting/deadline.ts';
-import type { Doubt } from '../../broker/operations.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
+import type { SuspectMembers } from '../../broker/operations.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import { partitionName } from '../../client/types.ts';
-import type { GroupFacts } from '../../inspect/groups.ts';
+import type { GroupInfo } from '../../inspect/groups.ts';
 import { readLogOffsets } from '../../inspect/topics.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../target.ts';
@@ -16,20 +16,20 @@ import type { AsyncOperations } from '../target.ts';
 /** The time that the test's own consumer gets to join, even when the old member is known to be polled. */
 const GRACE_MS = 2000;
 /** The time that it gets when no probe is possible. A client that commits every 5 s has shown by then that it is polled. */
-const PATIENCE_MS = 6000;
+const UNPROBED_GRACE_MS = 6000;
 /** A probe starts only while this much of the wait remains for its result. */
-const ANSWER_MS = 700;
+const PROBE_RESULT_MS = 700;
 /** How long the coordinator keeps a probe armed. */
 const ARM_MS = 300;
 /** A poll that ends this close to the deadline may be the last one. */
-const LAST_LOOK_MS = 300;
+const FINAL_POLL_MS = 300;
 
-export class Leftovers {
+export class StaleMemberGuard {
   readonly #session: Session;
   readonly #client: KafkaClient;
   readonly #deadlineMs: number;
   /** When suspected members were first and last seen, on the monotonic clock. */
-  #doubted: { readonly firstMs: number; readonly lastMs: number } | undefined;
+  #suspected: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
   constructor(session: Session, client: KafkaClient, timeoutMs: number) {
     this.#session = session;
@@ -38,8 +38,8 @@ export class Leftovers {
   }
 
   /** A suffix for the wait's timeout error; empty when no member was suspected. */
-  get remark(): string {
-    return this.#doubted === undefined
+  get errorSuffix(): string {
+    return this.#suspected === undefined
       ? ''
       : '. A member that an earlier test has left in the group does not count, because no program seems to poll it';
   }
@@ -49,37 +49,41 @@ export class Leftovers {
    * @param needsExactCount true when the wait is for an exact number of members; otherwise one unsuspected member is
    *   enough
    */
-  async holdUp(group: GroupFacts | undefined, isCounting: boolean): Promise<boolean> {
+  async shouldKeepWaiting(group: GroupInfo | undefined, needsExactCount: boolean): Promise<boolean> {
     if (group === undefined) return false;
     const { clock } = this.#session;
     const { groupId } = group;
     const memberIds = group.members.map(({ memberId }) => memberId);
     // A probe takes a member of the consumer protocol out of its group for a moment.
     if (memberIds.length === 0)
-      return this.#doubted !== undefined && clock.monotonicMs() - this.#doubted.lastMs < ANSWER_MS && !this.#isLast();
-    const ask = (armMs: number) => this.#atCoordinator(group, (it) => it.doubtMembers({ groupId, memberIds, armMs }));
-    const doubt = await ask(0);
-    if (doubt === undefined || doubt.memberIds.length < (isCounting ? 1 : memberIds.length)) return false;
+      return (
+        this.#suspected !== undefined &&
+        clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_MS &&
+        !this.#isFinalPoll()
+      );
+    const query = (armMs: number) => this.#atCoordinator(group, (it) => it.doubtMembers({ groupId, memberIds, armMs }));
+    const suspects = await query(0);
+    if (suspects === undefined || suspects.memberIds.length < (needsExactCount ? 1 : memberIds.length)) return false;
     const nowMs = clock.monotonicMs();
-    this.#doubted = { firstMs: this.#doubted?.firstMs ?? nowMs, lastMs: nowMs };
-    const waitedMs = nowMs - this.#doubted.firstMs;
-    const mayProbe = doubt.sign === 'unasked' && !doubt.wereStarting && (await this.#isIdle(group));
-    if (doubt.sign !== 'unpolled' && (waitedMs >= neededMs(doubt, mayProbe) || this.#isLast())) {
+    this.#suspected = { firstMs: this.#suspected?.firstMs ?? nowMs, lastMs: nowMs };
+    const waitedMs = nowMs - this.#suspected.firstMs;
+    const mayProbe = suspects.sign === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
+    if (suspects.sign !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
       if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.trustMembers({ groupId, memberIds }));
       return false;
     }
-    if (mayProbe) await ask(Math.min(ARM_MS, this.#deadlineMs - clock.monotonicMs() - ANSWER_MS));
+    if (mayProbe) await query(Math.min(ARM_MS, this.#deadlineMs - clock.monotonicMs() - PROBE_RESULT_MS));
     return true;
   }
 
-  #isLast(): boolean {
-    return this.#deadlineMs - this.#session.clock.monotonicMs() <= LAST_LOOK_MS;
+  #isFinalPoll(): boolean {
+    return this.#deadlineMs - this.#session.clock.monotonicMs() <= FINAL_POLL_MS;
   }
 
   /** True when the group has partitions, and has committed all their records. A probe then repeats no record, and loses none. */
-  async #isIdle({ partitions }: GroupFacts): Promise<boolean> {
+  async #isIdle({ partitions }: GroupInfo): Promise<boolean> {
     const assigned = partitions.filter(({ member }) => member !== undefined);
-    const logs = succeeded(await readLogOffsets(this.#client, assigned));
+    const logs = successfulResults(await readLogOffsets(this.#client, assigned));
     return (
       assigned.length > 0 &&
       assigned.every(({ topic, partition, committed }) => {
@@ -93,19 +97,22 @@ export class Leftovers {
    * Undefined when the coordinator is not ottla's, rejects the operation, or does not respond; no restore can have
    * marked members there.
    */
-  async #atCoordinator<T>(group: GroupFacts, ask: (operations: AsyncOperations) => Promise<T>): Promise<T | undefined> {
+  async #atCoordinator<T>(
+    group: GroupInfo,
+    query: (operations: AsyncOperations) => Promise<T>,
+  ): Promise<T | undefined> {
     const { target, clock } = this.#session;
     const attempt = async (): Promise<T | undefined> => {
       const broker = target.brokers().find(({ id }) => target.kind === 'broker' || id === group.coordinator?.id);
-      return broker && ask(broker.operations);
+      return broker && query(broker.operations);
     };
-    const patienceMs = Math.max(LAST_LOOK_MS, this.#deadlineMs - clock.monotonicMs() - LAST_LOOK_MS);
-    return within(clock, Math.min(PATIENCE_MS, patienceMs), attempt()).catch(() => undefined);
+    const timeoutMs = Math.max(FINAL_POLL_MS, this.#deadlineMs - clock.monotonicMs() - FINAL_POLL_MS);
+    return withTimeout(clock, Math.min(UNPROBED_GRACE_MS, timeoutMs), attempt()).catch(() => undefined);
   }
 }
 
 /** How long until suspected members count, unless a probe shows that they are not polled. */
-function neededMs({ sign, wereStarting }: Doubt, mayProbe: boolean): number {
+function gracePeriodMs({ sign, wereStarting }: SuspectMembers, mayProbe: boolean): number {
   if (sign === 'polled' || wereStarting) return GRACE_MS;
-  return mayProbe ? Number.POSITIVE_INFINITY : PATIENCE_MS;
+  return mayProbe ? Number.POSITIVE_INFINITY : UNPROBED_GRACE_MS;
 }

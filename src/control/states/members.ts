@@ -4,48 +4,48 @@
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { GroupView } from '../../broker/operations.ts';
-import type { Target } from '../target.ts';
-import { isSame, type RememberedGroup, readMemo, type State, writeMemo } from './state.ts';
-import type { ClusterView, Visit } from './visit.ts';
+import type { TestCluster } from '../target.ts';
+import { type ClusterSnapshot, type GroupSnapshot, isJsonEqual, readCached, writeCached } from './state.ts';
+import type { ClusterView, SnapshotContext } from './visit.ts';
 
 type Members = GroupView['members'];
 
 /** A client gets a new member id when it joins again. So the oldest new member with its client id takes the place of a missing one. */
-function newMembers({ members }: GroupView, then: RememberedGroup | undefined): Members {
+function newMembers({ members }: GroupView, saved: GroupSnapshot | undefined): Members {
   const isIn = (others: Members, memberId: string): boolean => others.some((other) => other.memberId === memberId);
-  const missing = (then?.members ?? []).flatMap(({ memberId, clientId, yields }) =>
+  const missing = (saved?.members ?? []).flatMap(({ memberId, clientId, yields }) =>
     yields || isIn(members, memberId) ? [] : clientId,
   );
   return members.filter(({ memberId, clientId }) => {
-    if (isIn(then?.members ?? [], memberId)) return false;
-    const place = missing.indexOf(clientId);
-    if (place >= 0) missing.splice(place, 1);
-    return place < 0;
+    if (isIn(saved?.members ?? [], memberId)) return false;
+    const index = missing.indexOf(clientId);
+    if (index >= 0) missing.splice(index, 1);
+    return index < 0;
   });
 }
 
 /** The members that are in the snapshot, and those that are known to be polled. */
-export function steadyMembers(group: GroupView, state: State): Members {
-  const added = newMembers(group, state.groups.get(group.groupId));
+export function longLivedMembers(group: GroupView, snapshot: ClusterSnapshot): Members {
+  const added = newMembers(group, snapshot.groups.get(group.groupId));
   return group.members.filter(
     (member) => group.trustedIds.includes(member.memberId) || (!member.yields && !added.includes(member)),
   );
 }
 
-function joinedSince({ brokers }: ClusterView, state: State) {
+function joinedSince({ brokers }: ClusterView, snapshot: ClusterSnapshot) {
   return brokers.flatMap(({ operations, view }) =>
     view.groups.flatMap((group) => {
-      const members = newMembers(group, state.groups.get(group.groupId));
+      const members = newMembers(group, snapshot.groups.get(group.groupId));
       return members.length === 0 ? [] : { operations, group, members };
     }),
   );
 }
 
-function startingClients(target: Target): readonly unknown[] {
-  const clientIds = readMemo(target, 'starting', '');
+function startingClients(target: TestCluster): readonly unknown[] {
+  const clientIds = readCached(target, 'starting', '');
   return Array.isArray(clientIds) ? clientIds : [];
 }
 
@@ -53,15 +53,15 @@ function startingClients(target: Target): readonly unknown[] {
  * Records the clients that are starting up when a snapshot is taken. They are stored separately, because they would
  * change its id.
  */
-export function noteStartingClients({ view, session: { target } }: Visit): void {
+export function recordStartingClients({ view, session: { target } }: SnapshotContext): void {
   const clientIds = [...new Set(view.brokers.flatMap(({ view }) => view.startingClientIds))].sort();
-  if (!isSame(clientIds, startingClients(target))) writeMemo(target, 'starting', '', clientIds);
+  if (!isJsonEqual(clientIds, startingClients(target))) writeCached(target, 'starting', '', clientIds);
 }
 
-export async function expireNewMembers(visit: Visit, state: State): Promise<void> {
-  const found = joinedSince(visit.view, state);
+export async function expireNewMembers(context: SnapshotContext, snapshot: ClusterSnapshot): Promise<void> {
+  const found = joinedSince(context.view, snapshot);
   // Some clients join again by themselves.
-  await letNewMembersYield(visit, state, true);
+  await markNewMembersStale(context, snapshot, true);
   for (const { operations, group, members } of found) {
     for (const { memberId } of members) {
       await operations.expireMember({ groupId: group.groupId, choice: { memberId } }).catch((error: unknown) => {
@@ -70,17 +70,21 @@ export async function expireNewMembers(visit: Visit, state: State): Promise<void
       });
     }
     const clients = [...new Set(members.map(({ clientId }) => safeLine(clientId)))].join(', ');
-    const left = `${counted(members.length, 'member')} (${clients}) that nobody had closed`;
-    visit.notes.push(
-      `the group ${safeLine(group.groupId)} had ${left}, which ottla has expired; one that is still polled joins again`,
+    const description = `${pluralize(members.length, 'member')} (${clients}) that nobody had closed`;
+    context.warnings.push(
+      `the group ${safeLine(group.groupId)} had ${description}, which ottla has expired; one that is still polled joins again`,
     );
   }
-  if (found.length > 0) await visit.look();
+  if (found.length > 0) await context.refresh();
 }
 
 /** Tells the coordinators to expire the new members when another one joins. */
-export async function letNewMembersYield({ view, session }: Visit, state: State, areExpelled = false): Promise<void> {
-  for (const { operations, group, members } of joinedSince(view, state)) {
+export async function markNewMembersStale(
+  { view, session }: SnapshotContext,
+  snapshot: ClusterSnapshot,
+  areExpelled = false,
+): Promise<void> {
+  for (const { operations, group, members } of joinedSince(view, snapshot)) {
     const starting = startingClients(session.target);
     const logs = view.logs.filter(({ topic }) => group.topics.includes(topic));
     const { groupId, topics } = group;

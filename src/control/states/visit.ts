@@ -5,8 +5,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/operations.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { askActiveBrokers, patiently } from '../force/brokers.ts';
-import { FullDiskError, fullDisks, NOTICE_ROOM_MS } from '../records/full-disks.ts';
+import { queryActiveBrokers, retryTransient } from '../force/brokers.ts';
+import { FREE_SPACE_DETECTION_MS, FullDiskError, findFullDisks } from '../records/full-disks.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../target.ts';
 
@@ -22,11 +22,11 @@ export interface ClusterView extends MetadataView {
 }
 
 /** Describes a condition that is not met yet; undefined when all are. */
-type Obstacle = (view: ClusterView) => string | undefined;
+type ReadinessCheck = (view: ClusterView) => string | undefined;
 
-export class Visit {
+export class SnapshotContext {
   readonly session: Session;
-  readonly notes: string[] = [];
+  readonly warnings: string[] = [];
   #view: ClusterView | undefined;
   #client: Promise<KafkaClient> | undefined;
 
@@ -35,10 +35,10 @@ export class Visit {
   }
 
   /** Runs an action with a new context, and closes its client afterwards. */
-  static async during<T>(session: Session, work: (visit: Visit) => Promise<T>): Promise<T> {
-    const visit = new Visit(session);
-    const close = (): void => void visit.#client?.then((client) => client.close()).catch(() => {});
-    return session.using({ close }, () => work(visit)).finally(close);
+  static async run<T>(session: Session, action: (context: SnapshotContext) => Promise<T>): Promise<T> {
+    const context = new SnapshotContext(session);
+    const close = (): void => void context.#client?.then((client) => client.close()).catch(() => {});
+    return session.using({ close }, () => action(context)).finally(close);
   }
 
   /** Created lazily: a restore after a test that changed nothing needs no client. */
@@ -58,25 +58,25 @@ export class Visit {
    * unmet condition.
    * @param fullDiskMs how long until it throws FullDiskError, when a disk is full
    */
-  async look(obstacle: Obstacle = () => undefined, fullDiskMs = NOTICE_ROOM_MS): Promise<ClusterView> {
+  async refresh(check: ReadinessCheck = () => undefined, fullDiskMs = FREE_SPACE_DETECTION_MS): Promise<ClusterView> {
     const { clock } = this.session;
     const committedOffset = await this.#committedOffset();
     const startMs = clock.monotonicMs();
     const attempt = async (): Promise<ClusterView> => {
-      const { newest, brokers } = await askActiveBrokers(this.session, (operations) => operations.viewState());
+      const { newest, brokers } = await queryActiveBrokers(this.session, (operations) => operations.viewState());
       const all = <Item>(of: (view: StateView) => readonly Item[]): Item[] => brokers.flatMap(({ view }) => of(view));
       const view = {
         ...{ ...newest, brokers, logs: all(({ logs }) => logs), groups: all(({ groups }) => groups) },
         transactionalIds: all(({ transactionalIds }) => transactionalIds),
       };
-      const late = brokers.find(({ view }) => !view.isReady || view.metadataOffset < committedOffset);
+      const lagging = brokers.find(({ view }) => !view.isReady || view.metadataOffset < committedOffset);
       const problem =
-        late === undefined ? obstacle(view) : `broker ${late.view.nodeId} does not serve its partitions yet`;
+        lagging === undefined ? check(view) : `broker ${lagging.view.nodeId} does not serve its partitions yet`;
       if (problem === undefined) return view;
-      const disks = clock.monotonicMs() - startMs < fullDiskMs ? [] : await fullDisks(this.session);
+      const disks = clock.monotonicMs() - startMs < fullDiskMs ? [] : await findFullDisks(this.session);
       throw disks.length > 0 ? new FullDiskError(problem, disks) : new KafkaError('BROKER_NOT_AVAILABLE', problem);
     };
-    this.#view = await patiently(this.session, attempt, TIMEOUT_MS);
+    this.#view = await retryTransient(this.session, attempt, TIMEOUT_MS);
     return this.#view;
   }
 
@@ -88,9 +88,9 @@ export class Visit {
   }
 
   /** Adds a warning for a rejected change. Rethrows a timeout, after which the change may still apply. */
-  noteRefusal(what: string, error: KafkaError | undefined): void {
+  warnIfRejected(resource: string, error: KafkaError | undefined): void {
     if (error?.errorName === 'REQUEST_TIMED_OUT') throw error;
-    const note = error && `${what} cannot be restored: ${error.message}`;
-    if (note !== undefined && !this.notes.includes(note)) this.notes.push(note);
+    const warning = error && `${resource} cannot be restored: ${error.message}`;
+    if (warning !== undefined && !this.warnings.includes(warning)) this.warnings.push(warning);
   }
 }

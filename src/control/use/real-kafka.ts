@@ -7,28 +7,28 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
 import { hostPortText } from '../../network/tunnels.ts';
-import { readClientFile } from '../../security/client-settings/client-file.ts';
+import { readClientConfigFile } from '../../security/client-settings/client-file.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import { parseJaasConfig } from '../../security/sasl/jaas.ts';
-import type { Access } from '../../security/setup/client-settings.ts';
-import { deleteByIds, topicIdsOf } from '../changes.ts';
+import type { ListenerSecurity } from '../../security/setup/client-settings.ts';
+import { deleteTopicsById, topicIdsOf } from '../changes.ts';
 import { Session } from '../session.ts';
-import type { RealKafka, Target } from '../target.ts';
-import { abortOwnTransactions, clearOwnGroups } from './own-groups.ts';
-import { claimTopics, forgetDeadRuns, ownTopics } from './ownership.ts';
-import { notWithRealKafka } from './refusal.ts';
-import { beginRun, RunNotes } from './run-notes.ts';
+import type { ExternalCluster, TestCluster } from '../target.ts';
+import { abortOwnedTransactions, clearOwnedGroups } from './own-groups.ts';
+import { claimTopics, listOwnedTopics, removeDeadRuns } from './ownership.ts';
+import { needsOttlaBrokerError } from './refusal.ts';
+import { beginRun, RunJournal } from './run-notes.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The address of OTTLA_USE, and the settings of OTTLA_COMMAND_CONFIG. */
-export interface KafkaSettings {
+export interface ExternalClusterSettings {
   readonly address: string;
   readonly properties: ReadonlyMap<string, string>;
 }
 
 /** Throws KafkaError INVALID_CONFIG. */
-export function settingsOf(env: Environment, cwd: string): KafkaSettings {
+export function externalClusterSettings(env: Environment, cwd: string): ExternalClusterSettings {
   const parts = normalizeAddresses(env['OTTLA_USE'] ?? '').split(',');
   // Normalized, because not every client accepts all address forms that the Java client does.
   const addresses = parts.flatMap((part) => parseHostPort(part) ?? []).map(hostPortText);
@@ -38,7 +38,7 @@ export function settingsOf(env: Environment, cwd: string): KafkaSettings {
   }
   const [address, path] = [addresses.join(), env['OTTLA_COMMAND_CONFIG']];
   try {
-    const layers = path ? [{ origin: path, properties: readClientFile(path, cwd), isShared: true }] : [];
+    const layers = path ? [{ origin: path, properties: readClientConfigFile(path, cwd), isShared: true }] : [];
     return { address, properties: kafkaSettings(layers, cwd).set('bootstrap.servers', address) };
   } catch (error) {
     throw new KafkaError('INVALID_CONFIG', `OTTLA_USE cannot read OTTLA_COMMAND_CONFIG: ${messageOf(error)}`);
@@ -46,11 +46,11 @@ export function settingsOf(env: Environment, cwd: string): KafkaSettings {
 }
 
 /** The settings that non-Java clients can use: a user name and password, and a CA certificate in PEM. */
-function accessOf({ properties }: KafkaSettings): Access {
+function accessOf({ properties }: ExternalClusterSettings): ListenerSecurity {
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? '';
   const jaas = protocol.startsWith('SASL') ? properties.get('sasl.jaas.config') : undefined;
-  const login = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
-  const [name, password] = [login?.get('username'), login?.get('password')];
+  const jaasOptions = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
+  const [name, password] = [jaasOptions?.get('username'), jaasOptions?.get('password')];
   const isPem = properties.get('ssl.truststore.type')?.toUpperCase() === 'PEM';
   return {
     users: name === undefined || password === undefined ? [] : [{ name, password }],
@@ -60,24 +60,27 @@ function accessOf({ properties }: KafkaSettings): Access {
 }
 
 /** The TestCluster of a run. Its worker processes use this too. */
-export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'mark' | 'folder' | 'warn'>): Target {
-  const use = { ...run, ...settings };
+export function externalTestCluster(
+  settings: ExternalClusterSettings,
+  run: Pick<ExternalCluster, 'mark' | 'directory' | 'warn'>,
+): TestCluster {
+  const external = { ...run, ...settings };
   return {
     kind: 'cluster',
-    use,
-    forClients: () => ({ bootstrapServers: settings.address, access: accessOf(settings) }),
+    external,
+    connectionInfo: () => ({ bootstrapServers: settings.address, access: accessOf(settings) }),
     clientProperties: () => settings.properties,
-    folder: () => run.folder,
+    directory: () => run.directory,
     // Every call that needs more than Kafka's protocol asks for the brokers first.
     brokers() {
-      throw notWithRealKafka(use, 'this call');
+      throw needsOttlaBrokerError(external, 'this call');
     },
   };
 }
 
 /** A test run on an external cluster. */
-export interface GuestRun {
-  readonly use: RealKafka;
+export interface ExternalRun {
+  readonly external: ExternalCluster;
   readonly session: Session;
   readonly clusterId: string;
   /** The id of one of the brokers. */
@@ -86,24 +89,24 @@ export interface GuestRun {
   close(): Promise<void>;
 }
 
-async function removeOwn(target: Target, use: RealKafka): Promise<void> {
-  const notes = new RunNotes(use.folder);
-  const names = [...new Set(notes.all('creating'))];
+async function removeOwnedResources(target: TestCluster, external: ExternalCluster): Promise<void> {
+  const journal = new RunJournal(external.directory);
+  const names = [...new Set(journal.all('creating'))];
   if (names.length === 0) return;
   await new Session(target).withClient(async (client) => {
     // A CreateTopics response may have been lost. A topic that the run does not own is rejected, which is not an error
     // here.
-    for (const name of names.filter((it) => notes.isCreating(it)))
+    for (const name of names.filter((it) => journal.isCreating(it)))
       await claimTopics(client, target, [name]).catch(() => {});
     try {
       // The topics go last, because they tell which transactions and offsets are the run's.
-      await abortOwnTransactions(client, target, use);
-      await clearOwnGroups(client, target, use);
+      await abortOwnedTransactions(client, target, external);
+      await clearOwnedGroups(client, target, external);
     } finally {
-      await deleteByIds(client, (await ownTopics(client, target)) ?? new Map());
+      await deleteTopicsById(client, (await listOwnedTopics(client, target)) ?? new Map());
     }
-    for (const name of (await topicIdsOf(client, notes.all('created'))).keys())
-      use.warn(
+    for (const name of (await topicIdsOf(client, journal.all('created'))).keys())
+      external.warn(
         `the topic ${name} stays in the Kafka of OTTLA_USE, because it is not the one that this run has created`,
       );
   });
@@ -113,15 +116,15 @@ async function removeOwn(target: Target, use: RealKafka): Promise<void> {
  * Starts a run, and checks that the names of its initial topics are free. Throws KafkaError.
  * @param onOpened receives a function that aborts the wait for the cluster
  */
-export async function joinRealKafka(
-  settings: KafkaSettings,
+export async function startExternalRun(
+  settings: ExternalClusterSettings,
   topicNames: readonly string[],
-  warn: RealKafka['warn'],
+  warn: ExternalCluster['warn'],
   onOpened: (end: () => void) => void = () => {},
-): Promise<GuestRun> {
-  const { mark, folder, end } = beginRun(settings.address);
-  const use = { ...settings, mark, folder, warn };
-  const target = realKafkaTarget(settings, use);
+): Promise<ExternalRun> {
+  const { mark, directory, end } = beginRun(settings.address);
+  const external = { ...settings, mark, directory, warn };
+  const target = externalTestCluster(settings, external);
   const session = new Session(target);
   onOpened(session.end);
   const leave = (isClean: boolean): void => {
@@ -133,7 +136,7 @@ export async function joinRealKafka(
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
     session.end();
-    closing ??= removeOwn(target, use).then(
+    closing ??= removeOwnedResources(target, external).then(
       () => leave(true),
       (error: unknown) => {
         abandon();
@@ -149,9 +152,9 @@ export async function joinRealKafka(
     });
     await session.withClient(async (client) => {
       await claimTopics(client, target, topicNames);
-      await forgetDeadRuns(client, use);
+      await removeDeadRuns(client, external);
     });
-    return { use, session, clusterId: clusterId ?? '', nodeId: controller?.id ?? -1, close };
+    return { external, session, clusterId: clusterId ?? '', nodeId: controller?.id ?? -1, close };
   } catch (error) {
     await close();
     throw error;

@@ -7,22 +7,22 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { type OwnFiles, removeOwnFiles, SEEDS_FILES } from '../../base/system/files/safe-removal.ts';
+import { type FilePatterns, removeOwnFiles, SEEDS_FILES } from '../../base/system/files/safe-removal.ts';
 import { makeTemporaryDirectory, temporaryDirectories } from '../../base/system/files/temporary-directory.ts';
 
 const DIRECTORY_KIND = 'use';
-const NOTES_FILE_NAME = 'run-notes';
+const JOURNAL_FILE_NAME = 'run-notes';
 const LOCK_FILE_NAME = '.lock';
-const RUN_FILES: OwnFiles = [...SEEDS_FILES, [/^run-notes$/]];
+const RUN_FILES: FilePatterns = [...SEEDS_FILES, [/^run-notes$/]];
 
 /**
  * A run's marker: the config value that tags its topics. Markers of earlier releases begin with 807, and those releases
  * would delete such a topic.
  */
-export const MARK = /^80[78]\d{13}$/;
+export const RUN_MARKER_PATTERN = /^80[78]\d{13}$/;
 
 /** The first word of a journal line. */
-type Kind =
+type EntryKind =
   | 'mark'
   | 'address'
   /** The name of a topic whose creation has begun, has ended, or has succeeded. */
@@ -33,19 +33,19 @@ type Kind =
   /** A group that did not exist before a seed of this run, or of a dead one, committed its offsets. */
   | 'group';
 
-export function note(directory: string, kind: Kind, values: readonly string[]): void {
+export function appendToJournal(directory: string, kind: EntryKind, values: readonly string[]): void {
   const lines = values.map((value) => `${kind} ${JSON.stringify(value)}\n`);
-  if (lines.length > 0) appendFileSync(join(directory, NOTES_FILE_NAME), lines.join(''));
+  if (lines.length > 0) appendFileSync(join(directory, JOURNAL_FILE_NAME), lines.join(''));
 }
 
-export class RunNotes {
+export class RunJournal {
   readonly #lines: readonly string[];
 
   constructor(directory: string) {
-    this.#lines = nodeFileSystem.readFile(join(directory, NOTES_FILE_NAME)).toString().split('\n').slice(0, -1);
+    this.#lines = nodeFileSystem.readFile(join(directory, JOURNAL_FILE_NAME)).toString().split('\n').slice(0, -1);
   }
 
-  all(kind: Kind): string[] {
+  all(kind: EntryKind): string[] {
     return this.#lines.flatMap((line) => (line.startsWith(`${kind} `) ? JSON.parse(line.slice(kind.length)) : []));
   }
 
@@ -54,30 +54,30 @@ export class RunNotes {
    * created it.
    */
   isCreating(name: string): boolean {
-    const count = (kind: Kind): number => this.all(kind).filter((other) => other === name).length;
+    const count = (kind: EntryKind): number => this.all(kind).filter((other) => other === name).length;
     return count('creating') > count('answered');
   }
 }
 
 export interface RunDirectory {
-  readonly folder: string;
+  readonly directory: string;
   readonly mark: string;
   /** Ends the run. Its journal is kept for the next run, unless it cleaned up everything. */
-  end(hasLeftNothing: boolean): void;
+  end(isClean: boolean): void;
 }
 
 export function beginRun(address: string): RunDirectory {
-  const folder = makeTemporaryDirectory(DIRECTORY_KIND);
-  const lock = nodeFileSystem.lock(join(folder, LOCK_FILE_NAME));
+  const directory = makeTemporaryDirectory(DIRECTORY_KIND);
+  const lock = nodeFileSystem.lock(join(directory, LOCK_FILE_NAME));
   // Below 2^53, so that no client loses digits.
-  const mark = `808${Array.from({ length: 13 }, () => systemRandom.int(10)).join('')}`;
-  note(folder, 'mark', [mark]);
-  note(folder, 'address', [address]);
-  const end = (hasLeftNothing: boolean): void => {
+  const runMarker = `808${Array.from({ length: 13 }, () => systemRandom.int(10)).join('')}`;
+  appendToJournal(directory, 'mark', [runMarker]);
+  appendToJournal(directory, 'address', [address]);
+  const end = (isClean: boolean): void => {
     lock.release();
-    if (hasLeftNothing) removeRunDirectory(folder);
+    if (isClean) removeRunDirectory(directory);
   };
-  return { folder, mark, end };
+  return { directory, mark: runMarker, end };
 }
 
 export function removeRunDirectory(directory: string): void {
@@ -89,18 +89,18 @@ export function removeRunDirectory(directory: string): void {
 }
 
 export interface OtherRun {
-  readonly folder: string;
-  readonly notes: RunNotes;
+  readonly directory: string;
+  readonly journal: RunJournal;
   /** False when its process may still run. */
   readonly isDead: boolean;
 }
 
 /** The runs whose journals this user can read, except the one in `ownDirectory`. */
 export function otherRuns(ownDirectory: string): OtherRun[] {
-  return temporaryDirectories(DIRECTORY_KIND).flatMap(({ folder }) => {
-    if (folder === ownDirectory || !existsSync(join(folder, NOTES_FILE_NAME))) return [];
+  return temporaryDirectories(DIRECTORY_KIND).flatMap(({ directory }) => {
+    if (directory === ownDirectory || !existsSync(join(directory, JOURNAL_FILE_NAME))) return [];
     try {
-      return { folder, notes: new RunNotes(folder), isDead: isUnlocked(folder) };
+      return { directory, journal: new RunJournal(directory), isDead: isUnlocked(directory) };
     } catch {
       return [];
     }

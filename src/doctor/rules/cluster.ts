@@ -1,35 +1,40 @@
 import { internalLast, isInternalTopic } from '../../base/internal-topics.ts';
-import { counted, plural } from '../../base/text/counts.ts';
+import { plural, pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { brokersText, diskState, freeSpaceText, majorityOf, quorumText } from '../../inspect/problems/facts.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
-import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
-import { commandLine, listed, nameText, subcommandLine } from '../../inspect/words.ts';
-import type { ClusterFacts, InsideFacts } from '../facts.ts';
+import type { PartitionInfo, TopicInfo } from '../../inspect/topics.ts';
+import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
+import type { BrokerInternals, ClusterHealth } from '../facts.ts';
 import { type Rule, rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 
 export const CONTROLLER_IS_ACTIVE = 'a controller leads the cluster';
 
-type Partition = PartitionFacts & { readonly topic: string; readonly partition: number };
+type Partition = PartitionInfo & { readonly topic: string; readonly partition: number };
 
-function partitionsWith(topics: Iterable<TopicFacts>, isWanted: (partition: PartitionFacts) => boolean): Partition[] {
+function partitionsWith(topics: Iterable<TopicInfo>, predicate: (partition: PartitionInfo) => boolean): Partition[] {
   const found = [...topics].flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap((facts, partition) => {
-      const { leader, replicas, isr } = facts;
-      return isWanted(facts) ? { topic, partition, leader, replicas, isr } : [];
+    partitions.flatMap((info, partition) => {
+      const { leader, replicas, isr } = info;
+      return predicate(info) ? { topic, partition, leader, replicas, isr } : [];
     }),
   );
   return internalLast(found, ({ topic }) => topic);
 }
 
-const outOfSync = ({ replicas, isr }: PartitionFacts): number[] => replicas.filter((id) => !isr.includes(id));
+const outOfSync = ({ replicas, isr }: PartitionInfo): number[] => replicas.filter((id) => !isr.includes(id));
 const distinct = (ids: readonly number[]): number[] => [...new Set(ids)].sort((a, b) => a - b);
-const names = (partitions: readonly Partition[]) => listed(partitions, (it) => `${it.topic}-${it.partition}`);
-const are = ({ length }: readonly Partition[]) => `${counted(length, 'partition')} ${plural(length, 'is', 'are')}`;
+const formatPartitions = (partitions: readonly Partition[]) =>
+  formatList(partitions, (it) => `${it.topic}-${it.partition}`);
+const countWithVerb = ({ length }: readonly Partition[]) =>
+  `${pluralize(length, 'partition')} ${plural(length, 'is', 'are')}`;
 
 /** The topic, the partition and the broker, each when there is only one. */
-function about([first, ...others]: readonly Partition[], [node, ...otherNodes]: readonly number[]): Finding['about'] {
+function findingSubject(
+  [first, ...others]: readonly Partition[],
+  [node, ...otherNodes]: readonly number[],
+): Finding['about'] {
   return {
     ...(first !== undefined && others.every(({ topic }) => topic === first.topic) && { topic: first.topic }),
     ...(first !== undefined && others.length === 0 && { partition: first.partition }),
@@ -38,16 +43,16 @@ function about([first, ...others]: readonly Partition[], [node, ...otherNodes]: 
 }
 
 /** True for a broker that is fenced, unresponsive or not registered. */
-export function isDown({ nodes, silent }: ClusterFacts, id: number): boolean {
-  return nodes.get(id)?.isFenced !== false || silent.has(id);
+export function isDown({ nodes, unresponsive }: ClusterHealth, id: number): boolean {
+  return nodes.get(id)?.isFenced !== false || unresponsive.has(id);
 }
 
-function suggestRecovery(inside: InsideFacts | undefined, ids: readonly number[]): OptionalSuggestion {
+function suggestRecovery(inside: BrokerInternals | undefined, ids: readonly number[]): OptionalSuggestion {
   const command = ids.length === 0 ? null : inside?.processes()?.recoveryCommand(ids);
   return suggest(`To bring the ${plural(ids.length, 'broker')} back`, command);
 }
 
-function underReplicated({ topics }: ClusterFacts): Partition[] {
+function underReplicated({ topics }: ClusterHealth): Partition[] {
   return partitionsWith(topics.values(), ({ leader, isr, replicas }) => leader >= 0 && isr.length < replicas.length);
 }
 
@@ -55,20 +60,20 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['no-active-controller'],
     needs: ['quorum'],
-    healthy: CONTROLLER_IS_ACTIVE,
-    *find({ cluster, inside }) {
+    checkName: CONTROLLER_IS_ACTIVE,
+    *find({ cluster, brokerView }) {
       if (!cluster.hasNoController) return;
-      const ids = inside?.controllers() ?? [];
-      const processes = inside?.processes();
+      const ids = brokerView?.controllers() ?? [];
+      const processes = brokerView?.processes();
       // Only the launcher of the cluster knows which controllers run.
-      const present = ids.filter((id) => processes?.unavailable.has(id) === false);
-      const isCounted = processes !== undefined && present.length < majorityOf(ids.length);
-      const absent = isCounted ? ids.filter((id) => !present.includes(id)) : [];
-      const down = distinct([...absent, ...[...cluster.nodes.keys()].filter((id) => isDown(cluster, id))]);
+      const available = ids.filter((id) => processes?.unavailable.has(id) === false);
+      const lacksMajority = processes !== undefined && available.length < majorityOf(ids.length);
+      const unavailable = lacksMajority ? ids.filter((id) => !available.includes(id)) : [];
+      const down = distinct([...unavailable, ...[...cluster.nodes.keys()].filter((id) => isDown(cluster, id))]);
       yield {
         severity: 'problem',
-        sentence: `The cluster has no active controller: ${quorumText(ids.length, isCounted ? present.length : undefined)}. Topics, leaders and configs cannot change, and the metadata may be stale.`,
-        evidence: down.length === 0 ? [] : [`nodes that are down: ${listed(down)}`],
+        sentence: `The cluster has no active controller: ${quorumText(ids.length, lacksMajority ? available.length : undefined)}. Topics, leaders and configs cannot change, and the metadata may be stale.`,
+        evidence: down.length === 0 ? [] : [`nodes that are down: ${formatList(down)}`],
         ...suggest('To bring the controllers back', processes?.recoveryCommand(ids)),
       };
     },
@@ -76,21 +81,24 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['broker-missing', 'broker-silent'],
     needs: [],
-    healthy: 'all brokers answer',
-    *find({ cluster, inside }) {
+    checkName: 'all brokers answer',
+    *find({ cluster, brokerView }) {
       for (const { id, address, isFenced } of cluster.nodes.values()) {
         if (!isDown(cluster, id)) continue;
-        const led = isFenced ? [] : partitionsWith(cluster.topics.values(), ({ leader }) => leader === id);
-        const affected = led.length > 0 ? led : underReplicated(cluster).filter((it) => outOfSync(it).includes(id));
+        const ledPartitions = isFenced ? [] : partitionsWith(cluster.topics.values(), ({ leader }) => leader === id);
+        const affected =
+          ledPartitions.length > 0
+            ? ledPartitions
+            : underReplicated(cluster).filter((it) => outOfSync(it).includes(id));
         const state = isFenced ? (cluster.fenced?.has(id) ? 'is running but fenced' : 'is offline') : 'does not answer';
-        const effect = `: ${are(affected)} ${led.length > 0 ? 'unavailable' : 'under-replicated'}`;
+        const effect = `: ${countWithVerb(affected)} ${ledPartitions.length > 0 ? 'unavailable' : 'under-replicated'}`;
         yield {
           rule: isFenced ? ('broker-missing' as const) : ('broker-silent' as const),
-          severity: led.length > 0 ? 'problem' : 'warning',
+          severity: ledPartitions.length > 0 ? 'problem' : 'warning',
           about: { node: id },
           sentence: `Broker ${id} ${state}${affected.length === 0 ? '' : effect}.`,
-          evidence: [`address ${address}`, ...(affected.length === 0 ? [] : [names(affected)])],
-          ...suggestRecovery(inside, [id]),
+          evidence: [`address ${address}`, ...(affected.length === 0 ? [] : [formatPartitions(affected)])],
+          ...suggestRecovery(brokerView, [id]),
         };
       }
     },
@@ -98,18 +106,18 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['partition-without-leader'],
     needs: ['metadata'],
-    healthy: 'every partition has a leader',
-    *find({ cluster, prefix, inside }) {
+    checkName: 'every partition has a leader',
+    *find({ cluster, prefix, brokerView }) {
       const offline = partitionsWith(cluster.topics.values(), ({ leader }) => leader < 0);
       if (offline.length === 0) return;
       const down = distinct(offline.flatMap(({ replicas }) => replicas)).filter((id) => isDown(cluster, id));
       const until = down.length === 0 ? '' : ` until ${brokersText(down)} ${plural(down.length, 'is', 'are')} back`;
       const command = commandLine(prefix, 'topics', '--describe', '--unavailable-partitions');
-      const recovery = suggestRecovery(inside, down);
+      const recovery = suggestRecovery(brokerView, down);
       yield {
         severity: 'problem',
-        about: about(offline, down),
-        sentence: `${are(offline)} offline (no leader)${until}: ${names(offline)}.`,
+        about: findingSubject(offline, down),
+        sentence: `${countWithVerb(offline)} offline (no leader)${until}: ${formatPartitions(offline)}.`,
         ...(recovery.command === null ? suggest('To list the offline partitions', command) : recovery),
       };
     },
@@ -117,21 +125,23 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['too-few-in-sync'],
     needs: ['metadata', 'configs'],
-    healthy: 'producers with acks=all can write',
-    *find({ cluster, inside }) {
+    checkName: 'producers with acks=all can write',
+    *find({ cluster, brokerView }) {
       for (const [name, required] of internalLast([...cluster.minInsyncReplicas], ([topic]) => topic)) {
         // Apache Kafka 4 and ottla require no more replicas than a partition has.
-        const isBelow = ({ leader, isr, replicas }: PartitionFacts) =>
+        const isUnderMinIsr = ({ leader, isr, replicas }: PartitionInfo) =>
           leader >= 0 && isr.length < Math.min(required, replicas.length);
-        const below = partitionsWith([cluster.topics.get(name) ?? []].flat(), isBelow);
-        if (below.length === 0) continue;
-        const ids = distinct(below.flatMap(outOfSync));
+        const underMinIsr = partitionsWith([cluster.topics.get(name) ?? []].flat(), isUnderMinIsr);
+        if (underMinIsr.length === 0) continue;
+        const ids = distinct(underMinIsr.flatMap(outOfSync));
         yield {
           severity: 'problem',
-          about: about(below, ids),
-          sentence: `Topic ${nameText(name)} rejects writes with acks=all: ${are(below)} below min.insync.replicas=${required} without ${brokersText(ids)}.`,
-          evidence: [listed(below, ({ partition, isr }) => `${name}-${partition} (in sync: ${brokersText(isr)})`)],
-          ...suggestRecovery(inside, ids),
+          about: findingSubject(underMinIsr, ids),
+          sentence: `Topic ${nameText(name)} rejects writes with acks=all: ${countWithVerb(underMinIsr)} below min.insync.replicas=${required} without ${brokersText(ids)}.`,
+          evidence: [
+            formatList(underMinIsr, ({ partition, isr }) => `${name}-${partition} (in sync: ${brokersText(isr)})`),
+          ],
+          ...suggestRecovery(brokerView, ids),
         };
       }
     },
@@ -139,7 +149,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['min-insync-above-replicas'],
     needs: ['metadata', 'configs'],
-    healthy: null,
+    checkName: null,
     *find({ cluster, prefix }) {
       for (const [topic, required] of cluster.minInsyncReplicas) {
         const factor = cluster.topics.get(topic)?.partitions[0]?.replicas.length ?? required;
@@ -157,7 +167,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['replica-out-of-sync'],
     needs: ['metadata'],
-    healthy: 'all replicas are in sync',
+    checkName: 'all replicas are in sync',
     *find({ cluster, prefix }) {
       const all = underReplicated(cluster);
       const command = commandLine(prefix, 'topics', '--describe', '--under-replicated-partitions');
@@ -167,9 +177,9 @@ export const CLUSTER_RULES: readonly Rule[] = [
         const partitions = all.filter((it) => outOfSync(it).includes(id));
         yield {
           severity: 'warning',
-          about: about(partitions, [id]),
-          sentence: `Broker ${id} is ${cluster.nodes.has(id) ? 'out of sync' : 'offline'}: ${are(partitions)} under-replicated.`,
-          evidence: [names(partitions)],
+          about: findingSubject(partitions, [id]),
+          sentence: `Broker ${id} is ${cluster.nodes.has(id) ? 'out of sync' : 'offline'}: ${countWithVerb(partitions)} under-replicated.`,
+          evidence: [formatPartitions(partitions)],
           ...suggest('To list the under-replicated partitions', command),
         };
       }
@@ -178,18 +188,18 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['disk-full', 'disk-failed'],
     needs: ['disks'],
-    healthy: 'disks have space',
+    checkName: 'disks have space',
     *find({ cluster }) {
       for (const dir of cluster.logDirs) {
         const { node, path } = dir;
         const state = diskState(dir);
         if (state === 'failed') {
-          const sentence = `Log directory ${path} of broker ${node} is offline after a disk failure. A restart tries it again.`;
-          yield { rule: 'disk-failed', severity: 'problem', about: { node }, sentence };
+          const message = `Log directory ${path} of broker ${node} is offline after a disk failure. A restart tries it again.`;
+          yield { rule: 'disk-failed', severity: 'problem', about: { node }, sentence: message };
         } else if (state !== undefined) {
-          const sentence = `The disk of broker ${node} is ${state === 'full' ? 'full, so it rejects writes, or soon will' : state}. Delete topics or other files, or lower retention.ms.`;
+          const message = `The disk of broker ${node} is ${state === 'full' ? 'full, so it rejects writes, or soon will' : state}. Delete topics or other files, or lower retention.ms.`;
           const evidence = [freeSpaceText(dir), path];
-          yield { severity: state === 'full' ? 'problem' : 'warning', about: { node }, sentence, evidence };
+          yield { severity: state === 'full' ? 'problem' : 'warning', about: { node }, sentence: message, evidence };
         }
       }
     },
@@ -197,8 +207,8 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['controller-missing'],
     needs: ['quorum'],
-    healthy: 'all controllers follow',
-    *find({ cluster, inside }) {
+    checkName: 'all controllers follow',
+    *find({ cluster, brokerView }) {
       const { voterCount = 0, lagging = [] } = cluster.quorum ?? {};
       // A new leader has no lag for a voter before its first fetch. A node that responds as a broker will fetch soon.
       const isRunning = (id: number) => !isDown(cluster, id) || cluster.fenced?.has(id);
@@ -210,7 +220,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
           about: { node: id },
           sentence: `Controller ${id} is offline or lagging: ${inSync} of ${voterCount} voters are in sync.${inSync > majorityOf(voterCount) ? '' : ' If another one fails, the quorum is lost.'}`,
           evidence: [lagMs === undefined ? 'not caught up since the last election' : `lag ${durationText(lagMs)}`],
-          ...suggest('To bring the controller back', inside?.processes()?.recoveryCommand([id])),
+          ...suggest('To bring the controller back', brokerView?.processes()?.recoveryCommand([id])),
         };
       }
     },

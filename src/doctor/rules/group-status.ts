@@ -1,13 +1,13 @@
 /** Shows the statuses of groups as findings. */
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { STATUS_RULES } from '../../inspect/status/kinds.ts';
 import { sumOf } from '../../inspect/status/offset-history.ts';
-import type { Status } from '../../inspect/status/types.ts';
+import type { GroupStatus } from '../../inspect/status/types.ts';
 import { suggestionOf } from '../../inspect/suggestion.ts';
-import { listed, nameText } from '../../inspect/words.ts';
-import type { Facts } from '../facts.ts';
+import { formatList, nameText } from '../../inspect/words.ts';
+import type { RuleContext } from '../facts.ts';
 import { type Rule, rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { isDown } from './cluster.ts';
@@ -16,12 +16,15 @@ import { isDown } from './cluster.ts';
  * The broker that is down and that a stalled consumer may be waiting for. An unanswered request to a frozen broker can stop the fetches
  * from all brokers until it times out. A consumer that has received the next record is stalled for another reason.
  */
-function awaitedBroker({ group, rule, severity, place }: Status, { cluster, evidence }: Facts): number | undefined {
-  if (rule !== 'group-stands-still' || severity !== 'warning' || place === null) return undefined;
-  const { account = null, partitions = [] } = evidence.find(({ groupId }) => groupId === group) ?? {};
-  const stalled = partitions.find((it) => it.topic === place.topic && it.partition === place.partition);
-  if (account === null || !stalled?.memberId) return undefined;
-  if (stalled.readings.some(({ closedMs, sentOffset }) => closedMs === null && sentOffset > place.offset))
+function awaitedBroker(
+  { group, rule, severity, place: position }: GroupStatus,
+  { cluster, evidence }: RuleContext,
+): number | undefined {
+  if (rule !== 'group-stands-still' || severity !== 'warning' || position === null) return undefined;
+  const { account: consumption = null, partitions = [] } = evidence.find(({ groupId }) => groupId === group) ?? {};
+  const stalled = partitions.find((it) => it.topic === position.topic && it.partition === position.partition);
+  if (consumption === null || !stalled?.memberId) return undefined;
+  if (stalled.readings.some(({ closedMs, sentOffset }) => closedMs === null && sentOffset > position.offset))
     return undefined;
   return partitions
     .flatMap(({ topic, partition }) => cluster.topics.get(topic)?.partitions[partition]?.replicas ?? [])
@@ -33,13 +36,13 @@ export const GROUP_STATUS_RULES: readonly Rule[] = [
   {
     names: [],
     needs: ['groups'],
-    healthy: null,
-    findInGroup({ groupId, state }, facts) {
-      const status = facts.statuses.get(groupId);
+    checkName: null,
+    findInGroup({ groupId, state }, context) {
+      const status = context.statuses.get(groupId);
       // Every group with an unknown status gets a finding. `streams-not-ready` covers those in state NotReady.
-      const isUnnamed = status?.kind === 'unknown' && status.rule === null && state !== 'NotReady';
-      const findings = statusFindings(isUnnamed ? { ...status, rule: 'group-unclear' } : status, facts.nowMs);
-      const node = status && awaitedBroker(status, facts);
+      const needsFallbackRule = status?.kind === 'unknown' && status.rule === null && state !== 'NotReady';
+      const findings = statusFindings(needsFallbackRule ? { ...status, rule: 'group-unclear' } : status, context.nowMs);
+      const node = status && awaitedBroker(status, context);
       return node === undefined ? findings : findings.map((it) => ({ ...it, about: { ...it.about, node } }));
     },
   },
@@ -47,41 +50,46 @@ export const GROUP_STATUS_RULES: readonly Rule[] = [
   rule({
     names: ['shared-client-id'],
     needs: ['groups', 'history'],
-    healthy: 'no shared client id hides skipped records',
+    checkName: 'no shared client id hides skipped records',
     *find({ groups }) {
       const all = groups.flatMap(({ groupId, partitions }) =>
-        partitions.flatMap(({ topic, account }) =>
-          account?.possibleSkip ? { groupId, topic, ...account.possibleSkip } : [],
+        partitions.flatMap(({ topic, account: consumption }) =>
+          consumption?.possibleSkip ? { groupId, topic, ...consumption.possibleSkip } : [],
         ),
       );
-      for (const same of groupBy(all, ({ topic, clientId }) => `${topic} ${clientId}`).values()) {
-        const byGroup = groupBy(same, ({ groupId }) => groupId);
-        const [first] = same;
+      for (const skips of groupBy(all, ({ topic, clientId }) => `${topic} ${clientId}`).values()) {
+        const byGroup = groupBy(skips, ({ groupId }) => groupId);
+        const [first] = skips;
         if (first === undefined) continue;
-        const total = Math.max(...Array.from(byGroup.values(), (own) => sumOf(own, ({ count }) => count)));
-        const names = listed([...byGroup.keys()].sort(), nameText);
+        const total = Math.max(
+          ...Array.from(byGroup.values(), (groupSkips) => sumOf(groupSkips, ({ count }) => count)),
+        );
+        const names = formatList([...byGroup.keys()].sort(), nameText);
         const subject = byGroup.size === 1 ? `Group ${names} may have` : `One of the groups ${names}`;
         yield {
           severity: 'warning',
           about: { topic: first.topic, client: first.clientId, ...(byGroup.size === 1 && { group: first.groupId }) },
-          sentence: `${subject} skipped ${counted(total, 'record')} of ${first.topic}: a consumer started at the end (auto.offset.reset=latest). Several consumers use the client id ${nameText(first.clientId)}, so the broker cannot tell which. Give each application its own client.id.`,
+          sentence: `${subject} skipped ${pluralize(total, 'record')} of ${first.topic}: a consumer started at the end (auto.offset.reset=latest). Several consumers use the client id ${nameText(first.clientId)}, so the broker cannot tell which. Give each application its own client.id.`,
         };
       }
     },
   }),
 ];
 
-export function statusFindings(status: Status | undefined, nowMs: number): Finding[] {
+export function statusFindings(status: GroupStatus | undefined, nowMs: number): Finding[] {
   if (status === undefined || status.rule === null) return [];
-  const { group, rule, severity, summary: sentence, evidence, client, place, notFetchingSinceMs } = status;
+  const { group, rule, severity, summary: message, evidence, client, place: position, notFetchingSinceMs } = status;
   const about = {
     group,
-    ...(place !== null && { topic: place.topic, partition: place.partition }),
+    ...(position !== null && { topic: position.topic, partition: position.partition }),
     ...(client !== null && severity !== 'note' && { client }),
   };
-  const finding = { rule, severity, about, sentence, evidence, ...suggestionOf(status) };
+  const finding = { rule, severity, about, sentence: message, evidence, ...suggestionOf(status) };
   if (notFetchingSinceMs === null || client === null) return [finding];
   const pause = durationText(nowMs - notFetchingSinceMs);
-  const silence = `Member ${nameText(client)} of group ${nameText(group)} has not fetched for ${pause}.`;
-  return [finding, { rule: 'member-does-not-fetch', severity, about, sentence: silence, evidence: [], command: null }];
+  const notFetchingMessage = `Member ${nameText(client)} of group ${nameText(group)} has not fetched for ${pause}.`;
+  return [
+    finding,
+    { rule: 'member-does-not-fetch', severity, about, sentence: notFetchingMessage, evidence: [], command: null },
+  ];
 }

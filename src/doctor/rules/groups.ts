@@ -1,19 +1,19 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../client/index.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { REBALANCING } from '../../inspect/status/healthy.ts';
 import { addPartitionsCommand, describeCommand } from '../../inspect/status/messages.ts';
 import { NO_SUGGESTION, suggest } from '../../inspect/suggestion.ts';
-import { commandLine, listed, nameText, subcommandLine } from '../../inspect/words.ts';
-import type { Facts } from '../facts.ts';
+import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
+import type { RuleContext } from '../facts.ts';
 import { type Rule, rule } from '../rule.ts';
 import { isTypo } from '../typo.ts';
-import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
+import { INTERNAL_TOPIC_HINT } from './streams.ts';
 
 /** The topics that members subscribe to. */
-function subscriptions({ members }: GroupFacts): string[] {
+function subscriptions({ members }: GroupInfo): string[] {
   return [...new Set(members.flatMap(({ subscribedTopics }) => subscribedTopics))];
 }
 
@@ -21,13 +21,16 @@ function memberText({ clientId, host }: GroupMember): string {
   return `${nameText(clientId)} at ${host.replace(/^\//, '')}`;
 }
 
-function subscribersText({ members }: GroupFacts, topic: string): string {
+function subscribersText({ members }: GroupInfo, topic: string): string {
   const subscribers = members.filter(({ subscribedTopics }) => subscribedTopics.includes(topic));
-  return `subscribers: ${listed(subscribers, memberText)}`;
+  return `subscribers: ${formatList(subscribers, memberText)}`;
 }
 
 /** The empty topics of a group, each with another topic that it does not consume and whose name differs by a typo. */
-function lookalikes(group: GroupFacts, similarTopic: Facts['similarTopic']): { topic: string; similar: string }[] {
+function suspectedTypos(
+  group: GroupInfo,
+  similarTopic: RuleContext['similarTopic'],
+): { topic: string; similar: string }[] {
   const subscribed = subscriptions(group);
   return subscribed.flatMap((topic) => {
     const partitions = group.partitions.filter((entry) => entry.topic === topic);
@@ -38,19 +41,19 @@ function lookalikes(group: GroupFacts, similarTopic: Facts['similarTopic']): { t
 }
 
 /** One member for each different subscription. */
-function distinctSubscribers({ members }: GroupFacts): GroupMember[] {
+function distinctSubscribers({ members }: GroupInfo): GroupMember[] {
   const subscribers = members.filter(({ subscribedTopics }) => subscribedTopics.length > 0);
   return [...new Map(subscribers.map((member) => [member.subscribedTopics.toSorted().join(), member])).values()];
 }
 
 /** The partitions of the subscribed topics that no member has, or only one that does not subscribe to them. kafkajs assigns like that. */
-function withoutConsumer(group: GroupFacts, { cluster }: Facts): GroupPartitionFacts[] {
-  const known = new Map(group.partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+function withoutConsumer(group: GroupInfo, { cluster }: RuleContext): GroupPartitionInfo[] {
+  const byName = new Map(group.partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
   return subscriptions(group)
     .flatMap((topic) =>
       (cluster.topics.get(topic)?.partitions ?? []).map(
-        (_, partition): GroupPartitionFacts =>
-          known.get(partitionName(topic, partition)) ?? { topic, partition, committed: null },
+        (_, partition): GroupPartitionInfo =>
+          byName.get(partitionName(topic, partition)) ?? { topic, partition, committed: null },
       ),
     )
     .filter(
@@ -60,29 +63,33 @@ function withoutConsumer(group: GroupFacts, { cluster }: Facts): GroupPartitionF
 }
 
 /** True when a partition in `RuleContext.logs` has records at or after an offset. */
-export function hasRecords({ topic, partition }: TopicPartition, fromOffset: number | null, { logs }: Facts): boolean {
+export function hasRecords(
+  { topic, partition }: TopicPartition,
+  fromOffset: number | null,
+  { logs }: RuleContext,
+): boolean {
   const log = logs.get(partitionName(topic, partition));
   return log !== undefined && log.endOffset > Math.max(log.startOffset, fromOffset ?? 0);
 }
 
 /** The topics whose log offsets the rules `topic-misspelled` and `different-subscriptions` need. */
-export function topicsToLookInto(group: GroupFacts, similarTopic: Facts['similarTopic']): string[] {
-  const meant = lookalikes(group, similarTopic).map(({ similar }) => similar);
-  return distinctSubscribers(group).length > 1 ? [...meant, ...subscriptions(group)] : meant;
+export function topicsNeedingOffsets(group: GroupInfo, similarTopic: RuleContext['similarTopic']): string[] {
+  const similarTopics = suspectedTypos(group, similarTopic).map(({ similar }) => similar);
+  return distinctSubscribers(group).length > 1 ? [...similarTopics, ...subscriptions(group)] : similarTopics;
 }
 
 export const GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['topic-missing'],
     needs: ['groups'],
-    healthy: 'groups read topics that exist',
+    checkName: 'groups read topics that exist',
     *findInGroup(group, { cluster, prefix, similarTopic }) {
       for (const topic of subscriptions(group).filter((name) => !cluster.topics.has(name))) {
         const isInternal = isNamedLikeStreamsTopic(topic);
         // In the classic protocol, Kafka Streams creates its internal topics during a rebalance.
         if (isInternal && group.groupType === 'classic' && REBALANCING.has(group.state)) continue;
         const similar = isInternal ? undefined : similarTopic(topic);
-        const reason = isInternal ? INTERNAL_TOPIC_ADVICE : 'It was deleted or never created.';
+        const reason = isInternal ? INTERNAL_TOPIC_HINT : 'It was deleted or never created.';
         const canCreate = similar === undefined && !isInternal;
         yield {
           severity: 'problem',
@@ -97,20 +104,20 @@ export const GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['topic-misspelled'],
     needs: ['groups'],
-    healthy: 'no group reads a topic with a misspelled name',
-    isDoubt: true,
-    *findInGroup(group, facts) {
-      for (const { topic, similar } of lookalikes(group, facts.similarTopic)) {
-        const partitions = facts.cluster.topics.get(similar)?.partitions ?? [];
-        if (!partitions.some((_, partition) => hasRecords({ topic: similar, partition }, null, facts))) continue;
+    checkName: 'no group reads a topic with a misspelled name',
+    isInconclusive: true,
+    *findInGroup(group, context) {
+      for (const { topic, similar } of suspectedTypos(group, context.similarTopic)) {
+        const partitions = context.cluster.topics.get(similar)?.partitions ?? [];
+        if (!partitions.some((_, partition) => hasRecords({ topic: similar, partition }, null, context))) continue;
         // Similar names are less suspicious when both topics were created explicitly.
-        const accident = [topic, similar].find((name) => facts.inside?.isAutoCreated(name));
+        const autoCreated = [topic, similar].find((name) => context.brokerView?.isAutoCreated(name));
         yield {
-          severity: accident === undefined ? 'note' : 'warning',
+          severity: autoCreated === undefined ? 'note' : 'warning',
           about: { topic },
           sentence: `Group ${nameText(group.groupId)} consumes ${topic}, which has never had a record. Did you mean ${similar}, which has records?`,
-          evidence: [subscribersText(group, topic), ...(accident ? [`${accident} was auto-created`] : [])],
-          ...describeCommand(facts.prefix, group),
+          evidence: [subscribersText(group, topic), ...(autoCreated ? [`${autoCreated} was auto-created`] : [])],
+          ...describeCommand(context.prefix, group),
         };
       }
     },
@@ -118,45 +125,47 @@ export const GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['group-without-leader'],
     needs: ['groups'],
-    healthy: 'groups can reach their partitions',
+    checkName: 'groups can reach their partitions',
     *findInGroup({ groupId, partitions }, { cluster }) {
       const offline = partitions.filter((it) => cluster.topics.get(it.topic)?.partitions[it.partition]?.leader === -1);
       if (offline.length === 0) return;
-      const sentence = `Group ${nameText(groupId)} cannot consume ${counted(offline.length, 'offline partition')}.`;
-      yield { severity: 'problem', sentence, evidence: [listed(offline, nameOfPartition)] };
+      const message = `Group ${nameText(groupId)} cannot consume ${pluralize(offline.length, 'offline partition')}.`;
+      yield { severity: 'problem', sentence: message, evidence: [formatList(offline, nameOfPartition)] };
     },
   }),
   // Different subscriptions are harmless while each partition is assigned to a subscriber of its topic.
   rule({
     names: ['different-subscriptions'],
     needs: ['groups'],
-    healthy: 'members of a group read the same topics',
-    notFor: ['streams'],
-    *findInGroup(group, facts) {
+    checkName: 'members of a group read the same topics',
+    excludedGroupTypes: ['streams'],
+    *findInGroup(group, context) {
       const { groupId, members, state } = group;
       const subscribers = distinctSubscribers(group);
       if (subscribers.length < 2) return;
-      const orphans = state === 'Stable' ? withoutConsumer(group, facts) : [];
-      const hasLag = orphans.some((entry) => hasRecords(entry, entry.committed, facts));
-      if (orphans.length === 0 && new Set(members.map(({ clientId }) => clientId)).size === 1) return;
+      const unassigned = state === 'Stable' ? withoutConsumer(group, context) : [];
+      const hasLag = unassigned.some((entry) => hasRecords(entry, entry.committed, context));
+      if (unassigned.length === 0 && new Set(members.map(({ clientId }) => clientId)).size === 1) return;
       const effect =
-        orphans.length === 0
+        unassigned.length === 0
           ? '. That works, but each one rebalances the others. If they are two applications,'
-          : `, and no subscriber is assigned ${listed(orphans, nameOfPartition)}. Two applications probably share the group id;`;
+          : `, and no subscriber is assigned ${formatList(unassigned, nameOfPartition)}. Two applications probably share the group id;`;
       // The cause is as severe as the status that shows its effect.
-      const isSevere = facts.statuses.get(groupId)?.severity === 'problem';
+      const isSevere = context.statuses.get(groupId)?.severity === 'problem';
       yield {
         severity: !hasLag ? 'note' : isSevere ? 'problem' : 'warning',
         sentence: `Members of group ${nameText(groupId)} have different subscriptions${effect} give each its own group.id.`,
-        evidence: [listed(subscribers, (it) => `${memberText(it)} (${listed(it.subscribedTopics.toSorted())})`)],
+        evidence: [
+          formatList(subscribers, (it) => `${memberText(it)} (${formatList(it.subscribedTopics.toSorted())})`),
+        ],
       };
     },
   }),
   rule({
     names: ['member-without-topics'],
     needs: ['groups'],
-    healthy: 'all members read a topic',
-    notFor: ['streams'],
+    checkName: 'all members read a topic',
+    excludedGroupTypes: ['streams'],
     *findInGroup({ groupId, groupType, state, members }, { prefix }) {
       const empty = members.filter((it) => it.subscribedTopics.length + it.assignment.length === 0);
       // The new protocol does not list the topics of a pattern, so one such member among others may only be idle.
@@ -164,8 +173,8 @@ export const GROUP_RULES: readonly Rule[] = [
       if (empty.length === 0 || !isCertain) return;
       yield {
         severity: 'warning',
-        sentence: `Group ${nameText(groupId)} has ${counted(empty.length, 'member')} without a topic. The subscription is empty, or its pattern matches no topic.`,
-        evidence: [listed(empty, memberText)],
+        sentence: `Group ${nameText(groupId)} has ${pluralize(empty.length, 'member')} without a topic. The subscription is empty, or its pattern matches no topic.`,
+        evidence: [formatList(empty, memberText)],
         ...suggest('To list the topics', commandLine(prefix, 'topics')),
       };
     },
@@ -175,8 +184,8 @@ export const GROUP_RULES: readonly Rule[] = [
 export const IDLE_MEMBERS_RULE: Rule = rule({
   names: ['more-members-than-partitions'],
   needs: ['groups'],
-  healthy: 'all members have partitions',
-  notFor: ['share', 'streams'],
+  checkName: 'all members have partitions',
+  excludedGroupTypes: ['share', 'streams'],
   *findInGroup(group, { cluster, prefix }) {
     const { groupId, state, members } = group;
     const idle = members.filter(({ assignment }) => assignment.length === 0);
@@ -187,8 +196,8 @@ export const IDLE_MEMBERS_RULE: Rule = rule({
     yield {
       severity: 'warning',
       about: topic === undefined ? {} : { topic },
-      sentence: `Group ${nameText(groupId)} has ${counted(members.length, 'member')} for ${counted(partitionCount, 'partition')}: ${counted(idle.length, 'member')} will get no records.`,
-      evidence: [`idle: ${listed(idle, memberText)}`],
+      sentence: `Group ${nameText(groupId)} has ${pluralize(members.length, 'member')} for ${pluralize(partitionCount, 'partition')}: ${pluralize(idle.length, 'member')} will get no records.`,
+      evidence: [`idle: ${formatList(idle, memberText)}`],
       ...(topic === undefined ? NO_SUGGESTION : addPartitionsCommand(prefix, topic, members.length)),
     };
   },

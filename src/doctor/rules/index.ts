@@ -1,4 +1,4 @@
-import type { ExaminedGroup, Facts } from '../facts.ts';
+import type { DoctorGroupInfo, RuleContext } from '../facts.ts';
 import { findingOf, type Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { CLIENT_RULES } from './clients.ts';
@@ -6,7 +6,7 @@ import { CLUSTER_RULES } from './cluster.ts';
 import { GROUP_STATUS_RULES } from './group-status.ts';
 import { GROUP_RULES, IDLE_MEMBERS_RULE } from './groups.ts';
 import { LOST_RECORD_RULES } from './lost-records.ts';
-import { OFFSET_RULE, PASSED_RECORD_RULES } from './records.ts';
+import { MISSED_RECORD_RULES, OFFSET_RULE } from './records.ts';
 import { REJECTION_RULES } from './rejections.ts';
 import { SHARE_GROUP_RULES } from './share-groups.ts';
 import { STORAGE_RULE } from './storage.ts';
@@ -24,31 +24,41 @@ export const RULES: readonly Rule[] = [
   ...STREAMS_RULES,
   ...SHARE_GROUP_RULES,
   ...GROUP_STATUS_RULES,
-  ...PASSED_RECORD_RULES,
+  ...MISSED_RECORD_RULES,
   IDLE_MEMBERS_RULE,
   // These come from addresses.ts, unknown-names.ts and gaps.ts.
-  { names: ['advertised-address-unreachable', 'other-cluster', 'other-broker'], needs: [], healthy: null },
-  { names: ['no-such-group', 'no-such-topic', 'group-not-examined', 'topic-not-examined'], needs: [], healthy: null },
-  { names: ['not-examined', 'clients-not-examined', 'history-not-examined'], needs: [], healthy: null, isDoubt: true },
+  { names: ['advertised-address-unreachable', 'other-cluster', 'other-broker'], needs: [], checkName: null },
+  { names: ['no-such-group', 'no-such-topic', 'group-not-examined', 'topic-not-examined'], needs: [], checkName: null },
+  {
+    names: ['not-examined', 'clients-not-examined', 'history-not-examined'],
+    needs: [],
+    checkName: null,
+    isInconclusive: true,
+  },
 ];
 
 /** Runs the rules for one group, or without a group those for the whole cluster. */
-export function runRules(facts: Facts, group?: ExaminedGroup, rules = RULES): Finding[] {
+export function runRules(context: RuleContext, group?: DoctorGroupInfo, rules = RULES): Finding[] {
   return rules.flatMap((rule) => {
-    if (rule.notFor?.includes(group?.groupType ?? '')) return [];
-    const drafts = group === undefined ? rule.find?.(facts) : rule.findInGroup?.(group, facts);
+    if (rule.excludedGroupTypes?.includes(group?.groupType ?? '')) return [];
+    const drafts = group === undefined ? rule.find?.(context) : rule.findInGroup?.(group, context);
     return Array.from(drafts ?? [], (draft) => findingOf(rule.names[0] ?? '', draft, group?.groupId));
   });
 }
 
-const insideRules = RULES.filter(({ needs }) => needs.includes('inside'));
+const brokerOnlyRules = RULES.filter(({ needs }) => needs.includes('inside'));
 /** The rule names and the checks that only a broker itself can evaluate. */
-export const INSIDE_RULES: ReadonlySet<string> = new Set(insideRules.flatMap(({ names }) => names));
-export const INSIDE_CHECKS: ReadonlySet<string> = new Set(insideRules.flatMap(({ healthy }) => healthy ?? []));
+export const BROKER_ONLY_RULES: ReadonlySet<string> = new Set(brokerOnlyRules.flatMap(({ names }) => names));
+export const BROKER_ONLY_CHECKS: ReadonlySet<string> = new Set(
+  brokerOnlyRules.flatMap(({ checkName }) => checkName ?? []),
+);
 
 /** The checks that none of the findings contradicts. */
-export function withoutFailed(checks: readonly string[], findings: readonly { readonly rule: string }[]): string[] {
+export function withoutFailedChecks(
+  checks: readonly string[],
+  findings: readonly { readonly rule: string }[],
+): string[] {
   const found = new Set(findings.map(({ rule }) => rule));
-  const failed = RULES.filter(({ names }) => names.some((name) => found.has(name))).map(({ healthy }) => healthy);
+  const failed = RULES.filter(({ names }) => names.some((name) => found.has(name))).map(({ checkName }) => checkName);
   return checks.filter((check) => !failed.includes(check));
 }

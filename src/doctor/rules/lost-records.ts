@@ -1,26 +1,26 @@
-import { counted, plural } from '../../base/text/counts.ts';
+import { plural, pluralize } from '../../base/text/counts.ts';
 import type { DataLoss, ReplicaLoss } from '../../broker/broker-view.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { unexpectedRejections } from '../../inspect/rejections/unexpected.ts';
 import { rejectedClientText } from '../../inspect/rejections/words.ts';
 import { agoText } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, listed, subcommandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, formatList, subcommandLine } from '../../inspect/words.ts';
 import { type Rule, rule } from '../rule.ts';
 
 const MAX_EVIDENCE = 5;
 
-function outcome(state: ReplicaLoss['state'], losses: readonly ReplicaLoss[]): string {
+function recoveryText(state: ReplicaLoss['state'], losses: readonly ReplicaLoss[]): string {
   if (state === 'copying') return 'It is fetching them from the leader.';
   if (state === 'restored') return 'It is back in sync.';
   if (state === 'gone') return 'No other replica has them, and new records reuse their offsets.';
   const awaited = [...new Set(losses.flatMap((loss) => loss.awaited))].sort((a, b) => a - b);
   if (awaited.length === 0) return 'It does not lead while another replica may have them.';
-  const brokers = `${plural(awaited.length, 'broker')} ${listed(awaited)}`;
+  const brokers = `${plural(awaited.length, 'broker')} ${formatList(awaited)}`;
   return `There is no leader until ${brokers}, which may have them, ${plural(awaited.length, 'is', 'are')} back.`;
 }
 
-const DATA_LOSS_ADVICE: Record<DataLoss['kind'], string> = {
+const DATA_LOSS_HINTS: Record<DataLoss['kind'], string> = {
   election: 'Start that broker.',
   unclean: 'New records reuse these offsets, so a consumer that had read past them may skip the new ones.',
   committed: 'Its disk has probably lost them. New records reuse these offsets.',
@@ -35,20 +35,20 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['records-lost'],
     needs: ['inside'],
-    healthy: 'no broker has lost records from its disk',
-    *find({ inside, prefix }) {
-      if (inside === undefined) return;
+    checkName: 'no broker has lost records from its disk',
+    *find({ brokerView, prefix }) {
+      if (brokerView === undefined) return;
       // Each topic gets its own findings, so that --topic can select them.
-      for (const losses of groupBy(inside.lostReplicas(), ({ topic, state }) => `${topic} ${state}`).values()) {
+      for (const losses of groupBy(brokerView.lostReplicas(), ({ topic, state }) => `${topic} ${state}`).values()) {
         const [first] = losses.sort((a, b) => a.partition - b.partition);
         if (first === undefined) continue;
         const { topic, partition, state } = first;
-        const names = listed(losses, (loss) => `${topic}-${loss.partition}`);
+        const names = formatList(losses, (loss) => `${topic}-${loss.partition}`);
         yield {
           rule: 'records-lost',
           severity: state === 'waiting' || state === 'gone' ? 'problem' : 'warning',
-          about: { topic, ...(losses.length === 1 && { partition }), node: inside.nodeId },
-          sentence: `Broker ${inside.nodeId} has lost records of ${names}: files were removed from its data directory, or its disk lost them. ${outcome(state, losses)}`,
+          about: { topic, ...(losses.length === 1 && { partition }), node: brokerView.nodeId },
+          sentence: `Broker ${brokerView.nodeId} has lost records of ${names}: files were removed from its data directory, or its disk lost them. ${recoveryText(state, losses)}`,
           evidence: losses.slice(0, MAX_EVIDENCE).flatMap(({ partition, formerEndOffset }) => {
             return formerEndOffset === undefined
               ? []
@@ -62,9 +62,9 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['records-truncated'],
     needs: ['inside'],
-    healthy: 'no leader change has dropped acknowledged records',
-    *find({ inside, prefix }) {
-      for (const losses of groupBy(inside?.dataLosses() ?? [], (it) => `${it.topic} ${it.description}`).values()) {
+    checkName: 'no leader change has dropped acknowledged records',
+    *find({ brokerView, prefix }) {
+      for (const losses of groupBy(brokerView?.dataLosses() ?? [], (it) => `${it.topic} ${it.description}`).values()) {
         const [first] = losses.sort((a, b) => a.partition - b.partition);
         if (first === undefined) continue;
         const { topic, partition, kind, description } = first;
@@ -73,7 +73,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
           severity: 'warning',
           about: { topic, ...(losses.length === 1 && { partition }) },
           // Several brokers report the same message, which is shown once.
-          sentence: `${listed(losses, (it) => `${topic}-${it.partition}`)} ${description}. ${DATA_LOSS_ADVICE[kind]}`,
+          sentence: `${formatList(losses, (it) => `${topic}-${it.partition}`)} ${description}. ${DATA_LOSS_HINTS[kind]}`,
           evidence: [],
           ...describeTopic(prefix, topic),
         };
@@ -83,15 +83,15 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['writes-lost'],
     needs: ['inside'],
-    healthy: 'all rejected writes were retried successfully',
-    isDoubt: true,
-    *find({ inside, unwritten = [], rejections = [], nowMs, prefix }) {
+    checkName: 'all rejected writes were retried successfully',
+    isInconclusive: true,
+    *find({ brokerView, unwritten = [], rejections = [], nowMs, prefix }) {
       const reported = unexpectedRejections(rejections, nowMs).filter(({ apis }) => apis.includes('Produce'));
       for (const records of unwritten) {
         const { topic, partitions, clientId, error, isLost, count } = records;
         if (reported.some((it) => it.topic === topic && it.clientId === clientId && it.error === error)) continue;
-        const amount = `${records.isLowerBound ? 'at least ' : ''}${counted(count, 'record')}`;
-        const rejected = `Broker ${inside?.nodeId} rejected ${amount} for topic ${topic} with ${records.isInjected ? 'an injected ' : ''}${error}`;
+        const amount = `${records.isLowerBound ? 'at least ' : ''}${pluralize(count, 'record')}`;
+        const rejected = `Broker ${brokerView?.nodeId} rejected ${amount} for topic ${topic} with ${records.isInjected ? 'an injected ' : ''}${error}`;
         const client = rejectedClientText(records);
         yield {
           rule: 'writes-lost',
@@ -101,7 +101,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
             ? `${rejected}, and ${plural(count, 'it was', 'they were')} never written. ${client} does not retry, or has given up: check its retries, its delivery timeout and how it handles failed sends.`
             : `${rejected}, and no retry has succeeded yet. ${client} may still retry.`,
           evidence: [
-            `in ${listed(partitions, (it) => `${topic}-${it}`)}`,
+            `in ${formatList(partitions, (it) => `${topic}-${it}`)}`,
             `last rejected ${agoText(nowMs - records.lastMs)}`,
           ],
           ...describeTopic(prefix, topic),

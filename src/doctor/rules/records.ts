@@ -1,21 +1,21 @@
 /** The rules about records that a group has missed: deleted before it consumed them, skipped, or dropped. */
 
-import { count, counted, plural } from '../../base/text/counts.ts';
+import { formatCount, plural, pluralize } from '../../base/text/counts.ts';
 import { byTopic } from '../../client/admin/by-topic.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import type { MissedRecords } from '../../inspect/account/kinds.ts';
-import { missedSentences, unknownSentence } from '../../inspect/account/messages.ts';
+import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/account/messages.ts';
 import { missedIn } from '../../inspect/account/totals.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';
 import type { GroupEvidence } from '../../inspect/status/types.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, listed, nameText, subcommandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
 import { type Rule, rule } from '../rule.ts';
 import { hasRecords } from './groups.ts';
 
 /** A loss of records is a warning for this long. Nobody can fix it, so it then becomes a note. */
-const FRESH_LOSS_MS = 15 * 60_000;
+const RECENT_LOSS_MS = 15 * 60_000;
 
 export const BEYOND_LOG_END = 'has a committed offset beyond the log end';
 
@@ -24,7 +24,7 @@ const isSkip = (cause: MissedRecords['cause']): boolean => cause !== 'deleted' &
 
 /** Offsets of a group with members cannot be reset. A reset of a streams group also deletes its internal topics. */
 function suggestReset(
-  { groupId, members, groupType }: GroupFacts,
+  { groupId, members, groupType }: GroupInfo,
   topic: string,
   prefix: CommandPrefix,
 ): OptionalSuggestion {
@@ -41,10 +41,11 @@ function suggestReread(groupId: string, topic: string, prefix: CommandPrefix): O
   );
 }
 
-function placesText(missed: readonly MissedRecords[]): string {
-  return listed(
+function missedRangesText(missed: readonly MissedRecords[]): string {
+  return formatList(
     missed,
-    (entry) => `${counted(entry.count, 'record')} in ${nameOfPartition(entry)} from offset ${count(entry.offset)}`,
+    (entry) =>
+      `${pluralize(entry.count, 'record')} in ${nameOfPartition(entry)} from offset ${formatCount(entry.offset)}`,
   );
 }
 
@@ -52,26 +53,26 @@ function placesText(missed: readonly MissedRecords[]): string {
  * True when the committed offset is below the log start offset, and the group never received some of the deleted
  * records.
  */
-function isBeforeStart({ committed, log, account }: GroupPartitionFacts): boolean {
-  return committed !== null && log !== undefined && committed < log.startOffset && (account?.pendingLoss ?? 0) > 0;
+function isBeforeStart({ committed, log, account: consumption }: GroupPartitionInfo): boolean {
+  return committed !== null && log !== undefined && committed < log.startOffset && (consumption?.pendingLoss ?? 0) > 0;
 }
 
 /** Committed offsets below the log start offset or beyond the log end offset. */
 export const OFFSET_RULE: Rule = rule({
   names: ['offset-out-of-range'],
   needs: ['groups'],
-  healthy: 'committed offsets lead to existing records',
-  notFor: ['share'],
+  checkName: 'committed offsets lead to existing records',
+  excludedGroupTypes: ['share'],
   *findInGroup(group, { prefix }) {
     const { groupId, members } = group;
-    const isBeyondEnd = ({ committed, log }: GroupPartitionFacts) =>
+    const isBeyondEnd = ({ committed, log }: GroupPartitionInfo) =>
       log !== undefined && (committed ?? 0) > log.endOffset;
     const outOfRange = group.partitions.filter((entry) => isBeforeStart(entry) || isBeyondEnd(entry));
     for (const [topic, partitions] of byTopic(outOfRange)) {
       const reason = partitions.some(isBeforeStart)
         ? 'has a committed offset before the log start, because retention or DeleteRecords removed records'
         : `${BEYOND_LOG_END}: it committed too far, the log was truncated, or the topic was recreated`;
-      const losses = missedSentences('It', { ...group, partitions }, isLoss);
+      const losses = missedRecordMessages('It', { ...group, partitions }, isLoss);
       const [first, second] = partitions;
       yield {
         severity: members.length > 0 ? 'problem' : 'warning',
@@ -81,7 +82,7 @@ export const OFFSET_RULE: Rule = rule({
           const [bound, offset] = isBeyondEnd(entry)
             ? ['end', entry.log?.endOffset]
             : ['start', entry.log?.startOffset];
-          return `${nameOfPartition(entry)}: committed offset ${count(entry.committed ?? 0)}, log ${bound} offset ${count(offset ?? 0)}`;
+          return `${nameOfPartition(entry)}: committed offset ${formatCount(entry.committed ?? 0)}, log ${bound} offset ${formatCount(offset ?? 0)}`;
         }),
         ...suggestReset(group, topic, prefix),
       };
@@ -92,8 +93,8 @@ export const OFFSET_RULE: Rule = rule({
 type DeletedTopics = NonNullable<NonNullable<GroupEvidence['account']>['deletedTopics']>;
 
 /** The topics that were deleted with the offsets of a stopped group, and that the group has not used since. */
-export function abandonedTopics({ account, members, partitions }: GroupEvidence): DeletedTopics {
-  return (members.length > 0 ? [] : (account?.deletedTopics ?? [])).filter(
+export function abandonedTopics({ account: consumption, members, partitions }: GroupEvidence): DeletedTopics {
+  return (members.length > 0 ? [] : (consumption?.deletedTopics ?? [])).filter(
     ({ name, hadOffsets }) => hadOffsets && !partitions.some(({ topic }) => topic === name),
   );
 }
@@ -101,27 +102,33 @@ export function abandonedTopics({ account, members, partitions }: GroupEvidence)
 /** True when a group that never used the deleted topic consumes the new one, as in tests that each have their own topic and group. */
 function isTakenOver(topic: string, oldId: string, evidence: readonly GroupEvidence[]): boolean {
   return evidence.some(
-    ({ account, members, partitions }) =>
+    ({ account: consumption, members, partitions }) =>
       partitions.some((it) => it.topic === topic && (it.committed !== null || members.length > 0)) &&
-      !account?.deletedTopics?.some(({ id }) => id === oldId),
+      !consumption?.deletedTopics?.some(({ id }) => id === oldId),
   );
 }
 
-export const PASSED_RECORD_RULES: readonly Rule[] = [
+export const MISSED_RECORD_RULES: readonly Rule[] = [
   // Records that were deleted before the group received them, and that it has since moved past.
   rule({
     names: ['records-deleted-unread'],
     needs: ['groups', 'history'],
-    isDoubt: true,
-    healthy: 'no record was deleted before its group read it',
+    isInconclusive: true,
+    checkName: 'no record was deleted before its group read it',
     *findInGroup({ groupId, groupType, partitions: all }, { nowMs }) {
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
         const lost = missedIn(partitions).filter(({ cause }) => isLoss(cause));
-        const isFresh = partitions.some(
-          ({ account }) => account?.counts.deleted && nowMs - (account.lossMs ?? nowMs) < FRESH_LOSS_MS,
+        const isRecent = partitions.some(
+          ({ account: consumption }) =>
+            consumption?.counts.deleted && nowMs - (consumption.lossMs ?? nowMs) < RECENT_LOSS_MS,
         );
-        for (const sentence of missedSentences(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
-          yield { severity: isFresh ? 'warning' : 'note', about: { topic }, sentence, evidence: [placesText(lost)] };
+        for (const message of missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
+          yield {
+            severity: isRecent ? 'warning' : 'note',
+            about: { topic },
+            sentence: message,
+            evidence: [missedRangesText(lost)],
+          };
         }
       }
     },
@@ -130,18 +137,18 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['records-dropped'],
     needs: ['groups', 'history'],
-    isDoubt: true,
-    healthy: 'share groups drop no records at their delivery limit',
+    isInconclusive: true,
+    checkName: 'share groups drop no records at their delivery limit',
     *findInGroup({ groupId, partitions }, { nowMs, prefix }) {
-      for (const { topic, partition, log, account } of partitions) {
-        if (account?.dropped === undefined) continue;
-        const { offset, count: total, deliveryLimit, timeMs } = account.dropped;
-        const records = `${counted(total, 'record')} of ${nameOfPartition({ topic, partition })}`;
+      for (const { topic, partition, log, account: consumption } of partitions) {
+        if (consumption?.dropped === undefined) continue;
+        const { offset, count: total, deliveryLimit, timeMs } = consumption.dropped;
+        const records = `${pluralize(total, 'record')} of ${nameOfPartition({ topic, partition })}`;
         const them = plural(total, 'it', 'them');
         yield {
-          severity: nowMs - timeMs < FRESH_LOSS_MS ? 'warning' : 'note',
+          severity: nowMs - timeMs < RECENT_LOSS_MS ? 'warning' : 'note',
           about: { topic, partition },
-          sentence: `Share group ${nameText(groupId)} has dropped ${records}, ${plural(total, 'at', 'the first at')} offset ${count(offset)}, after its limit of ${deliveryLimit} deliveries. Members released ${them}, crashed, or exceeded share.record.lock.duration.ms. The group has no dead-letter topic.`,
+          sentence: `Share group ${nameText(groupId)} has dropped ${records}, ${plural(total, 'at', 'the first at')} offset ${formatCount(offset)}, after its limit of ${deliveryLimit} deliveries. Members released ${them}, crashed, or exceeded share.record.lock.duration.ms. The group has no dead-letter topic.`,
           ...(offset < (log?.startOffset ?? 0)
             ? NO_SUGGESTION
             : showRecordCommand(prefix, { topic, partition, offset })),
@@ -154,8 +161,8 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['records-skipped'],
     needs: ['groups', 'history'],
-    isDoubt: true,
-    healthy: 'groups skip no records',
+    isInconclusive: true,
+    checkName: 'groups skip no records',
     *findInGroup({ groupId, groupType, partitions: all }, { prefix }) {
       for (const [topic, partitions] of byTopic(all)) {
         const skipped = missedIn(partitions).filter(({ cause }) => isSkip(cause));
@@ -163,10 +170,10 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
         if (first === undefined) continue;
         const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;
         yield {
-          severity: partitions.some(({ account }) => account?.recreated) ? 'warning' : 'note',
+          severity: partitions.some(({ account: consumption }) => consumption?.recreated) ? 'warning' : 'note',
           about: { topic },
-          sentence: missedSentences(`Group ${nameText(groupId)}`, { groupType, partitions }, isSkip).join(' '),
-          evidence: [placesText(skipped)],
+          sentence: missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isSkip).join(' '),
+          evidence: [missedRangesText(skipped)],
           ...(first.offset < startOffset
             ? NO_SUGGESTION
             : first.cause === 'latest' && groupType !== 'streams'
@@ -180,20 +187,20 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['topic-recreated'],
     needs: ['groups', 'history'],
-    isDoubt: true,
-    healthy: null,
-    *findInGroup(group, facts) {
+    isInconclusive: true,
+    checkName: null,
+    *findInGroup(group, context) {
       const { groupId } = group;
-      const own = facts.evidence.find((it) => it.groupId === groupId);
-      for (const { name: topic, id } of own === undefined ? [] : abandonedTopics(own)) {
-        const created = facts.cluster.topics.get(topic);
-        if (created === undefined || created.id === id || isTakenOver(topic, id, facts.evidence)) continue;
-        if (!created.partitions.some((_, partition) => hasRecords({ topic, partition }, null, facts))) continue;
+      const groupEvidence = context.evidence.find((it) => it.groupId === groupId);
+      for (const { name: topic, id } of groupEvidence === undefined ? [] : abandonedTopics(groupEvidence)) {
+        const created = context.cluster.topics.get(topic);
+        if (created === undefined || created.id === id || isTakenOver(topic, id, context.evidence)) continue;
+        if (!created.partitions.some((_, partition) => hasRecords({ topic, partition }, null, context))) continue;
         yield {
           severity: 'note',
           about: { topic },
           sentence: `Group ${nameText(groupId)} has no offsets in topic ${topic}: they were deleted with the topic, which was then recreated (topic id ${id}, now ${created.id}). With auto.offset.reset=latest, its consumers will skip the records of the new topic.`,
-          ...suggestReset(group, topic, facts.prefix),
+          ...suggestReset(group, topic, context.prefix),
         };
       }
     },
@@ -202,11 +209,11 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
   rule({
     names: ['records-not-known'],
     needs: ['groups', 'history'],
-    healthy: null,
+    checkName: null,
     *findInGroup({ groupId, partitions }) {
-      const unclear = partitions.filter(({ account }) => account?.unknownCause !== 'no-history');
-      const sentence = unknownSentence(`group ${nameText(groupId)}`, unclear);
-      if (sentence !== undefined) yield { severity: 'note', sentence };
+      const unclear = partitions.filter(({ account: consumption }) => consumption?.unknownCause !== 'no-history');
+      const message = unknownRecordsMessage(`group ${nameText(groupId)}`, unclear);
+      if (message !== undefined) yield { severity: 'note', sentence: message };
     },
   }),
 ];

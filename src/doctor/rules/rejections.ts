@@ -4,18 +4,18 @@ import { type UnexpectedRejection, unexpectedRejections } from '../../inspect/re
 import { describeRejection, rejectedClientText, rejectionLabel } from '../../inspect/rejections/words.ts';
 import { NO_SUGGESTION, suggest } from '../../inspect/suggestion.ts';
 import { nameText, subcommandLine } from '../../inspect/words.ts';
-import { MISSING_TOPICS } from '../../protocol/expected-errors.ts';
-import type { Facts } from '../facts.ts';
+import { UNKNOWN_TOPIC_ERRORS } from '../../protocol/expected-errors.ts';
+import type { RuleContext } from '../facts.ts';
 import type { Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
-import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
+import { INTERNAL_TOPIC_HINT } from './streams.ts';
 
-function rejectionRule(name: string, healthy: string): Rule {
+function rejectionRule(name: string, checkName: string): Rule {
   return {
     names: [name],
     needs: ['inside'],
-    healthy,
-    find: (facts) => findingsOf(facts).filter(({ rule }) => rule === name),
+    checkName,
+    find: (context) => findingsOf(context).filter(({ rule }) => rule === name),
   };
 }
 
@@ -25,21 +25,21 @@ export const REJECTION_RULES: readonly Rule[] = [
   rejectionRule('client-refused', 'no client gets unexpected errors'),
 ];
 
-function findingsOf(facts: Facts): Finding[] {
-  const { nowMs, prefix, statuses, rejections = [] } = facts;
+function findingsOf(context: RuleContext): Finding[] {
+  const { nowMs, prefix, statuses, rejections = [] } = context;
   return unexpectedRejections(rejections, nowMs).flatMap((rejection) => {
-    const { clientId, topic, group, isDenial, ground, host } = rejection;
+    const { clientId, topic, group, isDenial, category, host } = rejection;
     // The rule `not-allowed` has the command that grants the permission.
     if (isDenial) return [];
     // The rule `storage-damaged` has the offsets, from the broker that has rejected the fetch.
     const isDamage = rejection.error === 'CORRUPT_MESSAGE' && !rejection.apis.includes('Produce');
-    if (isDamage && facts.inside?.storageDamage().some((damage) => damage.topic === topic)) return [];
+    if (isDamage && context.brokerView?.storageDamage().some((damage) => damage.topic === topic)) return [];
     // The topic may have been created since the brokers were asked.
     const isLookup = rejection.apis.join() === 'Metadata' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
-    if (isLookup && facts.cluster.topics.has(topic ?? '')) return [];
+    if (isLookup && context.cluster.topics.has(topic ?? '')) return [];
     const finding: Finding = {
       rule: 'client-refused',
-      severity: ground === 'failed-change' || (host === '' && ground === 'lasts') ? 'warning' : 'problem',
+      severity: category === 'failed-change' || (host === '' && category === 'lasts') ? 'warning' : 'problem',
       about: {
         ...(topic !== null && { topic }),
         ...(group !== null && { group }),
@@ -47,31 +47,31 @@ function findingsOf(facts: Facts): Finding[] {
       },
       ...describeRejection(rejection, nowMs, prefix),
     };
-    const special = unknownTopic(rejection, finding, facts) ?? fencedMember(rejection, finding);
+    const special = unknownTopic(rejection, finding, context) ?? fencedMember(rejection, finding);
     const status = statuses.get(group ?? '');
     const isGroupStatus = status?.client === clientId && status.label.endsWith(rejectionLabel(rejection));
     return special ?? (isGroupStatus ? [] : finding);
   });
 }
 
-function unknownTopic(rejection: UnexpectedRejection, finding: Finding, facts: Facts): Finding | undefined {
+function unknownTopic(rejection: UnexpectedRejection, finding: Finding, context: RuleContext): Finding | undefined {
   const { topic, error, apis } = rejection;
-  const { cluster, similarTopic, prefix, rejections = [] } = facts;
+  const { cluster, similarTopic, prefix, rejections = [] } = context;
   // The topic may exist without the partition, and the id of a topic may have no name.
-  const isLookup = apis.includes('Metadata') && MISSING_TOPICS.includes(error) && error !== 'UNKNOWN_TOPIC_ID';
+  const isLookup = apis.includes('Metadata') && UNKNOWN_TOPIC_ERRORS.includes(error) && error !== 'UNKNOWN_TOPIC_ID';
   if (topic === null || !isLookup || cluster.topics.has(topic)) return undefined;
   const similar = similarTopic(topic);
   const isInternal = isNamedLikeStreamsTopic(topic);
   const creation = rejections.findLast((it) => it.api === 'CreateTopics' && it.topic === topic);
-  const sentences = [
+  const messages = [
     `${rejectedClientText(rejection)} requests topic ${nameText(topic)}, which does not exist${similar === undefined ? '' : `; ${similar} exists`}.`,
     ...(creation === undefined ? [] : [`Its creation was rejected with ${creation.error}.`]),
-    ...(isInternal ? [INTERNAL_TOPIC_ADVICE] : []),
+    ...(isInternal ? [INTERNAL_TOPIC_HINT] : []),
   ];
   const { severity, about, evidence } = finding;
   const canCreate = !isInternal && similar === undefined;
   return {
-    ...{ rule: 'unknown-topic', severity, about, evidence, sentence: sentences.join(' ') },
+    ...{ rule: 'unknown-topic', severity, about, evidence, sentence: messages.join(' ') },
     ...(canCreate ? suggest('To create the topic', subcommandLine(prefix, 'topic', 'create', topic)) : NO_SUGGESTION),
   };
 }
@@ -81,6 +81,6 @@ function fencedMember(rejection: UnexpectedRejection, finding: Finding): Finding
   if (group === null || instanceId === null) return undefined;
   if (error !== 'FENCED_INSTANCE_ID' && error !== 'UNRELEASED_INSTANCE_ID') return undefined;
   const cause = `another process has the same group.instance.id, ${nameText(instanceId)}`;
-  const sentence = `${rejectedClientText(rejection)} is fenced from group ${nameText(group)}: ${cause}.`;
-  return { ...finding, rule: 'fenced-member', sentence };
+  const message = `${rejectedClientText(rejection)} is fenced from group ${nameText(group)}: ${cause}.`;
+  return { ...finding, rule: 'fenced-member', sentence: message };
 }

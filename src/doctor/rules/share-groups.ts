@@ -1,7 +1,7 @@
-import { count, counted } from '../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { listed, nameText, subcommandLine } from '../../inspect/words.ts';
+import { formatList, nameText, subcommandLine } from '../../inspect/words.ts';
 import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE } from '../facts.ts';
 import { type Rule, rule } from '../rule.ts';
 
@@ -13,7 +13,7 @@ export const SHARE_GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['dead-letters-dropped'],
     needs: ['groups'],
-    healthy: 'dead-letter topics allow dead letters',
+    checkName: 'dead-letter topics allow dead letters',
     *findInGroup({ groupId, share }, { cluster, prefix }) {
       const topic = share?.deadLetterTopic;
       if (share === undefined || topic === undefined) return;
@@ -33,9 +33,9 @@ export const SHARE_GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['dead-letters-refused'],
     needs: ['groups', 'inside'],
-    healthy: 'brokers can write dead letters',
-    *findInGroup({ groupId }, { inside }) {
-      const dropping = (inside?.deliveries(groupId) ?? []).filter(
+    checkName: 'brokers can write dead letters',
+    *findInGroup({ groupId }, { brokerView }) {
+      const dropping = (brokerView?.deliveries(groupId) ?? []).filter(
         ({ deadLetterProblem, isDeadLetterConfigMissing }) => deadLetterProblem !== null && !isDeadLetterConfigMissing,
       );
       const [first] = dropping;
@@ -43,7 +43,7 @@ export const SHARE_GROUP_RULES: readonly Rule[] = [
       yield {
         severity: 'problem',
         sentence: `Share group ${nameText(groupId)} has dropped its last dead letters: ${first.deadLetterProblem}. Fix that topic, or name another one in the group config errors.deadletterqueue.topic.name.`,
-        evidence: [`from ${listed(dropping, ({ topic, partition }) => `${topic}-${partition}`)}`],
+        evidence: [`from ${formatList(dropping, ({ topic, partition }) => `${topic}-${partition}`)}`],
       };
     },
   }),
@@ -51,23 +51,23 @@ export const SHARE_GROUP_RULES: readonly Rule[] = [
   rule({
     names: ['record-comes-back'],
     needs: ['groups', 'inside'],
-    healthy: 'no record keeps coming back to a share group',
-    *findInGroup({ groupId, share }, { inside, prefix }) {
-      const end =
+    checkName: 'no record keeps coming back to a share group',
+    *findInGroup({ groupId, share }, { brokerView, prefix }) {
+      const finalOutcome =
         share?.deadLetterTopic === undefined
           ? 'the group skips it, because it has no dead-letter topic'
           : `it goes to ${nameText(share.deadLetterTopic)}`;
-      for (const { topic, partition, ranges, deliveryCountLimit } of inside?.deliveries(groupId) ?? []) {
-        const leastCount = Math.min(SUSPICIOUS_DELIVERY_COUNT, deliveryCountLimit);
-        const returning = ranges.filter((it) => it.state !== 'archiving' && it.deliveryCount >= leastCount);
-        const [first] = returning;
+      for (const { topic, partition, ranges, deliveryCountLimit } of brokerView?.deliveries(groupId) ?? []) {
+        const minDeliveryCount = Math.min(SUSPICIOUS_DELIVERY_COUNT, deliveryCountLimit);
+        const redelivered = ranges.filter((it) => it.state !== 'archiving' && it.deliveryCount >= minDeliveryCount);
+        const [first] = redelivered;
         if (first === undefined) continue;
-        const recordCount = returning.reduce((sum, it) => sum + it.lastOffset - it.firstOffset + 1, 0);
+        const recordCount = redelivered.reduce((sum, it) => sum + it.lastOffset - it.firstOffset + 1, 0);
         yield {
           severity: 'warning',
           about: { topic, partition },
-          sentence: `Share group ${nameText(groupId)} keeps redelivering ${topic}-${partition} offset ${count(first.firstOffset)}: ${first.deliveryCount} of ${deliveryCountLimit} deliveries. Members release the record, crash, or exceed share.record.lock.duration.ms. After the last delivery ${end}.`,
-          evidence: [`${counted(recordCount, 'record')} with ${leastCount} or more deliveries`],
+          sentence: `Share group ${nameText(groupId)} keeps redelivering ${topic}-${partition} offset ${formatCount(first.firstOffset)}: ${first.deliveryCount} of ${deliveryCountLimit} deliveries. Members release the record, crash, or exceed share.record.lock.duration.ms. After the last delivery ${finalOutcome}.`,
+          evidence: [`${pluralize(recordCount, 'record')} with ${minDeliveryCount} or more deliveries`],
           ...showRecordCommand(prefix, { topic, partition, offset: first.firstOffset }),
         };
       }

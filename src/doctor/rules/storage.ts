@@ -6,12 +6,12 @@ import {
   SHARE_STATE_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '../../base/internal-topics.ts';
-import { offeredCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/offered-command.ts';
 import type { StorageDamage } from '../../broker/broker-view.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/words.ts';
-import type { Facts } from '../facts.ts';
-import { type Draft, rule } from '../rule.ts';
+import type { RuleContext } from '../facts.ts';
+import { type FindingDraft, rule } from '../rule.ts';
 
 /** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Damage without a loss is then left out. */
 const RECENT_MS = 24 * 3_600_000;
@@ -56,12 +56,12 @@ const STATE_TOPICS = new Map<string, { effect: string; purpose: string; command:
 export const STORAGE_RULE = rule({
   names: ['storage-damaged'],
   needs: ['inside'],
-  healthy: 'no broker has found damaged files',
-  *find(facts) {
-    const { inside, nowMs } = facts;
-    if (inside === undefined) return;
-    const lost = new Set(inside.lostReplicas().map(({ topic, partition }) => `${topic}-${partition}`));
-    for (const damage of inside.storageDamage()) {
+  checkName: 'no broker has found damaged files',
+  *find(context) {
+    const { brokerView, nowMs } = context;
+    if (brokerView === undefined) return;
+    const lost = new Set(brokerView.lostReplicas().map(({ topic, partition }) => `${topic}-${partition}`));
+    for (const damage of brokerView.storageDamage()) {
       const { topic, partition, kind, message } = damage;
       // The rule `records-lost` reports it until the next restart.
       if (kind === 'truncated' && lost.has(`${topic}-${partition}`)) continue;
@@ -69,10 +69,10 @@ export const STORAGE_RULE = rule({
       if (!isRecent && (isHarmless(damage) || isRefetched(damage))) continue;
       yield {
         severity: severityOf(damage, isRecent),
-        about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: inside.nodeId },
-        sentence: `${topic}-${partition} on broker ${inside.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
-        evidence: [message, ...deletionAdvice(damage)],
-        ...suggestionFor(damage, facts),
+        about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: brokerView.nodeId },
+        sentence: `${topic}-${partition} on broker ${brokerView.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
+        evidence: [message, ...deletionHint(damage)],
+        ...suggestionFor(damage, context),
       };
     }
   },
@@ -94,7 +94,7 @@ function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage
   return !STATE_TOPICS.has(topic) && (failsFetches === true || undecidedOffset !== undefined);
 }
 
-function severityOf(damage: StorageDamage, isRecent: boolean): Draft['severity'] {
+function severityOf(damage: StorageDamage, isRecent: boolean): FindingDraft['severity'] {
   if (isHarmless(damage) || isRefetched(damage)) return 'note';
   if (damage.kind === 'unopened' || damage.kind === 'removed' || blocksConsumers(damage)) return 'problem';
   return isRecent ? 'warning' : 'note';
@@ -139,7 +139,7 @@ function effectOf(damage: StorageDamage): string {
 }
 
 /** DeleteRecords also deletes intact records, so this is a hint and not a suggested command. */
-function deletionAdvice(damage: StorageDamage): string[] {
+function deletionHint(damage: StorageDamage): string[] {
   const { topic, partition, nextOffset: offset, log } = damage;
   if (!blocksConsumers(damage) || isHarmless(damage) || !log?.config.cleanupPolicy.includes('delete')) return [];
   const json = JSON.stringify({ partitions: [{ topic, partition, offset }] });
@@ -148,11 +148,11 @@ function deletionAdvice(damage: StorageDamage): string[] {
   ];
 }
 
-function suggestionFor(damage: StorageDamage, { prefix, groups }: Facts): OptionalSuggestion {
+function suggestionFor(damage: StorageDamage, { prefix, groups }: RuleContext): OptionalSuggestion {
   const { topic, partition, topicId, metadataPath, firstOffset, nextOffset, undecidedOffset = firstOffset } = damage;
   if (metadataPath !== undefined) {
-    const write = offeredCommand('printf', [`version: 0\\ntopic_id: ${topicId}`]);
-    return suggest('If its records belong to the current topic', offeredCommand(`${write} >`, [metadataPath]));
+    const write = suggestedCommand('printf', [`version: 0\\ntopic_id: ${topicId}`]);
+    return suggest('If its records belong to the current topic', suggestedCommand(`${write} >`, [metadataPath]));
   }
   const state = STATE_TOPICS.get(topic);
   if (state !== undefined) return suggest(state.purpose, commandLine(prefix, ...state.command));

@@ -1,74 +1,80 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { count, counted } from '../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, commandLine, listed, nameText, subcommandLine } from '../../inspect/words.ts';
-import { type Draft, type Rule, rule } from '../rule.ts';
+import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
+import { type FindingDraft, type Rule, rule } from '../rule.ts';
 
 /** The hint for a missing internal topic. A manually created one gets the wrong number of partitions. */
-export const INTERNAL_TOPIC_ADVICE =
+export const INTERNAL_TOPIC_HINT =
   'If it is an internal topic of Kafka Streams, do not create it by hand: the application creates it when it starts.';
 
-type CountOf = (topic: string) => number;
+type PartitionCountOf = (topic: string) => number;
 
 /** An internal topic with the number of partitions that the topology needs; 0 when that is not known. */
 interface InternalTopic {
   readonly name: string;
-  readonly neededCount: number;
+  readonly requiredPartitions: number;
   /** The topics from which that number comes. */
   readonly inputs: readonly string[];
   readonly isChangelog: boolean;
 }
 
 /** Follows `configureTopology` as far as a description allows. A description does not show which topics are joined. */
-function internalTopics(subtopologies: readonly Subtopology[], countOf: CountOf): InternalTopic[] {
+function internalTopics(subtopologies: readonly Subtopology[], partitionCountOf: PartitionCountOf): InternalTopic[] {
   const largest = (topics: readonly string[]): number =>
-    topics.some((topic) => countOf(topic) === 0)
+    topics.some((topic) => partitionCountOf(topic) === 0)
       ? 0
-      : topics.reduce((most, topic) => Math.max(most, countOf(topic)), 0);
-  const writerInputs = new Map<string, string[]>();
+      : topics.reduce((most, topic) => Math.max(most, partitionCountOf(topic)), 0);
+  const upstreamInputs = new Map<string, string[]>();
   for (const subtopology of subtopologies) {
     for (const name of subtopology.repartitionSinkTopics) {
-      getOrInsert(writerInputs, name, () => []).push(...topicsReadBy(subtopology));
+      getOrInsert(upstreamInputs, name, () => []).push(...topicsReadBy(subtopology));
     }
   }
   return subtopologies.flatMap((subtopology) => {
     const ownInputs = topicsReadBy(subtopology);
     const repartitions = subtopology.repartitionSourceTopics.map(({ name, partitions }) => {
-      const inputs = writerInputs.get(name) ?? [];
+      const inputs = upstreamInputs.get(name) ?? [];
       // A repartition topic that is read with other topics may get its number from a join.
-      const neededCount = partitions || (ownInputs.length > 1 ? 0 : largest(inputs));
-      return { name, neededCount, inputs, isChangelog: false };
+      const requiredPartitions = partitions || (ownInputs.length > 1 ? 0 : largest(inputs));
+      return { name, requiredPartitions, inputs, isChangelog: false };
     });
     const changelogs = subtopology.stateChangelogTopics.map(({ name, partitions }) => {
       // The broker creates no internal topic while one is wrong, so an input may be missing.
       const counts = ownInputs.map(
-        (input) => countOf(input) || (repartitions.find((topic) => topic.name === input)?.neededCount ?? 0),
+        (input) =>
+          partitionCountOf(input) || (repartitions.find((topic) => topic.name === input)?.requiredPartitions ?? 0),
       );
-      const neededCount = partitions || (counts.includes(0) ? 0 : Math.max(0, ...counts));
-      return { name, neededCount, inputs: ownInputs, isChangelog: true };
+      const requiredPartitions = partitions || (counts.includes(0) ? 0 : Math.max(0, ...counts));
+      return { name, requiredPartitions, inputs: ownInputs, isChangelog: true };
     });
     return [...repartitions, ...changelogs];
   });
 }
 
 function partitionCountText(topic: string, partitionCount: number): string {
-  return `${nameText(topic)} ${partitionCount === 0 ? 'does not exist' : `has ${counted(partitionCount, 'partition')}`}`;
+  return `${nameText(topic)} ${partitionCount === 0 ? 'does not exist' : `has ${pluralize(partitionCount, 'partition')}`}`;
 }
 
-function mismatch(groupId: string, topic: InternalTopic, countOf: CountOf, prefix: CommandPrefix): Draft<never> {
-  const { name, neededCount, inputs, isChangelog } = topic;
-  const advice = isChangelog
+function mismatchFinding(
+  groupId: string,
+  topic: InternalTopic,
+  partitionCountOf: PartitionCountOf,
+  prefix: CommandPrefix,
+): FindingDraft<never> {
+  const { name, requiredPartitions, inputs, isChangelog } = topic;
+  const hint = isChangelog
     ? 'The topic holds the state of a store. Stop the application, delete its state directory and reset it; it then reads all its input again.'
     : 'Stop the application and delete the topic; it is created again at the next start. Unread records in it are lost.';
   const reset = ['--reset-offsets', '--group', groupId, '--all-input-topics', '--to-earliest'];
   const resetLine = commandLine(prefix, 'streams-groups', ...reset, '--delete-all-internal-topics', '--execute');
-  const existing = inputs.filter((input) => countOf(input) > 0).slice(0, 5);
+  const existing = inputs.filter((input) => partitionCountOf(input) > 0).slice(0, 5);
   return {
     severity: 'problem',
     about: { topic: name },
-    sentence: `Streams group ${nameText(groupId)} cannot run: its internal topic ${partitionCountText(name, countOf(name))} and needs ${count(neededCount)}. ${advice}`,
-    evidence: ['state NotReady', ...existing.map((input) => partitionCountText(input, countOf(input)))],
+    sentence: `Streams group ${nameText(groupId)} cannot run: its internal topic ${partitionCountText(name, partitionCountOf(name))} and needs ${formatCount(requiredPartitions)}. ${hint}`,
+    evidence: ['state NotReady', ...existing.map((input) => partitionCountText(input, partitionCountOf(input)))],
     ...(isChangelog
       ? suggest('To reset the application and delete its internal topics', resetLine)
       : suggest('To delete the topic with its records', subcommandLine(prefix, 'topic', 'delete', name))),
@@ -80,33 +86,34 @@ export const STREAMS_RULES: readonly Rule[] = [
   rule({
     names: ['streams-topic-mismatch', 'streams-not-ready'],
     needs: ['groups'],
-    healthy: 'streams groups are ready',
-    *findInGroup(group, facts) {
+    checkName: 'streams groups are ready',
+    *findInGroup(group, context) {
       const { groupId, state, subtopologies = [] } = group;
       if (state !== 'NotReady') return;
-      const countOf = (topic: string): number => facts.cluster.topics.get(topic)?.partitions.length ?? 0;
+      const partitionCountOf = (topic: string): number => context.cluster.topics.get(topic)?.partitions.length ?? 0;
       const sources = subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
-      if (sources.some((topic) => countOf(topic) === 0)) return;
-      const internal = internalTopics(subtopologies, countOf);
-      const wrong = internal.filter(
-        ({ name, neededCount }) => neededCount > 0 && ![0, neededCount].includes(countOf(name)),
+      if (sources.some((topic) => partitionCountOf(topic) === 0)) return;
+      const internal = internalTopics(subtopologies, partitionCountOf);
+      const mismatched = internal.filter(
+        ({ name, requiredPartitions }) =>
+          requiredPartitions > 0 && ![0, requiredPartitions].includes(partitionCountOf(name)),
       );
-      const wrongNames = new Set(wrong.map(({ name }) => name));
+      const mismatchedNames = new Set(mismatched.map(({ name }) => name));
       // A wrong topic makes the topics after it look wrong, too.
-      const causes = wrong.filter(({ inputs }) => !inputs.some((input) => wrongNames.has(input)));
-      for (const topic of causes) yield mismatch(groupId, topic, countOf, facts.prefix);
+      const causes = mismatched.filter(({ inputs }) => !inputs.some((input) => mismatchedNames.has(input)));
+      for (const topic of causes) yield mismatchFinding(groupId, topic, partitionCountOf, context.prefix);
       if (causes.length > 0) return;
       // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
-      const isLasting = facts.statuses.get(groupId)?.kind === 'standing';
-      const reason = isLasting
+      const isStalled = context.statuses.get(groupId)?.kind === 'standing';
+      const reason = isStalled
         ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
         : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';
       const topics = [...new Set([...sources, ...internal.map(({ name }) => name)])];
       yield {
         rule: 'streams-not-ready',
-        severity: isLasting ? 'warning' : 'note',
+        severity: isStalled ? 'warning' : 'note',
         sentence: `Streams group ${nameText(groupId)} is not ready and runs no tasks. ${reason}`,
-        evidence: [listed(topics, (topic) => partitionCountText(topic, countOf(topic)))],
+        evidence: [formatList(topics, (topic) => partitionCountText(topic, partitionCountOf(topic)))],
       };
     },
   }),

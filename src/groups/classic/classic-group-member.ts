@@ -72,10 +72,10 @@ export class ClassicGroupMember {
 
   /** True when the member already has exactly these protocols with the same data. */
   matches(protocols: readonly MemberProtocol[]): boolean {
-    const own = this.supportedProtocols;
+    const current = this.supportedProtocols;
     return (
-      own.length === protocols.length &&
-      own.every((protocol, i) => {
+      current.length === protocols.length &&
+      current.every((protocol, i) => {
         const other = protocols[i];
         return other !== undefined && protocol.name === other.name && protocol.metadata.equals(other.metadata);
       })
@@ -105,8 +105,8 @@ export function copyProtocols(protocols: readonly MemberProtocol[]): MemberProto
 export function selectProtocol(members: Iterable<ClassicGroupMember>, candidates: ReadonlySet<string>): string | null {
   const votes = new Map<string, number>();
   for (const member of members) {
-    const favourite = member.vote(candidates);
-    if (favourite !== undefined) votes.set(favourite, (votes.get(favourite) ?? 0) + 1);
+    const preferred = member.vote(candidates);
+    if (preferred !== undefined) votes.set(preferred, (votes.get(preferred) ?? 0) + 1);
   }
   let winner: string | null = null;
   let highestCount = 0;

@@ -336,7 +336,7 @@ export class ClassicGroup implements Group {
     for (const member of this.members.values()) rescheduleHeartbeat(ctx, this, member);
     if (this.members.size > ctx.config.groupMaxSize) {
       const reason = `its ${this.members.size} members are more than group.max.size allows`;
-      ctx.perform(prepareRebalance(ctx, this, reason));
+      ctx.write(prepareRebalance(ctx, this, reason));
     }
   }
 

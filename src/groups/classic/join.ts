@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { coordinatorErrorCode } from '../../coordinator/errors.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord, Decision, Reply } from '../../coordinator/types.ts';
+import type { CoordinatorRecord, CoordinatorResult, Reply } from '../../coordinator/types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { JoinGroupRequest, JoinGroupResponseInput } from '../../protocol/messages/11-join-group.ts';
 import type { Group } from '../group.ts';
@@ -15,7 +15,7 @@ import { ClassicGroupMember, copyProtocols, type MemberProtocol } from './classi
 import { clientReason } from './client-reason.ts';
 import {
   completeJoinIfAllJoined,
-  currentGeneration,
+  joinResponseFor,
   prepareRebalanceOrCompleteJoin,
   rescheduleHeartbeat,
 } from './rebalance.ts';
@@ -32,7 +32,7 @@ const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000;
 /** The largest number of pending member ids in a group. When there are more, the oldest is removed. */
 const MAX_PENDING_MEMBERS = 10_000;
 
-interface Join {
+interface JoinAttempt {
   readonly request: JoinGroupRequest;
   readonly context: GroupRequestContext;
   readonly reply: Reply<JoinGroupResponseInput>;
@@ -65,16 +65,22 @@ export function joinClassicGroup(
   }
   const rebalanceTimeoutMs =
     context.apiVersion >= FIRST_VERSION_WITH_REBALANCE_TIMEOUT ? request.rebalanceTimeoutMs : request.sessionTimeoutMs;
-  const join: Join = { request, context, reply, rebalanceTimeoutMs, protocols: copyProtocols(request.protocols) };
+  const join: JoinAttempt = {
+    request,
+    context,
+    reply,
+    rebalanceTimeoutMs,
+    protocols: copyProtocols(request.protocols),
+  };
   if (group !== undefined) {
-    ctx.perform(admit(ctx, group, join));
+    ctx.write(admit(ctx, group, join));
     return;
   }
   existingGroup?.cancelTimers();
   group = new ClassicGroup(groupId, { currentStateTimestampMs: ctx.clock.nowMs() });
   ctx.groups.set(groupId, group);
-  const decision = admit(ctx, group, join);
-  ctx.perform(decision ?? createGroup(ctx, group, existingGroup, conversion, reply));
+  const result = admit(ctx, group, join);
+  ctx.write(result ?? createGroup(ctx, group, existingGroup, conversion, reply));
 }
 
 // Stores the group before its first rebalance, so that it still exists after a restart.
@@ -84,7 +90,7 @@ function createGroup(
   replaced: Group | undefined,
   conversion: readonly CoordinatorRecord[],
   reply: Reply<JoinGroupResponseInput>,
-): Decision {
+): CoordinatorResult {
   return {
     records: [...conversion, newEmptyGroupRecord(group)],
     applyRecords: false,
@@ -100,10 +106,10 @@ function createGroup(
   };
 }
 
-function admit(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
+function admit(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt): CoordinatorResult {
   const { memberId, protocolType } = join.request;
   const { reply } = join;
-  if (!hasRoomFor(ctx, group, memberId)) {
+  if (!acceptJoiningMember(ctx, group, memberId)) {
     group.remove(memberId);
     reply({ memberId: '', errorCode: ErrorCode.GROUP_MAX_SIZE_REACHED });
     return null;
@@ -117,7 +123,7 @@ function admit(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
 
 // During PreparingRebalance only members that have rejoined count, so an oversized group shrinks to those that rejoin
 // first.
-function hasRoomFor(ctx: ShardContext, group: ClassicGroup, memberId: string): boolean {
+function acceptJoiningMember(ctx: ShardContext, group: ClassicGroup, memberId: string): boolean {
   const { groupMaxSize } = ctx.config;
   const member = group.members.get(memberId);
   switch (group.state) {
@@ -131,7 +137,7 @@ function hasRoomFor(ctx: ShardContext, group: ClassicGroup, memberId: string): b
   }
 }
 
-function joinNewMember(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
+function joinNewMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt): CoordinatorResult {
   const { groupInstanceId, sessionTimeoutMs } = join.request;
   const newMemberId = `${groupInstanceId ?? join.context.clientId}-${uuidText(ctx.random)}`;
   if (groupInstanceId !== null) {
@@ -153,11 +159,11 @@ function addPendingMember(ctx: ShardContext, group: ClassicGroup, memberId: stri
   group.pendingMembers.set(memberId, timer);
   timer.set(ctx.timers, sessionTimeoutMs, () => {
     group.removePending(memberId);
-    ctx.perform(completeJoinIfAllJoined(ctx, group));
+    ctx.write(completeJoinIfAllJoined(ctx, group));
   });
 }
 
-function addMember(ctx: ShardContext, group: ClassicGroup, join: Join, memberId: string): Decision {
+function addMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt, memberId: string): CoordinatorResult {
   const { request, context } = join;
   const member = new ClassicGroupMember({
     memberId,
@@ -180,13 +186,13 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: Join, memberId:
 }
 
 /** Lets a member wait in the current rebalance, or in a new one. */
-function joinRebalance(ctx: ShardContext, group: ClassicGroup, memberId: string, reason: string): Decision {
-  const decision = prepareRebalanceOrCompleteJoin(ctx, group, reason);
-  ctx.events.accounts.awaitsRebalance(group.groupId, memberId);
-  return decision;
+function joinRebalance(ctx: ShardContext, group: ClassicGroup, memberId: string, reason: string): CoordinatorResult {
+  const result = prepareRebalanceOrCompleteJoin(ctx, group, reason);
+  ctx.events.histories.recordAwaitingRebalance(group.groupId, memberId);
+  return result;
 }
 
-function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
+function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt): CoordinatorResult {
   const { memberId, groupInstanceId } = join.request;
   if (group.pendingMembers.has(memberId)) {
     // Only dynamic members get an id in advance. Kafka returns UNKNOWN_SERVER_ERROR here.
@@ -207,12 +213,12 @@ function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: Join):
     case 'CompletingRebalance':
       // The member may have missed the response to its first JoinGroup.
       if (!isUnchanged) return updateMember(ctx, group, join, member);
-      join.reply(currentGeneration(group, memberId));
+      join.reply(joinResponseFor(group, memberId));
       return null;
     case 'Stable':
       // The leader rejoins when the assignment must change for a reason outside the group, such as new partitions.
       if (group.isLeader(memberId) || !isUnchanged) return updateMember(ctx, group, join, member);
-      join.reply(currentGeneration(group, memberId));
+      join.reply(joinResponseFor(group, memberId));
       return null;
     default:
       join.reply({ memberId, errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
@@ -220,7 +226,12 @@ function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: Join):
   }
 }
 
-function updateMember(ctx: ShardContext, group: ClassicGroup, join: Join, member: ClassicGroupMember): Decision {
+function updateMember(
+  ctx: ShardContext,
+  group: ClassicGroup,
+  join: JoinAttempt,
+  member: ClassicGroupMember,
+): CoordinatorResult {
   group.updateMember(member, join.protocols, join.rebalanceTimeoutMs, join.request.sessionTimeoutMs, join.reply);
   return joinRebalance(
     ctx,
@@ -237,12 +248,12 @@ function updateMember(ctx: ShardContext, group: ClassicGroup, join: Join, member
 function replaceStaticMember(
   ctx: ShardContext,
   group: ClassicGroup,
-  join: Join,
+  join: JoinAttempt,
   groupInstanceId: string,
   oldMemberId: string,
   newMemberId: string,
-): Decision {
-  const leaderBefore = group.leaderId;
+): CoordinatorResult {
+  const previousLeaderId = group.leaderId;
   const member = group.replaceStaticMember(groupInstanceId, oldMemberId, newMemberId);
   rescheduleHeartbeat(ctx, group, member);
   const before = { ...member };
@@ -257,14 +268,23 @@ function replaceStaticMember(
     applyRecords: false,
     onWritten: (error) => {
       if (error === undefined) {
-        group.completeJoin(member, takeOver(group, member.memberId, leaderBefore, join.context.apiVersion));
+        group.completeJoin(
+          member,
+          staticRejoinResponse(group, member.memberId, previousLeaderId, join.context.apiVersion),
+        );
         return;
       }
       if (group.members.get(newMemberId) !== member) return;
       // The new id was not stored and is lost after a restart, so the old id must stay valid.
       const { generationId, protocolType, protocolName } = group;
       const errorCode = coordinatorErrorCode(error);
-      group.completeJoin(member, { errorCode, generationId, protocolType, protocolName, leader: leaderBefore ?? '' });
+      group.completeJoin(member, {
+        errorCode,
+        generationId,
+        protocolType,
+        protocolName,
+        leader: previousLeaderId ?? '',
+      });
       group.updateMember(member, before.supportedProtocols, before.rebalanceTimeoutMs, before.sessionTimeoutMs, null);
       rescheduleHeartbeat(ctx, group, group.replaceStaticMember(groupInstanceId, newMemberId, oldMemberId));
     },
@@ -273,16 +293,16 @@ function replaceStaticMember(
 
 // Before version 9 a returning leader would compute an assignment that nobody needs. So the response names the old member id
 // as leader.
-function takeOver(
+function staticRejoinResponse(
   group: ClassicGroup,
   memberId: string,
-  leaderBefore: string | null,
+  previousLeaderId: string | null,
   apiVersion: number,
 ): JoinGroupResponseInput {
   if (apiVersion < FIRST_VERSION_WITH_SKIPPED_ASSIGNMENT) {
-    return { ...currentGeneration(group, memberId), leader: leaderBefore ?? '', members: [] };
+    return { ...joinResponseFor(group, memberId), leader: previousLeaderId ?? '', members: [] };
   }
-  return { ...currentGeneration(group, memberId), skipAssignment: group.isLeader(memberId) };
+  return { ...joinResponseFor(group, memberId), skipAssignment: group.isLeader(memberId) };
 }
 
 /** Formats a random UUID (version 4) with dashes, for the end of a member id. */

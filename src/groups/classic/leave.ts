@@ -1,12 +1,12 @@
 /** LeaveGroup for classic groups. */
 import { coordinatorErrorCode } from '../../coordinator/errors.ts';
-import type { Decision, Reply } from '../../coordinator/types.ts';
+import type { CoordinatorResult, Reply } from '../../coordinator/types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { LeaveGroupResponseInput } from '../../protocol/messages/13-leave-group.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ClassicGroup } from './classic-group.ts';
 import { clientReason } from './client-reason.ts';
-import { dismissMember, maybeCompleteJoin, prepareRebalanceOrCompleteJoin } from './rebalance.ts';
+import { evictMember, maybeCompleteJoin, prepareRebalanceOrCompleteJoin } from './rebalance.ts';
 
 /** A member in a LeaveGroup request. */
 export interface LeavingMember {
@@ -25,18 +25,18 @@ export function leaveClassicGroup(
 ): void {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof ClassicGroup)) {
-    reply({ members: leaving.map((member) => answer(member, ErrorCode.UNKNOWN_MEMBER_ID)) });
+    reply({ members: leaving.map((member) => memberResponse(member, ErrorCode.UNKNOWN_MEMBER_ID)) });
     return;
   }
-  const members = leaving.map((member) => answer(member, removeMember(ctx, group, member)));
+  const members = leaving.map((member) => memberResponse(member, removeMember(ctx, group, member)));
   const removedMembers = members.filter((member) => member.errorCode === ErrorCode.NONE);
-  const decision = removedMembers.length === 0 ? null : rebalanceWithout(ctx, group, removedMembers);
-  ctx.perform(decision, (error) => {
+  const result = removedMembers.length === 0 ? null : rebalanceWithout(ctx, group, removedMembers);
+  ctx.write(result, (error) => {
     reply(error === undefined ? { members } : { errorCode: coordinatorErrorCode(error) });
   });
 }
 
-function answer({ memberId, groupInstanceId }: LeavingMember, errorCode: number) {
+function memberResponse({ memberId, groupInstanceId }: LeavingMember, errorCode: number) {
   return { memberId, groupInstanceId, errorCode };
 }
 
@@ -52,14 +52,18 @@ function removeMember(ctx: ShardContext, group: ClassicGroup, leaving: LeavingMe
   try {
     const member = group.validateMember(currentMemberId, groupInstanceId);
     ctx.events.add(group.groupId, 'left', `leaves; ${clientReason(leaving.reason)}`, member);
-    dismissMember(group, member);
+    evictMember(group, member);
     return ErrorCode.NONE;
   } catch (error) {
     return errorCodeOf(error);
   }
 }
 
-function rebalanceWithout(ctx: ShardContext, group: ClassicGroup, removedMembers: readonly LeavingMember[]): Decision {
+function rebalanceWithout(
+  ctx: ShardContext,
+  group: ClassicGroup,
+  removedMembers: readonly LeavingMember[],
+): CoordinatorResult {
   switch (group.state) {
     case 'Stable':
     case 'CompletingRebalance': {

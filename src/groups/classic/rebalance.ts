@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import type { Decision } from '../../coordinator/types.ts';
+import type { CoordinatorResult } from '../../coordinator/types.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ClassicGroup } from './classic-group.ts';
@@ -12,7 +12,11 @@ import type { ClassicGroupMember } from './classic-group-member.ts';
 import { newClassicGroupRecord } from './stored-group.ts';
 
 /** Starts a rebalance if the state allows it. Otherwise completes the join phase if all members have joined. */
-export function prepareRebalanceOrCompleteJoin(ctx: ShardContext, group: ClassicGroup, reason: string): Decision {
+export function prepareRebalanceOrCompleteJoin(
+  ctx: ShardContext,
+  group: ClassicGroup,
+  reason: string,
+): CoordinatorResult {
   return group.canRebalance ? prepareRebalance(ctx, group, reason) : maybeCompleteJoin(ctx, group);
 }
 
@@ -20,7 +24,7 @@ export function prepareRebalanceOrCompleteJoin(ctx: ShardContext, group: Classic
  * Starts a rebalance. Members that wait for an assignment must join again. The first rebalance of a group waits for
  * group.initial.rebalance.delay.ms, so that consumers that start together get into the same generation.
  */
-export function prepareRebalance(ctx: ShardContext, group: ClassicGroup, reason: string): Decision {
+export function prepareRebalance(ctx: ShardContext, group: ClassicGroup, reason: string): CoordinatorResult {
   if (group.state === 'CompletingRebalance') {
     resetAssignments(ctx, group, ErrorCode.REBALANCE_IN_PROGRESS);
   }
@@ -41,7 +45,7 @@ export function prepareRebalance(ctx: ShardContext, group: ClassicGroup, reason:
 }
 
 /** Completes the join phase if all members have joined. */
-export function maybeCompleteJoin(ctx: ShardContext, group: ClassicGroup): Decision {
+export function maybeCompleteJoin(ctx: ShardContext, group: ClassicGroup): CoordinatorResult {
   // The first rebalance always waits for its full delay.
   const mayComplete = group.state === 'PreparingRebalance' && group.previousState !== 'Empty';
   return mayComplete && group.hasAllMembersJoined ? completeJoin(ctx, group) : null;
@@ -50,7 +54,7 @@ export function maybeCompleteJoin(ctx: ShardContext, group: ClassicGroup): Decis
 function scheduleInitialJoin(ctx: ShardContext, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   group.joinTimer.set(ctx.timers, delayMs, () => {
     if (!group.newMemberAdded || remainingMs === 0) {
-      ctx.perform(completeJoin(ctx, group));
+      ctx.write(completeJoin(ctx, group));
       return;
     }
     // A new member joined: wait again, but not longer than the rebalance timeout.
@@ -61,11 +65,11 @@ function scheduleInitialJoin(ctx: ShardContext, group: ClassicGroup, delayMs: nu
 }
 
 function scheduleJoinCompletion(ctx: ShardContext, group: ClassicGroup): void {
-  group.joinTimer.set(ctx.timers, group.rebalanceTimeoutMs, () => ctx.perform(completeJoin(ctx, group)));
+  group.joinTimer.set(ctx.timers, group.rebalanceTimeoutMs, () => ctx.write(completeJoin(ctx, group)));
 }
 
 /** Ends the join phase. Members that have not joined are removed, except static members. The others get a new generation. */
-function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
+function completeJoin(ctx: ShardContext, group: ClassicGroup): CoordinatorResult {
   group.joinTimer.cancel();
   for (const member of [...group.members.values()]) {
     if (member.awaitingJoin !== null || member.isStatic) continue;
@@ -85,7 +89,7 @@ function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
     return { records: [newClassicGroupRecord(group)], applyRecords: false };
   }
   for (const member of group.members.values()) {
-    group.completeJoin(member, currentGeneration(group, member.memberId));
+    group.completeJoin(member, joinResponseFor(group, member.memberId));
     rescheduleHeartbeat(ctx, group, member);
     member.isNew = false;
     group.pendingSyncMembers.add(member.memberId);
@@ -95,7 +99,7 @@ function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
 }
 
 /** The response to a successful JoinGroup. */
-export function currentGeneration(group: ClassicGroup, memberId: string) {
+export function joinResponseFor(group: ClassicGroup, memberId: string) {
   return {
     memberId,
     generationId: group.generationId,
@@ -116,7 +120,7 @@ function schedulePendingSync(ctx: ShardContext, group: ClassicGroup): void {
       ctx.events.add(group.groupId, 'expired', 'is removed: it sent no SyncGroup in time', { memberId });
       group.remove(memberId);
     }
-    ctx.perform(prepareRebalance(ctx, group, `no SyncGroup in time from ${lateMemberIds.join(', ')}`));
+    ctx.write(prepareRebalance(ctx, group, `no SyncGroup in time from ${lateMemberIds.join(', ')}`));
   });
 }
 
@@ -143,7 +147,7 @@ export function rescheduleHeartbeat(
 ): void {
   member.heartbeatTimer.set(ctx.timers, timeoutMs, () => {
     if (group.members.get(member.memberId) !== member || member.hasSatisfiedHeartbeat) return;
-    ctx.perform(expireMember(ctx, group, member, `it sent no heartbeat for ${member.sessionTimeoutMs} ms`));
+    ctx.write(expireMember(ctx, group, member, `it sent no heartbeat for ${member.sessionTimeoutMs} ms`));
   });
 }
 
@@ -153,9 +157,9 @@ export function expireMember(
   group: ClassicGroup,
   member: ClassicGroupMember,
   reason: string,
-): Decision {
+): CoordinatorResult {
   ctx.events.add(group.groupId, 'expired', `is removed: ${reason}`, member);
-  dismissMember(group, member);
+  evictMember(group, member);
   if (group.state === 'Stable' || group.state === 'CompletingRebalance') {
     return prepareRebalanceOrCompleteJoin(ctx, group, `the session of ${member.memberId} ended`);
   }
@@ -163,13 +167,13 @@ export function expireMember(
 }
 
 /** Removes a member. Its waiting requests get UNKNOWN_MEMBER_ID. */
-export function dismissMember(group: ClassicGroup, member: ClassicGroupMember): void {
+export function evictMember(group: ClassicGroup, member: ClassicGroupMember): void {
   group.completeJoin(member, { memberId: '', errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
   group.completeSync(member, { errorCode: ErrorCode.UNKNOWN_MEMBER_ID });
   group.remove(member.memberId);
 }
 
 /** Completes the join phase if the group waited only for a member that is now removed. */
-export function completeJoinIfAllJoined(ctx: ShardContext, group: ClassicGroup): Decision {
+export function completeJoinIfAllJoined(ctx: ShardContext, group: ClassicGroup): CoordinatorResult {
   return group.state === 'PreparingRebalance' && group.hasAllMembersJoined ? completeJoin(ctx, group) : null;
 }

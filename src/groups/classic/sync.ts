@@ -2,7 +2,7 @@
 
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { coordinatorErrorCode } from '../../coordinator/errors.ts';
-import type { Decision, Reply } from '../../coordinator/types.ts';
+import type { CoordinatorResult, Reply } from '../../coordinator/types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { HeartbeatRequest } from '../../protocol/messages/12-heartbeat.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../../protocol/messages/14-sync-group.ts';
@@ -34,7 +34,7 @@ export function syncClassicGroup(
     reply({ errorCode });
     return;
   }
-  ctx.perform(sync(ctx, group, request, reply));
+  ctx.write(sync(ctx, group, request, reply));
 }
 
 function validate(group: ClassicGroup, request: SyncGroupRequest): number {
@@ -49,8 +49,8 @@ function validate(group: ClassicGroup, request: SyncGroupRequest): number {
   return isConsistent ? ErrorCode.NONE : ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
 }
 
-function isCompatible(received: string | null, own: string | null): boolean {
-  return received === null || own === null || received === own;
+function isCompatible(received: string | null, expected: string | null): boolean {
+  return received === null || expected === null || received === expected;
 }
 
 function sync(
@@ -58,7 +58,7 @@ function sync(
   group: ClassicGroup,
   request: SyncGroupRequest,
   reply: Reply<SyncGroupResponseInput>,
-): Decision {
+): CoordinatorResult {
   const member = group.validateMember(request.memberId, request.groupInstanceId);
   switch (group.state) {
     case 'PreparingRebalance':
@@ -79,7 +79,7 @@ function sync(
   }
 }
 
-function storeAssignments(ctx: ShardContext, group: ClassicGroup, request: SyncGroupRequest): Decision {
+function storeAssignments(ctx: ShardContext, group: ClassicGroup, request: SyncGroupRequest): CoordinatorResult {
   const { generationId } = group;
   const assignments = new Map<string, Buffer>();
   for (const { memberId, assignment } of request.assignments) assignments.set(memberId, Buffer.from(assignment));
@@ -93,7 +93,7 @@ function storeAssignments(ctx: ShardContext, group: ClassicGroup, request: SyncG
         const errorCode = coordinatorErrorCode(error);
         resetAssignments(ctx, group, errorCode);
         const reason = `the assignment from leader ${request.memberId} could not be stored: ${error.errorName}`;
-        ctx.perform(prepareRebalanceOrCompleteJoin(ctx, group, reason));
+        ctx.write(prepareRebalanceOrCompleteJoin(ctx, group, reason));
         return;
       }
       applyAssignments(ctx, group, assignments);

@@ -269,19 +269,20 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   }
 
   #addPartitions(partitions: PartitionEpochs, epoch: number): void {
-    for (const [topicId, each] of partitions) {
+    for (const [topicId, epochsByPartition] of partitions) {
       const epochs = getOrInsert(this.#partitionEpochs, topicId, () => new Map());
-      for (const partition of each.keys()) epochs.set(partition, epoch);
+      for (const partition of epochsByPartition.keys()) epochs.set(partition, epoch);
     }
   }
 
   // Another member may own the partition now, with another epoch.
   #releasePartitions({ assignedPartitions, partitionsPendingRevocation, memberEpoch }: ConsumerGroupMember): void {
     for (const partitions of [assignedPartitions, partitionsPendingRevocation]) {
-      for (const [topicId, each] of partitions) {
+      for (const [topicId, epochsByPartition] of partitions) {
         const epochs = this.#partitionEpochs.get(topicId);
         if (epochs === undefined) continue;
-        for (const partition of each.keys()) if (epochs.get(partition) === memberEpoch) epochs.delete(partition);
+        for (const partition of epochsByPartition.keys())
+          if (epochs.get(partition) === memberEpoch) epochs.delete(partition);
         if (epochs.size === 0) this.#partitionEpochs.delete(topicId);
       }
     }

@@ -17,17 +17,17 @@ import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH } from './consumer-member.ts';
-import { announce, moveMember, type Step } from './member-steps.ts';
+import { type MemberUpdate, maybeReconcile, updateSubscription } from './member-steps.ts';
 import { leave } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
 import { type Subscriber, subscribeDynamic, subscribeStatic } from './subscribe.ts';
-import { updateTarget } from './target-assignment.ts';
+import { updateTargetAssignment } from './target-assignment.ts';
 import { scheduleResolution } from './topics/regex-subscription.ts';
 
 /** From this version on, a member creates its own member id. */
 const FIRST_VERSION_WITH_REQUIRED_MEMBER_ID = 1;
 
-interface HeartbeatDecision extends CoordinatorWrite {
+interface HeartbeatResult extends CoordinatorWrite {
   readonly response: ConsumerGroupHeartbeatResponseInput;
 }
 
@@ -78,13 +78,13 @@ export function consumerGroupHeartbeat(
 ): void {
   const { memberEpoch } = request;
   const isLeaving = memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  const decision = isLeaving ? decideLeave(ctx, request) : decide(ctx, request, context);
-  ctx.perform(decision, (error) =>
-    reply(error === undefined ? decision.response : { errorCode: coordinatorErrorCode(error) }),
+  const result = isLeaving ? handleLeave(ctx, request) : handleHeartbeat(ctx, request, context);
+  ctx.write(result, (error) =>
+    reply(error === undefined ? result.response : { errorCode: coordinatorErrorCode(error) }),
   );
 }
 
-function decideLeave(ctx: ShardContext, request: ConsumerGroupHeartbeatRequest): HeartbeatDecision {
+function handleLeave(ctx: ShardContext, request: ConsumerGroupHeartbeatRequest): HeartbeatResult {
   const { groupId, memberId, memberEpoch } = request;
   const group = ctx.groups.get(groupId);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`);
@@ -92,31 +92,32 @@ function decideLeave(ctx: ShardContext, request: ConsumerGroupHeartbeatRequest):
   return { response: { memberId, memberEpoch }, ...leave(ctx, group, request) };
 }
 
-function decide(
+function handleHeartbeat(
   ctx: ShardContext,
   request: ConsumerGroupHeartbeatRequest,
   context: GroupRequestContext,
-): HeartbeatDecision {
+): HeartbeatResult {
   const { groupId, memberEpoch } = request;
   const records: CoordinatorRecord[] = [];
   const group = findGroup(ctx, groupId, memberEpoch === 0, records);
-  group.refuseIfFull(ctx, request.memberId);
+  group.throwIfFull(ctx, request.memberId);
   const memberId = request.memberId || randomUuid(ctx.random);
   const { member, replacedId } = subscribe(group, request, memberId, records);
-  const wanted = withRequestFields(member, request, context);
-  const step: Step = { member, wanted, replacedId, owned: request.topicPartitions };
-  const announced = announce(ctx, group, step, records);
-  const target = updateTarget(ctx, announced.draft, memberId, records);
-  const next = moveMember(ctx, announced, step, target, records);
-  const includesAssignment = memberEpoch === 0 || isFullRequest(request) || hasOtherPartitions(member, next);
+  const updatedMember = withRequestFields(member, request, context);
+  const update: MemberUpdate = { member, updatedMember, replacedId, owned: request.topicPartitions };
+  const subscriptionUpdate = updateSubscription(ctx, group, update, records);
+  const target = updateTargetAssignment(ctx, subscriptionUpdate.pending, memberId, records);
+  const next = maybeReconcile(ctx, subscriptionUpdate, update, target, records);
+  const includesAssignment = memberEpoch === 0 || isFullRequest(request) || hasAssignmentChanged(member, next);
   return {
     records,
     // The records may have created a new group object, so get the group again.
     onApplied: () =>
-      onGroup(ctx, groupId, (applied) => {
+      withGroup(ctx, groupId, (applied) => {
         applied.scheduleSession(ctx, memberId);
-        if (!hasSameAssignment(wanted, next)) applied.scheduleRebalanceTimeout(ctx, next);
-        if (announced.toResolve !== undefined) scheduleResolution(ctx, applied, announced.toResolve, context.access);
+        if (!hasSameAssignment(updatedMember, next)) applied.scheduleRebalanceTimeout(ctx, next);
+        if (subscriptionUpdate.regexesToResolve !== undefined)
+          scheduleResolution(ctx, applied, subscriptionUpdate.regexesToResolve, context.access);
         if (applied !== group) startSessions(ctx, applied);
       }),
     response: {
@@ -128,7 +129,7 @@ function decide(
   };
 }
 
-function onGroup(ctx: ShardContext, groupId: string, run: (group: ConsumerGroup) => void): void {
+function withGroup(ctx: ShardContext, groupId: string, run: (group: ConsumerGroup) => void): void {
   const group = ctx.groups.get(groupId);
   if (group instanceof ConsumerGroup) run(group);
 }
@@ -147,7 +148,7 @@ function isFullRequest(request: ConsumerGroupHeartbeatRequest): boolean {
   return request.rebalanceTimeoutMs !== -1 && hasSubscription && request.topicPartitions !== null;
 }
 
-function hasOtherPartitions(before: ConsumerGroupMember, after: ConsumerGroupMember): boolean {
+function hasAssignmentChanged(before: ConsumerGroupMember, after: ConsumerGroupMember): boolean {
   return !hasSamePartitions(before.assignedPartitions, after.assignedPartitions);
 }
 

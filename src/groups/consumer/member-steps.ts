@@ -20,15 +20,15 @@ import {
   newPartitionMetadataTombstone,
 } from './consumer-records.ts';
 import { type OwnedPartitions, type ReconcileOptions, reconcile } from './reconcile.ts';
-import { assignorOf, type GroupDraft, type Target } from './target-assignment.ts';
+import { assignorOf, type PendingGroupState, type TargetAssignment } from './target-assignment.ts';
 import { updateRegularExpressions } from './topics/regex-subscription.ts';
 
 /** The data of a member's request. */
-export interface Step {
+export interface MemberUpdate {
   /** The member before the request. */
   readonly member: ConsumerGroupMember;
   /** The member with the fields of the request, before its partitions change. */
-  readonly wanted: ConsumerGroupMember;
+  readonly updatedMember: ConsumerGroupMember;
   /** The id of the static member that this member replaces. */
   readonly replacedId: string | null;
   /** The partitions that the member owns; null when the request does not report them. */
@@ -36,63 +36,71 @@ export interface Step {
 }
 
 /** The group after the member's changes. */
-export interface Announced {
-  readonly draft: GroupDraft;
+export interface SubscriptionUpdate {
+  readonly pending: PendingGroupState;
   readonly hasSubscriptionChanged: boolean;
   /** Patterns to resolve after the records are written. */
-  readonly toResolve: readonly string[] | undefined;
+  readonly regexesToResolve: readonly string[] | undefined;
 }
 
 /**
  * Generates the records for a member's changes, and bumps the group epoch if needed. Throws INVALID_REGULAR_EXPRESSION.
  */
-export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, records: CoordinatorRecord[]): Announced {
-  const { member, wanted, replacedId } = step;
+export function updateSubscription(
+  ctx: ShardContext,
+  group: ConsumerGroup,
+  update: MemberUpdate,
+  records: CoordinatorRecord[],
+): SubscriptionUpdate {
+  const { member, updatedMember, replacedId } = update;
   const { groupId } = group;
-  if (!hasSameMetadata(member, wanted)) records.push(newMemberMetadataRecord(groupId, wanted));
-  const haveNamesChanged = !hasSameTopics(member, wanted);
-  const regex = updateRegularExpressions(ctx, group, member, wanted, records);
-  const change = { group, sender: wanted, former: formerMembers(group, step) };
-  if (!group.members.has(wanted.memberId)) {
-    ctx.events.joined(groupId, wanted, replacedId);
+  if (!hasSameMetadata(member, updatedMember)) records.push(newMemberMetadataRecord(groupId, updatedMember));
+  const haveNamesChanged = !hasSameTopics(member, updatedMember);
+  const regex = updateRegularExpressions(ctx, group, member, updatedMember, records);
+  const change = { group, sender: updatedMember, replaced: replacedMembers(group, update) };
+  if (!group.members.has(updatedMember.memberId)) {
+    ctx.events.joined(groupId, updatedMember, replacedId);
   }
   // Members of the classic protocol have no pattern, so their old pattern has no effect from now on.
-  const isClassic = wanted.classicMemberMetadata !== null;
+  const isClassic = updatedMember.classicMemberMetadata !== null;
   const mustBump =
     haveNamesChanged ||
     (regex.isUpdated && (regex.isResolved || isClassic)) ||
     (!isClassic && changesAssignor(ctx, change));
   const groupEpoch = nextEpoch(ctx, change, mustBump, records);
-  const replacement = replacedId === null ? null : { oldId: replacedId, newId: wanted.memberId };
+  const replacement = replacedId === null ? null : { oldId: replacedId, newId: updatedMember.memberId };
   return {
-    draft: { groupEpoch, replacement, ...change },
+    pending: { groupEpoch, replacement, ...change },
     hasSubscriptionChanged: haveNamesChanged || regex.isUpdated,
-    toResolve: regex.toResolve,
+    regexesToResolve: regex.toResolve,
   };
 }
 
-type Change = Pick<GroupDraft, 'group' | 'sender' | 'former'>;
+type Change = Pick<PendingGroupState, 'group' | 'sender' | 'replaced'>;
 
-function formerMembers(group: ConsumerGroup, { wanted: { memberId }, replacedId }: Step): ConsumerGroupMember[] {
+function replacedMembers(
+  group: ConsumerGroup,
+  { updatedMember: { memberId }, replacedId }: MemberUpdate,
+): ConsumerGroupMember[] {
   const ids = replacedId === null || replacedId === memberId ? [memberId] : [memberId, replacedId];
   return ids.map((id) => group.members.get(id)).filter((member) => member !== undefined);
 }
 
-function changesAssignor(ctx: ShardContext, { group: { byAssignor }, sender, former }: Change): boolean {
-  if (former.length === 1 && former[0]?.serverAssignor === sender?.serverAssignor) return false;
-  return assignorOf(ctx, byAssignor.counts) !== assignorOf(ctx, byAssignor.countsAfter(former, sender));
+function changesAssignor(ctx: ShardContext, { group: { byAssignor }, sender, replaced }: Change): boolean {
+  if (replaced.length === 1 && replaced[0]?.serverAssignor === sender?.serverAssignor) return false;
+  return assignorOf(ctx, byAssignor.counts) !== assignorOf(ctx, byAssignor.countsAfter(replaced, sender));
 }
 
 // Compares the topics only after a topic has changed, because the hash of many topics takes time.
 function nextEpoch(
   ctx: ShardContext,
-  { group, sender, former }: Change,
+  { group, sender, replaced }: Change,
   mustBump: boolean,
   records: CoordinatorRecord[],
 ): number {
   const { topicChanges } = ctx.metadata;
   if (!mustBump && group.comparedTopicChanges === topicChanges) return group.groupEpoch;
-  const hash = ctx.topicHashes.groupHash(group.topicsAfter(former, sender));
+  const hash = ctx.topicHashes.groupHash(group.topicsAfter(replaced, sender));
   let { groupEpoch } = group;
   if (mustBump || hash !== group.metadataHash) {
     groupEpoch++;
@@ -106,30 +114,33 @@ function nextEpoch(
 }
 
 /** Reconciles the member's current assignment with `target`. Throws FENCED_MEMBER_EPOCH. */
-export function moveMember(
+export function maybeReconcile(
   ctx: ShardContext,
-  { draft, hasSubscriptionChanged }: Announced,
-  { wanted, owned }: Step,
-  target: Target,
+  { pending, hasSubscriptionChanged }: SubscriptionUpdate,
+  { updatedMember, owned }: MemberUpdate,
+  target: TargetAssignment,
   records: CoordinatorRecord[],
 ): ConsumerGroupMember {
-  const { group } = draft;
-  if (!hasSubscriptionChanged && isReconciledTo(wanted, target.epoch)) return wanted;
+  const { group } = pending;
+  if (!hasSubscriptionChanged && isReconciledTo(updatedMember, target.epoch)) return updatedMember;
   const options: ReconcileOptions = {
-    member: wanted,
+    member: updatedMember,
     targetEpoch: target.epoch,
     target: target.partitions,
-    subscribedTopicIds: existingTopicIds(group.topicsOf(wanted), ctx.metadata),
+    subscribedTopicIds: existingTopicIds(group.topicsOf(updatedMember), ctx.metadata),
     hasSubscriptionChanged,
     owned,
     partitionEpoch: (topicId, partition) => group.partitionEpoch(topicId, partition),
   };
-  const revoking = group.revokesAll(wanted, target.epoch)
+  const revoking = group.revokesAll(updatedMember, target.epoch)
     ? reconcile({ ...options, target: NO_PARTITIONS })
     : undefined;
   const next = revoking?.state === 'unrevokedPartitions' ? revoking : reconcile(options);
-  if (!hasSameAssignment(next, wanted)) records.push(newCurrentAssignmentRecord(group.groupId, next));
-  if (wanted.memberEpoch === 0 || !hasSamePartitions(next.assignedPartitions, wanted.assignedPartitions)) {
+  if (!hasSameAssignment(next, updatedMember)) records.push(newCurrentAssignmentRecord(group.groupId, next));
+  if (
+    updatedMember.memberEpoch === 0 ||
+    !hasSamePartitions(next.assignedPartitions, updatedMember.assignedPartitions)
+  ) {
     const partitions = listPartitions(next.assignedPartitions).map(({ topicId, partitions: numbers }) => ({
       topic: ctx.metadata.topicName(topicId) ?? topicId,
       partitions: numbers,

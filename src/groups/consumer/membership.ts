@@ -29,8 +29,8 @@ export function leave(
       new Map([...epochs.keys()].map((partition) => [partition, 0])),
     ]),
   );
-  const away = { ...member, memberEpoch, assignedPartitions, partitionsPendingRevocation: new Map() };
-  return { records: [newCurrentAssignmentRecord(group.groupId, away)] };
+  const leavingStaticMember = { ...member, memberEpoch, assignedPartitions, partitionsPendingRevocation: new Map() };
+  return { records: [newCurrentAssignmentRecord(group.groupId, leavingStaticMember)] };
 }
 
 /**
@@ -57,7 +57,7 @@ export function removeMembers(
   const hash = ctx.topicHashes.groupHash(group.topicsAfter(leaving));
   const groupEpoch = group.groupEpoch + 1;
   records.push(newGroupEpochRecord(groupId, groupEpoch, hash));
-  return group.decideRemoval(ctx, leaving, groupEpoch, records);
+  return group.removalRecords(ctx, leaving, groupEpoch, records);
 }
 
 /** Starts the join timer of a classic-protocol member that must rejoin. A running timer is not restarted. */

@@ -82,7 +82,7 @@ function dropUnsubscribed({ member, subscribedTopicIds, owned }: ReconcileOption
 
 function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGroupMember {
   const { member, target, targetEpoch, subscribedTopicIds, owned } = options;
-  const kept = new Map<Uuid, Map<number, number>>();
+  const newAssigned = new Map<Uuid, Map<number, number>>();
   const toRevoke = new Map<Uuid, Map<number, number>>();
   const toAssign: { topicId: Uuid; partition: number }[] = [];
   let hasUnreleased = false;
@@ -90,12 +90,12 @@ function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGr
     const targets = subscribedTopicIds.has(topicId) ? (target.get(topicId) ?? new Set<number>()) : new Set<number>();
     const current = member.assignedPartitions.get(topicId) ?? new Map<number, number>();
     for (const partition of partitionOrder(current.keys(), copyCapacity(current.size))) {
-      addPartition(targets.has(partition) ? kept : toRevoke, topicId, partition, current.get(partition) ?? 0);
+      addPartition(targets.has(partition) ? newAssigned : toRevoke, topicId, partition, current.get(partition) ?? 0);
     }
     for (const partition of targets) {
       if (current.has(partition)) continue;
-      const isOwn = member.partitionsPendingRevocation.get(topicId)?.has(partition) ?? false;
-      if (options.partitionEpoch(topicId, partition) !== -1 && !isOwn) hasUnreleased = true;
+      const isOwnedByMember = member.partitionsPendingRevocation.get(topicId)?.has(partition) ?? false;
+      if (options.partitionEpoch(topicId, partition) !== -1 && !isOwnedByMember) hasUnreleased = true;
       else toAssign.push({ topicId, partition });
     }
   }
@@ -103,26 +103,30 @@ function computeNext(options: ReconcileOptions, memberEpoch: number): ConsumerGr
     return {
       ...withEpoch(member, memberEpoch),
       state: 'unrevokedPartitions',
-      assignedPartitions: kept,
+      assignedPartitions: newAssigned,
       partitionsPendingRevocation: toRevoke,
     };
   }
-  for (const { topicId, partition } of toAssign) addPartition(kept, topicId, partition, targetEpoch);
-  for (const topicId of new Set(toAssign.map(({ topicId }) => topicId))) sort(kept, topicId, member);
+  for (const { topicId, partition } of toAssign) addPartition(newAssigned, topicId, partition, targetEpoch);
+  for (const topicId of new Set(toAssign.map(({ topicId }) => topicId))) sort(newAssigned, topicId, member);
   return {
     ...withEpoch(member, targetEpoch),
     state: hasUnreleased ? 'unreleasedPartitions' : 'stable',
-    assignedPartitions: kept,
+    assignedPartitions: newAssigned,
     partitionsPendingRevocation: new Map(),
   };
 }
 
 // Sorts partitions in the order of a Java HashMap that copied the old assignment and then got the new partitions.
-function sort(kept: Map<Uuid, Map<number, number>>, topicId: Uuid, { assignedPartitions }: ConsumerGroupMember): void {
-  const epochs = kept.get(topicId) ?? new Map<number, number>();
+function sort(
+  newAssigned: Map<Uuid, Map<number, number>>,
+  topicId: Uuid,
+  { assignedPartitions }: ConsumerGroupMember,
+): void {
+  const epochs = newAssigned.get(topicId) ?? new Map<number, number>();
   const capacity = copyCapacity(assignedPartitions.get(topicId)?.size ?? 0);
   const ordered = partitionOrder(epochs.keys(), capacity);
-  kept.set(topicId, new Map(ordered.map((partition) => [partition, epochs.get(partition) ?? 0])));
+  newAssigned.set(topicId, new Map(ordered.map((partition) => [partition, epochs.get(partition) ?? 0])));
 }
 
 function addPartition(into: Map<Uuid, Map<number, number>>, topicId: Uuid, partition: number, epoch: number): void {

@@ -19,7 +19,7 @@ import { type ConsumerGroupMember, hasSameSubscription } from './consumer-member
 import { newTargetAssignmentEpochRecord, newTargetAssignmentRecord } from './consumer-records.ts';
 
 /** The group in the state that it will have after the records of the running operation. */
-export interface GroupDraft {
+export interface PendingGroupState {
   readonly group: ConsumerGroup;
   readonly groupEpoch: number;
   /** The member that sent the request, with its new fields. A forced rebalance has none. */
@@ -27,18 +27,18 @@ export interface GroupDraft {
   /**
    * The stored members that the sender replaces: its own previous version, and a static member with its instance id.
    */
-  readonly former: readonly ConsumerGroupMember[];
+  readonly replaced: readonly ConsumerGroupMember[];
   /** The old and the new member id of a static member that is being replaced. */
   readonly replacement: { readonly oldId: string; readonly newId: string } | null;
 }
 
-export interface Target {
+export interface TargetAssignment {
   readonly epoch: number;
   readonly partitions: TopicPartitions;
 }
 
 /** The member's current target. A new static member has the target of the member that it replaces. */
-export function currentTarget({ group, replacement }: GroupDraft, memberId: string): Target {
+export function currentTargetAssignment({ group, replacement }: PendingGroupState, memberId: string): TargetAssignment {
   const id = memberId === replacement?.newId ? replacement.oldId : memberId;
   return { epoch: group.assignmentEpoch, partitions: group.targetAssignment(id) };
 }
@@ -54,21 +54,22 @@ export function assignorOf({ config }: ShardContext, votes: ReadonlyMap<string, 
  * Returns the target of one member. If the group epoch is newer than the assignment, it first computes a new target for all
  * members and adds it to `records`, but not more often than the assignment interval allows.
  */
-export function updateTarget(
+export function updateTargetAssignment(
   ctx: ShardContext,
-  draft: GroupDraft,
+  pending: PendingGroupState,
   memberId: string,
   records: CoordinatorRecord[],
-): Target {
-  const { group, groupEpoch, sender, former, replacement } = draft;
+): TargetAssignment {
+  const { group, groupEpoch, sender, replaced, replacement } = pending;
   const nowMs = ctx.clock.nowMs();
-  if (group.assignmentEpoch >= groupEpoch || assignmentDelayMs(ctx, group) > 0) return currentTarget(draft, memberId);
-  const assignor = assignorOf(ctx, group.byAssignor.countsAfter(former, sender));
+  if (group.assignmentEpoch >= groupEpoch || assignmentDelayMs(ctx, group) > 0)
+    return currentTargetAssignment(pending, memberId);
+  const assignor = assignorOf(ctx, group.byAssignor.countsAfter(replaced, sender));
   const members = new Map(group.members);
   if (replacement !== null) members.delete(replacement.oldId);
   if (sender !== undefined) members.set(sender.memberId, sender);
   const ordered = inHashMapOrder([...members.values()], (member) => member.memberId);
-  const targets = ASSIGNORS.get(assignor)?.(groupSpec(ctx, draft, ordered));
+  const targets = ASSIGNORS.get(assignor)?.(groupSpec(ctx, pending, ordered));
   for (const { memberId: id } of ordered) {
     const target = targets?.get(id) ?? NO_PARTITIONS;
     const stored = group.targetAssignments.get(id === replacement?.newId ? replacement.oldId : id);
@@ -81,9 +82,9 @@ export function updateTarget(
   return { epoch: groupEpoch, partitions: targets?.get(memberId) ?? NO_PARTITIONS };
 }
 
-function groupSpec(ctx: ShardContext, draft: GroupDraft, members: readonly ConsumerGroupMember[]): GroupSpec {
+function groupSpec(ctx: ShardContext, pending: PendingGroupState, members: readonly ConsumerGroupMember[]): GroupSpec {
   const { metadata } = ctx;
-  const { group, sender, former } = draft;
+  const { group, sender, replaced } = pending;
   const partitionCount = (topicId: Uuid): number => metadata.partitionCount(metadata.topicName(topicId) ?? '');
   const assigned = new Map<Uuid, Uint8Array>();
   for (const target of group.targetAssignments.values()) {
@@ -93,7 +94,7 @@ function groupSpec(ctx: ShardContext, draft: GroupDraft, members: readonly Consu
     }
   }
   const commonTopicIds = isHomogeneous(members)
-    ? existingTopicIds(group.topicsAfter(former, sender), metadata)
+    ? existingTopicIds(group.topicsAfter(replaced, sender), metadata)
     : undefined;
   return {
     members: members.map(
@@ -101,7 +102,7 @@ function groupSpec(ctx: ShardContext, draft: GroupDraft, members: readonly Consu
         memberId: member.memberId,
         instanceId: member.instanceId,
         subscribedTopicIds: commonTopicIds ?? existingTopicIds(group.topicsOf(member), metadata),
-        current: currentTarget(draft, member.memberId).partitions,
+        current: currentTargetAssignment(pending, member.memberId).partitions,
       }),
     ),
     isHomogeneous: commonTopicIds !== undefined,

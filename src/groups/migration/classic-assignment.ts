@@ -29,7 +29,7 @@ export function assignmentBytes(partitions: Partitions, subscription: Buffer, me
   const writer = new Writer();
   writer.int16(version);
   consumerProtocolAssignment.encode(writer, version, { assignedPartitions });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** Decodes an assignment. `hasUserData` is true when a custom assignor added its own data. */

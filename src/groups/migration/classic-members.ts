@@ -16,11 +16,11 @@ import type { LeavingMember } from '../classic/leave.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
 import type { ClassicMemberMetadata, ConsumerGroupMember } from '../consumer/consumer-member.ts';
-import { announce, moveMember, type Step } from '../consumer/member-steps.ts';
+import { type MemberUpdate, maybeReconcile, updateSubscription } from '../consumer/member-steps.ts';
 import { removeMembers, scheduleJoinTimeout, scheduleSyncTimeout } from '../consumer/membership.ts';
 import type { OwnedPartitions } from '../consumer/reconcile.ts';
 import { subscribeDynamic, subscribeStatic } from '../consumer/subscribe.ts';
-import { currentTarget, updateTarget } from '../consumer/target-assignment.ts';
+import { currentTargetAssignment, updateTargetAssignment } from '../consumer/target-assignment.ts';
 import { scheduleResolution } from '../consumer/topics/regex-subscription.ts';
 import { sortedNames } from '../modern/partitions.ts';
 import { validateStaticMember } from '../modern/static-members.ts';
@@ -49,7 +49,7 @@ export function joinConsumerGroup(
   requireMigration(ctx, group);
   const isUnknown = request.memberId === '';
   const memberId = isUnknown ? randomUuid(ctx.random) : request.memberId;
-  group.refuseIfFull(ctx, memberId);
+  group.throwIfFull(ctx, memberId);
   const protocols = copyProtocols(request.protocols);
   const names = protocols.map(({ name }) => name);
   if (!group.supportsClassicProtocols(request.protocolType, names)) {
@@ -59,21 +59,21 @@ export function joinConsumerGroup(
     reply({ memberId, errorCode: ErrorCode.MEMBER_ID_REQUIRED });
     return;
   }
-  const decision = decideJoin(ctx, group, { request, context, memberId, isUnknown, protocols });
-  ctx.perform(decision, (error) => {
+  const result = handleJoin(ctx, group, { request, context, memberId, isUnknown, protocols });
+  ctx.write(result, (error) => {
     if (error !== undefined) reply({ errorCode: coordinatorErrorCode(error) });
-    else reply(decision.response);
+    else reply(result.response);
   });
 }
 
 function requireMigration({ config }: ShardContext, { groupId }: ConsumerGroup): void {
   const { canUpgrade, canDowngrade } = config.consumerMigrationPolicy;
   if (canUpgrade || canDowngrade) return;
-  const what = `Cannot join the consumer group ${groupId} with the classic protocol`;
-  throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', `${what} because the group migration is disabled.`);
+  const prefix = `Cannot join the consumer group ${groupId} with the classic protocol`;
+  throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', `${prefix} because the group migration is disabled.`);
 }
 
-interface Join {
+interface JoinAttempt {
   readonly request: JoinGroupRequest;
   readonly context: GroupRequestContext;
   readonly memberId: string;
@@ -82,22 +82,22 @@ interface Join {
   readonly protocols: readonly MemberProtocol[];
 }
 
-interface JoinDecision extends CoordinatorWrite {
+interface JoinResult extends CoordinatorWrite {
   readonly response: JoinGroupResponseInput;
 }
 
-function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDecision {
+function handleJoin(ctx: ShardContext, group: ConsumerGroup, join: JoinAttempt): JoinResult {
   const { request, memberId, protocols } = join;
   const { groupId } = group;
   const records: CoordinatorRecord[] = [];
   const subscription = readSubscription(protocols[0]?.metadata ?? EMPTY_BUFFER);
   const { member, replacedId } = subscribe(group, join, records);
   const replaced = replacedId === null ? undefined : group.members.get(replacedId);
-  const wanted = withRequestFields(member, join, subscription);
+  const updatedMember = withRequestFields(member, join, subscription);
   const owned = ownedPartitions(subscription.ownedPartitions, ctx.metadata);
-  const step: Step = { member, wanted, replacedId, owned };
+  const update: MemberUpdate = { member, updatedMember, replacedId, owned };
   const canDowngrade = canDowngradeReplacing(ctx, group, replaced);
-  const announced = announce(ctx, group, step, records);
+  const subscriptionUpdate = updateSubscription(ctx, group, update, records);
   const protocolName = protocols[0]?.name ?? '';
   const respond = (next: ConsumerGroupMember) => ({
     memberId,
@@ -106,9 +106,11 @@ function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDe
     protocolName,
   });
   if (canDowngrade && replacedId !== null) {
-    const { draft } = announced;
-    const isStale = group.assignmentEpoch < draft.groupEpoch;
-    const next = isStale ? wanted : moveMember(ctx, announced, step, currentTarget(draft, memberId), records);
+    const { pending } = subscriptionUpdate;
+    const isStale = group.assignmentEpoch < pending.groupEpoch;
+    const next = isStale
+      ? updatedMember
+      : maybeReconcile(ctx, subscriptionUpdate, update, currentTargetAssignment(pending, memberId), records);
     const reason = `Downgrade group ${groupId} from consumer to classic with stale assignment.`;
     const rebalanceReason = isStale ? reason : null;
     const change = downgrade(ctx, group, {
@@ -119,12 +121,13 @@ function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDe
     });
     return { ...change, response: respond(next) };
   }
-  const target = updateTarget(ctx, announced.draft, memberId, records);
-  const next = moveMember(ctx, announced, step, target, records);
+  const target = updateTargetAssignment(ctx, subscriptionUpdate.pending, memberId, records);
+  const next = maybeReconcile(ctx, subscriptionUpdate, update, target, records);
   return {
     records,
     onApplied: () => {
-      if (announced.toResolve !== undefined) scheduleResolution(ctx, group, announced.toResolve, join.context.access);
+      if (subscriptionUpdate.regexesToResolve !== undefined)
+        scheduleResolution(ctx, group, subscriptionUpdate.regexesToResolve, join.context.access);
     },
     onWritten: (error) => {
       const currentMember = group.members.get(memberId);
@@ -137,7 +140,7 @@ function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDe
   };
 }
 
-function subscribe(group: ConsumerGroup, join: Join, records: CoordinatorRecord[]) {
+function subscribe(group: ConsumerGroup, join: JoinAttempt, records: CoordinatorRecord[]) {
   const { memberId, isUnknown } = join;
   const { groupInstanceId } = join.request;
   if (groupInstanceId === null) return subscribeDynamic(group, memberId, true);
@@ -147,7 +150,7 @@ function subscribe(group: ConsumerGroup, join: Join, records: CoordinatorRecord[
 
 function withRequestFields(
   member: ConsumerGroupMember,
-  { request, context, protocols }: Join,
+  { request, context, protocols }: JoinAttempt,
   subscription: ReturnType<typeof readSubscription>,
 ): ConsumerGroupMember {
   const { groupInstanceId, sessionTimeoutMs } = request;
@@ -256,7 +259,7 @@ export function leaveConsumerGroup(
     }
     return { memberId, groupInstanceId, errorCode };
   });
-  ctx.perform(removeMembers(ctx, group, [...leavingMembers]), (error) => {
+  ctx.write(removeMembers(ctx, group, [...leavingMembers]), (error) => {
     reply(error === undefined ? { members } : { errorCode: coordinatorErrorCode(error) });
   });
 }

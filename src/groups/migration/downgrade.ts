@@ -61,7 +61,7 @@ export function downgrade(ctx: ShardContext, group: ConsumerGroup, options: Down
       ctx.groups.set(groupId, classic);
       for (const member of classic.members.values()) rescheduleHeartbeat(ctx, classic, member);
       ctx.events.add(groupId, 'other', 'is a classic group now');
-      if (rebalanceReason !== null) ctx.perform(prepareRebalance(ctx, classic, rebalanceReason));
+      if (rebalanceReason !== null) ctx.write(prepareRebalance(ctx, classic, rebalanceReason));
     },
   };
 }

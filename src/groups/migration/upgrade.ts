@@ -91,8 +91,8 @@ function consumerMemberOf(ctx: ShardContext, classic: ClassicGroup, member: Clas
   const { sessionTimeoutMs, supportedProtocols } = member;
   const { assignment, subscription } = readEmbeddedProtocol(ctx, classic, member);
   if (assignment.hasUserData) {
-    const advice = 'Please refer to the documentation or switch to a default assignor before re-attempting the upgrade';
-    throw cannotUpgrade(classic, `an unsupported custom assignor is in use. ${advice}`);
+    const hint = 'Please refer to the documentation or switch to a default assignor before re-attempting the upgrade';
+    throw cannotUpgrade(classic, `an unsupported custom assignor is in use. ${hint}`);
   }
   const epoch = classic.generationId;
   return {

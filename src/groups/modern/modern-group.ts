@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord, CoordinatorWrite, Done } from '../../coordinator/types.ts';
+import type { CommitCallback, CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { ModernGroupType } from '../group.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { CommonRecords } from './common-records.ts';
@@ -63,7 +63,7 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Throws GROUP_MAX_SIZE_REACHED when the group is full and does not have this member yet. */
-  refuseIfFull({ config }: ShardContext, memberId: string): void {
+  throwIfFull({ config }: ShardContext, memberId: string): void {
     const { maxSize } = config[this.type];
     if (this.members.size < maxSize || this.members.has(memberId)) return;
     const message = `The ${this.type} group has reached its maximum capacity of ${maxSize} members.`;
@@ -77,12 +77,12 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Removes a member that has timed out. If the write fails, its session timer is restarted. */
-  expire(ctx: ShardContext, memberId: string, reason: string, done?: Done): void {
+  expire(ctx: ShardContext, memberId: string, reason: string, done?: CommitCallback): void {
     const findMember = () => (Object.is(ctx.groups.get(this.groupId), this) ? this.members.get(memberId) : undefined);
     const member = findMember();
     if (member === undefined) return;
     ctx.events.add(this.groupId, 'expired', `is removed: ${reason}`, member);
-    ctx.perform(this.removeMember(ctx, member), (error) => {
+    ctx.write(this.removeMember(ctx, member), (error) => {
       if (error !== undefined && error.errorName !== 'NOT_COORDINATOR' && findMember() !== undefined)
         this.scheduleSession(ctx, memberId);
       done?.(error);
@@ -90,7 +90,7 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Generates the tombstones of members, followed by `epochRecords`, which bump the group epoch. */
-  decideRemoval(
+  removalRecords(
     ctx: ShardContext,
     leaving: readonly M[],
     epoch: number,

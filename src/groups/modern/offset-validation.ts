@@ -42,8 +42,8 @@ export function validateMemberCommit(group: GroupWithOffsets, commit: OffsetsToC
     for (const { partitionIndex } of topic.partitions) {
       const epoch = member.assignmentEpoch(topic, partitionIndex);
       if (epoch !== undefined && received >= epoch) continue;
-      const what = `Partition ${topic.name}-${partitionIndex}`;
-      throw new KafkaError(staleError(member), `${what} is not assigned to the member since epoch ${received}.`);
+      const subject = `Partition ${topic.name}-${partitionIndex}`;
+      throw new KafkaError(staleError(member), `${subject} is not assigned to the member since epoch ${received}.`);
     }
   }
 }

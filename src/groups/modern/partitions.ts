@@ -52,7 +52,7 @@ export function existingTopicIds(topics: Iterable<string>, metadata: GroupMetada
 export function listPartitions(
   partitions: ReadonlyMap<Uuid, { keys(): Iterable<number> }>,
 ): { topicId: Uuid; partitions: number[] }[] {
-  return [...partitions].map(([topicId, each]) => ({ topicId, partitions: [...each.keys()] }));
+  return [...partitions].map(([topicId, indexes]) => ({ topicId, partitions: [...indexes.keys()] }));
 }
 
 /** Converts partitions like {@link listPartitions}, but in the order in which Kafka keeps partitions read from a record. */
@@ -84,6 +84,6 @@ export function copyPartitions(partitions: TopicPartitions): Map<Uuid, Set<numbe
   return copy;
 }
 
-export function onlyTopics(partitions: TopicPartitions, isKept: (topicId: Uuid) => boolean): TopicPartitions {
-  return new Map([...partitions].filter(([topicId]) => isKept(topicId)));
+export function filterTopics(partitions: TopicPartitions, predicate: (topicId: Uuid) => boolean): TopicPartitions {
+  return new Map([...partitions].filter(([topicId]) => predicate(topicId)));
 }

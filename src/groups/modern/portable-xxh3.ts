@@ -71,7 +71,7 @@ function hash0to16(input: Buffer): bigint {
   }
   if (length >= 4) {
     const both = BigInt(input.readUInt32LE(length - 4)) + (BigInt(input.readUInt32LE(0)) << 32n);
-    return mixStrongly(both ^ secretAt(8) ^ secretAt(16), length);
+    return rrmxmx(both ^ secretAt(8) ^ secretAt(16), length);
   }
   if (length === 0) return avalancheXxh64(secretAt(56) ^ secretAt(64));
   const [first = 0, middle = 0, last = 0] = [input[0], input[length >> 1], input[length - 1]];
@@ -79,7 +79,7 @@ function hash0to16(input: Buffer): bigint {
   return avalancheXxh64(combined ^ BigInt((SECRET.readUInt32LE(0) ^ SECRET.readUInt32LE(4)) >>> 0));
 }
 
-function mixStrongly(value: bigint, length: number): bigint {
+function rrmxmx(value: bigint, length: number): bigint {
   let hash = value ^ rotateLeft(value, 49n) ^ rotateLeft(value, 24n);
   hash = wrap(hash * PRIME_MX2);
   hash ^= (hash >> 35n) + BigInt(length);

@@ -7,31 +7,31 @@ import type { GroupAccess, GroupMetadataView } from '../types.ts';
 import type { TopicToCommit } from './commit.ts';
 import type { TopicToDelete } from './deletion.ts';
 
-interface PartitionAnswer {
+interface PartitionResult {
   readonly partitionIndex: number;
   readonly errorCode: number;
 }
 
-interface TopicAnswer {
+interface TopicResult {
   readonly name: string;
   readonly topicId: Uuid;
-  readonly partitions: PartitionAnswer[];
+  readonly partitions: PartitionResult[];
 }
 
 /** Collects the results of partitions and groups them by topic. */
-class TopicAnswers {
-  readonly #byKey = new Map<string, TopicAnswer>();
+class ResponseBuilder {
+  readonly #byKey = new Map<string, TopicResult>();
   readonly #usesIds: boolean;
 
   constructor(usesIds: boolean) {
     this.#usesIds = usesIds;
   }
 
-  get topics(): TopicAnswer[] {
+  get topics(): TopicResult[] {
     return [...this.#byKey.values()];
   }
 
-  add(name: string, topicId: Uuid, partitions: Iterable<PartitionAnswer>): void {
+  add(name: string, topicId: Uuid, partitions: Iterable<PartitionResult>): void {
     const key = this.#usesIds ? topicId : name;
     const topic = getOrInsert(this.#byKey, key, () => ({ name, topicId, partitions: [] }));
     for (const partition of partitions) topic.partitions.push(partition);
@@ -50,21 +50,21 @@ export function existingTopicsToCommit(
   usesIds: boolean,
   metadata: GroupMetadataView,
   access: GroupAccess,
-): { topics: TopicToCommit[]; answers: TopicAnswers } {
-  const answers = new TopicAnswers(usesIds);
+): { topics: TopicToCommit[]; responseBuilder: ResponseBuilder } {
+  const responseBuilder = new ResponseBuilder(usesIds);
   const topics: TopicToCommit[] = [];
   for (const topic of request.topics) {
     const name = usesIds ? metadata.topicName(topic.topicId) : topic.name;
     const topicId = usesIds ? topic.topicId : metadata.topicId(topic.name);
-    if (name === undefined) answers.addError('', topic.topicId, topic.partitions, ErrorCode.UNKNOWN_TOPIC_ID);
-    else if (!access.may('READ', 'TOPIC', name)) {
-      answers.addError(name, topic.topicId, topic.partitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (name === undefined) responseBuilder.addError('', topic.topicId, topic.partitions, ErrorCode.UNKNOWN_TOPIC_ID);
+    else if (!access.authorize('READ', 'TOPIC', name)) {
+      responseBuilder.addError(name, topic.topicId, topic.partitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     } else {
-      const partitions = existingPartitions(name, topicId, topic.partitions, metadata, answers);
+      const partitions = existingPartitions(name, topicId, topic.partitions, metadata, responseBuilder);
       if (topicId !== undefined && partitions.length > 0) topics.push({ name, topicId, partitions });
     }
   }
-  return { topics, answers };
+  return { topics, responseBuilder };
 }
 
 /** Does the same as {@link existingTopicsToCommit} for OffsetDelete. */
@@ -72,18 +72,18 @@ export function existingTopicsToDelete(
   request: OffsetDeleteRequest,
   metadata: GroupMetadataView,
   access: GroupAccess,
-): { topics: TopicToDelete[]; answers: TopicAnswers } {
-  const answers = new TopicAnswers(false);
+): { topics: TopicToDelete[]; responseBuilder: ResponseBuilder } {
+  const responseBuilder = new ResponseBuilder(false);
   const topics: TopicToDelete[] = [];
   for (const { name, partitions: requestedPartitions } of request.topics) {
-    if (!access.may('READ', 'TOPIC', name)) {
-      answers.addError(name, ZERO_UUID, requestedPartitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (!access.authorize('READ', 'TOPIC', name)) {
+      responseBuilder.addError(name, ZERO_UUID, requestedPartitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       continue;
     }
-    const partitions = existingPartitions(name, metadata.topicId(name), requestedPartitions, metadata, answers);
+    const partitions = existingPartitions(name, metadata.topicId(name), requestedPartitions, metadata, responseBuilder);
     if (partitions.length > 0) topics.push({ name, partitions });
   }
-  return { topics, answers };
+  return { topics, responseBuilder };
 }
 
 function existingPartitions<P extends { partitionIndex: number }>(
@@ -91,11 +91,11 @@ function existingPartitions<P extends { partitionIndex: number }>(
   topicId: Uuid | undefined,
   partitions: readonly P[],
   metadata: GroupMetadataView,
-  answers: TopicAnswers,
+  responseBuilder: ResponseBuilder,
 ): P[] {
   const count = topicId === undefined ? 0 : metadata.partitionCount(name);
   const exists = ({ partitionIndex }: P): boolean => partitionIndex >= 0 && partitionIndex < count;
   const missing = partitions.filter((partition) => !exists(partition));
-  answers.addError(name, topicId ?? ZERO_UUID, missing, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  responseBuilder.addError(name, topicId ?? ZERO_UUID, missing, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   return missing.length === 0 ? [...partitions] : partitions.filter(exists);
 }

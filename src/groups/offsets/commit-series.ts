@@ -56,19 +56,19 @@ export class CommitHistory {
     nowMs: number,
     peakOffset = 0,
   ): void {
-    const all = this.#byTopic?.get(topic)?.get(partition) ?? this.#begin(topic, partition);
-    const last = all.at(-1);
+    const history = this.#byTopic?.get(topic)?.get(partition) ?? this.#addPartition(topic, partition);
+    const last = history.at(-1);
     if (last !== undefined && beforeOffset !== null && continues(last, committer)) {
       if (offset > last.highestOffset) last.highestOffset = offset;
       last.lastMs = nowMs;
       return;
     }
     // Repeated runs of a job that consumes nothing must not evict the history.
-    if (last !== undefined && last.beforeOffset === last.highestOffset && offset === last.highestOffset) all.pop();
+    if (last !== undefined && last.beforeOffset === last.highestOffset && offset === last.highestOffset) history.pop();
     const limit = Math.max(MIN_SERIES, Math.min(MAX_SERIES, Math.floor(TOTAL_SERIES / this.#partitionCount)));
-    if (all.length >= limit) all.splice(0, all.length - limit + 1);
+    if (history.length >= limit) history.splice(0, history.length - limit + 1);
     const { memberId, clientId, connectedMs, assignedMs } = committer;
-    all.push({
+    history.push({
       memberId,
       clientId,
       connectedMs,
@@ -83,21 +83,21 @@ export class CommitHistory {
   }
 
   /** Copies of the series of a partition, oldest first. */
-  of(topic: string, partition: number): CommitSeries[] {
+  seriesOf(topic: string, partition: number): CommitSeries[] {
     return (this.#byTopic?.get(topic)?.get(partition) ?? []).map((series) => ({ ...series }));
   }
 
   /** Returns false when the group had not committed in the topic. */
-  forgetTopic(topic: string): boolean {
+  removeTopic(topic: string): boolean {
     this.#partitionCount -= this.#byTopic?.get(topic)?.size ?? 0;
     return this.#byTopic?.delete(topic) ?? false;
   }
 
-  #begin(topic: string, partition: number): CommitSeries[] {
-    const all: CommitSeries[] = [];
+  #addPartition(topic: string, partition: number): CommitSeries[] {
+    const history: CommitSeries[] = [];
     this.#byTopic ??= new Map();
-    getOrInsert(this.#byTopic, topic, () => new Map()).set(partition, all);
+    getOrInsert(this.#byTopic, topic, () => new Map()).set(partition, history);
     this.#partitionCount++;
-    return all;
+    return history;
   }
 }

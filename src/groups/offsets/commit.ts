@@ -49,7 +49,7 @@ interface CommittedTopic {
   readonly partitions: { readonly partitionIndex: number; readonly errorCode: number }[];
 }
 
-export interface CommitDecision {
+export interface CommitResult {
   readonly records: CoordinatorRecord[];
   readonly topics: CommittedTopic[];
 }
@@ -63,7 +63,7 @@ const FIRST_TRANSACTIONAL_VERSION_WITH_GROUP_ID_NOT_FOUND = 6;
  * UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND). A valid commit also keeps the
  * member's session alive.
  */
-export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVersion: number): CommitDecision {
+export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVersion: number): CommitResult {
   const group = ctx.groups.get(commit.groupId);
   if (group !== undefined) group.validateCommit(ctx, commit, apiVersion);
   else if (commit.generationIdOrMemberEpoch >= 0) {
@@ -74,11 +74,15 @@ export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVer
   }
   const expireTimestampMs = Math.max(0, ctx.clock.nowMs() + commit.retentionTimeMs);
   // If the sum is not a safe integer, the offset never expires.
-  const wholeTimestampMs = Number.isSafeInteger(expireTimestampMs) ? expireTimestampMs : Number.POSITIVE_INFINITY;
-  return decide(ctx, commit, commit.retentionTimeMs === -1 ? null : wholeTimestampMs);
+  const safeTimestampMs = Number.isSafeInteger(expireTimestampMs) ? expireTimestampMs : Number.POSITIVE_INFINITY;
+  return buildCommitRecords(ctx, commit, commit.retentionTimeMs === -1 ? null : safeTimestampMs);
 }
 
-function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: number | null): CommitDecision {
+function buildCommitRecords(
+  ctx: ShardContext,
+  commit: OffsetsToCommit,
+  expireTimestampMs: number | null,
+): CommitResult {
   const commitTimestampMs = ctx.clock.nowMs();
   const records: CoordinatorRecord[] = [];
   const { groupId } = commit;
@@ -94,7 +98,7 @@ function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: n
       }
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
       const before = ctx.offsets.get(groupId, name, partitionIndex);
-      ctx.events.accounts.committed(commit, name, partitionIndex, before, offset, commitTimestampMs);
+      ctx.events.histories.recordCommit(commit, name, partitionIndex, before, offset, commitTimestampMs);
       records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),

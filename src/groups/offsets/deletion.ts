@@ -33,7 +33,7 @@ export function deleteOffsets(
   if (group.type === 'share') throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`);
   if (!group.isEmpty && !group.knowsSubscriptions) throw new KafkaError('NON_EMPTY_GROUP');
   const records: CoordinatorRecord[] = [];
-  const answers = topics.map(({ name, partitions }) => {
+  const results = topics.map(({ name, partitions }) => {
     const isSubscribed = group.isSubscribedTo(name);
     const errorCode = isSubscribed ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE;
     for (const { partitionIndex } of isSubscribed ? [] : partitions) {
@@ -43,7 +43,7 @@ export function deleteOffsets(
     }
     return { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) };
   });
-  return { records, topics: answers };
+  return { records, topics: results };
 }
 
 /** Tombstones for all offsets of a group, also for those of open transactions. */
@@ -78,20 +78,20 @@ export function tombstonesOfDeletedTopics(
   const records: CoordinatorRecord[] = [];
   const ids = new Map(deletedTopics.map(({ id, name }) => [name, id]));
   // The id shows if a topic was deleted and created again with the same name. Old records have no topic id.
-  const isGone = (topic: string, topicId: Uuid): boolean =>
+  const isDeleted = (topic: string, topicId: Uuid): boolean =>
     ids.has(topic) && (topicId === ZERO_UUID || topicId === ids.get(topic));
   for (const groupId of ctx.offsets.groupIds()) {
     const offsets = ctx.offsets.ofGroup(groupId);
     for (const topic of ids.keys()) {
       for (const [partition, { latest }] of offsets?.get(topic) ?? []) {
-        if (latest !== null && isGone(topic, latest.topicId)) {
+        if (latest !== null && isDeleted(topic, latest.topicId)) {
           records.push(newOffsetCommitTombstone(groupId, topic, partition));
         }
       }
     }
   }
   for (const { groupId, topic, partition, offset } of ctx.offsets.pendingOffsets()) {
-    if (isGone(topic, offset.topicId)) records.push(newOffsetCommitTombstone(groupId, topic, partition));
+    if (isDeleted(topic, offset.topicId)) records.push(newOffsetCommitTombstone(groupId, topic, partition));
   }
   return records;
 }

@@ -39,16 +39,16 @@ export function resolveTopics(
   apiVersion: number,
   metadata: GroupMetadataView,
   access: GroupAccess,
-): { known: TopicToFetch[]; refused: FetchedTopic[] } {
-  const known: TopicToFetch[] = [];
-  const refused: FetchedTopic[] = [];
+): { resolved: TopicToFetch[]; rejected: FetchedTopic[] } {
+  const resolved: TopicToFetch[] = [];
+  const rejected: FetchedTopic[] = [];
   for (const topic of topics) {
     const name = apiVersion < FIRST_VERSION_WITH_TOPIC_IDS ? topic.name : metadata.topicName(topic.topicId);
-    if (name === undefined) refused.push(failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID));
-    else if (access.may('DESCRIBE', 'TOPIC', name)) known.push({ ...topic, name });
-    else refused.push(failedTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+    if (name === undefined) rejected.push(failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID));
+    else if (access.authorize('DESCRIBE', 'TOPIC', name)) resolved.push({ ...topic, name });
+    else rejected.push(failedTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
   }
-  return { known, refused };
+  return { resolved, rejected };
 }
 
 /** Adds topic ids if the version needs them. Deleted topics have no id and are left out. */

@@ -41,12 +41,12 @@ export function fetchOffsets(
   return topics.map(({ name, topicId, partitionIndexes }) => {
     const slots = stored?.get(name);
     const partitions = partitionIndexes.map((partitionIndex) => {
-      if (requireStable && ctx.offsets.hasPending(groupId, name, partitionIndex)) return unstable(partitionIndex);
+      if (requireStable && ctx.offsets.hasPending(groupId, name, partitionIndex)) return unstableResult(partitionIndex);
       const slot = slots?.get(partitionIndex);
       const offset = (requireStable ? slot?.latest : slot?.committed) ?? null;
       return offset === null || isOfAnotherTopic(offset, topicId)
-        ? none(partitionIndex)
-        : found(partitionIndex, offset);
+        ? noOffsetResult(partitionIndex)
+        : offsetResult(partitionIndex, offset);
     });
     return { name, topicId, partitions };
   });
@@ -62,7 +62,7 @@ export function fetchAllOffsets(ctx: ShardContext, groupId: string, requireStabl
       const offset = requireStable ? slot.latest : slot.committed;
       if (offset === null) continue;
       const isUnstable = requireStable && ctx.offsets.hasPending(groupId, name, partitionIndex);
-      partitions.push(isUnstable ? unstable(partitionIndex) : found(partitionIndex, offset));
+      partitions.push(isUnstable ? unstableResult(partitionIndex) : offsetResult(partitionIndex, offset));
     }
     if (partitions.length > 0) topics.push({ name, topicId: ZERO_UUID, partitions });
   }
@@ -74,14 +74,14 @@ function isOfAnotherTopic(offset: StoredOffset, topicId: Uuid): boolean {
   return offset.topicId !== ZERO_UUID && topicId !== ZERO_UUID && offset.topicId !== topicId;
 }
 
-function found(partitionIndex: number, { offset, leaderEpoch, metadata }: StoredOffset): FetchedPartition {
+function offsetResult(partitionIndex: number, { offset, leaderEpoch, metadata }: StoredOffset): FetchedPartition {
   return { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata, errorCode: 0 };
 }
 
-function none(partitionIndex: number, errorCode: number = ErrorCode.NONE): FetchedPartition {
+function noOffsetResult(partitionIndex: number, errorCode: number = ErrorCode.NONE): FetchedPartition {
   return { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode };
 }
 
-function unstable(partitionIndex: number): FetchedPartition {
-  return none(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT);
+function unstableResult(partitionIndex: number): FetchedPartition {
+  return noOffsetResult(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT);
 }

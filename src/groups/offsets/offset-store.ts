@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { Noted } from '../../base/recent-values.ts';
+import type { Sampled } from '../../base/recent-values.ts';
 import type { OffsetCommitFields } from '../group-records.ts';
 import type { RecentCommits } from './recent-commits.ts';
 
@@ -9,13 +9,13 @@ export interface StoredOffset extends OffsetCommitFields {
 }
 
 /** The offset of one group for one partition. */
-export interface OffsetSlot extends Noted {
+export interface OffsetSlot extends Sampled {
   /** The offset in the newest record, replicated or not. Write operations use this value. Null when there is none. */
   latest: StoredOffset | null;
   /** The newest replicated offset, for readers that do not wait for replication. */
   committed: StoredOffset | null;
   /** The last changes of `committed` as flattened (timestamp, offset) pairs. Maintained by {@link RecentCommits}. */
-  readonly moves: number[];
+  readonly recentChanges: number[];
   /** The highest value of `committed`. A load restores it, as far as compaction has left the records. */
   peakOffset: number;
 }
@@ -136,9 +136,9 @@ export class OffsetStore {
     return getOrInsert(partitions, partition, () => ({
       latest: null,
       committed: null,
-      moves: [],
+      recentChanges: [],
       peakOffset: 0,
-      notedStep: 0,
+      sampledStep: 0,
     }));
   }
 

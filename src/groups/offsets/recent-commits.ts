@@ -3,27 +3,29 @@ import { RecentValues, STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
 import type { OffsetSlot } from './offset-store.ts';
 
 /** The number of offset changes retained per partition. Changes in quick succession are coalesced. */
-const MAX_MOVES = 16;
-const MIN_MOVE_DISTANCE_MS = 2500;
+const MAX_CHANGES = 16;
+const MIN_CHANGE_INTERVAL_MS = 2500;
 
 /**
  * `moves`: the last changes of a committed offset as [timestamp, offset], oldest first. `isCut`: the list may be
  * truncated.
  */
-export function movesOf({ moves }: OffsetSlot): { moves: [number, number][]; isCut: boolean } {
-  const pairs = moves.flatMap((timeMs, i): [number, number][] => (i % 2 === 0 ? [[timeMs, moves[i + 1] ?? 0]] : []));
-  return { moves: pairs, isCut: pairs.length === MAX_MOVES };
+export function recentOffsetChanges({ recentChanges }: OffsetSlot): { moves: [number, number][]; isCut: boolean } {
+  const pairs = recentChanges.flatMap((timeMs, i): [number, number][] =>
+    i % 2 === 0 ? [[timeMs, recentChanges[i + 1] ?? 0]] : [],
+  );
+  return { moves: pairs, isCut: pairs.length === MAX_CHANGES };
 }
 
-function noteMove(moves: number[], timeMs: number, offset: number): void {
-  let at = moves.length;
-  if (at >= 4 && timeMs - (moves[at - 4] ?? 0) < MIN_MOVE_DISTANCE_MS) at -= 2;
-  else if (at === 2 * MAX_MOVES) {
-    moves.copyWithin(0, 2);
+function recordChange(changes: number[], timeMs: number, offset: number): void {
+  let at = changes.length;
+  if (at >= 4 && timeMs - (changes[at - 4] ?? 0) < MIN_CHANGE_INTERVAL_MS) at -= 2;
+  else if (at === 2 * MAX_CHANGES) {
+    changes.copyWithin(0, 2);
     at -= 2;
   }
-  moves[at] = timeMs;
-  moves[at + 1] = offset;
+  changes[at] = timeMs;
+  changes[at + 1] = offset;
 }
 
 /**
@@ -34,7 +36,7 @@ export class RecentCommits {
   readonly values = new RecentValues<OffsetSlot>(({ committed }) => [committed?.offset ?? -1]);
   readonly #clock: Clock;
   /** Avoids reading the clock for each old record while a partition loads. */
-  #seenMs = 0;
+  #cachedNowMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -45,10 +47,11 @@ export class RecentCommits {
    * history.
    */
   beforeCommit(slot: OffsetSlot, commitTimeMs: number, offset: number): void {
-    noteMove(slot.moves, commitTimeMs, offset);
+    recordChange(slot.recentChanges, commitTimeMs, offset);
     const maxAgeMs = (STEP_COUNT + 1) * STEP_MS;
-    if (commitTimeMs < this.#seenMs - maxAgeMs) return;
-    this.#seenMs = this.#clock.nowMs();
-    if (commitTimeMs >= this.#seenMs - maxAgeMs) this.values.beforeChange(slot, Math.min(commitTimeMs, this.#seenMs));
+    if (commitTimeMs < this.#cachedNowMs - maxAgeMs) return;
+    this.#cachedNowMs = this.#clock.nowMs();
+    if (commitTimeMs >= this.#cachedNowMs - maxAgeMs)
+      this.values.beforeChange(slot, Math.min(commitTimeMs, this.#cachedNowMs));
   }
 }

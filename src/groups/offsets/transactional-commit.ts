@@ -23,7 +23,7 @@ const FIRST_VERSION_WITH_STALE_MEMBER_EPOCH = 6;
 export type VerifyProducer = (partition: number, done: Callback<VerifiedProducer>) => void;
 
 interface CommitEnvironment extends Pick<OffsetsToCommit, 'connection'> {
-  readonly runtime: Pick<CoordinatorRuntime<ShardContext & CoordinatorState>, 'onKey' | 'partitionFor'>;
+  readonly runtime: Pick<CoordinatorRuntime<ShardContext & CoordinatorState>, 'runForKey' | 'partitionFor'>;
   readonly metadata: GroupMetadataView;
   readonly access: GroupAccess;
   readonly verify: VerifyProducer;
@@ -36,16 +36,17 @@ export function commitInTransaction(
   reply: Reply<TxnOffsetCommitResponseInput>,
 ): void {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
-  const { topics, answers } = existingTopicsToCommit(
+  const { topics, responseBuilder } = existingTopicsToCommit(
     request,
     apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS,
     metadata,
     access,
   );
   const fail = (errorCode: number): TxnOffsetCommitResponseInput => {
-    const knownCode = errorCodeInVersion(errorCode, apiVersion);
-    for (const { name, topicId, partitions } of topics) answers.addError(name, topicId, partitions, knownCode);
-    return { topics: answers.topics };
+    const compatibleCode = errorCodeInVersion(errorCode, apiVersion);
+    for (const { name, topicId, partitions } of topics)
+      responseBuilder.addError(name, topicId, partitions, compatibleCode);
+    return { topics: responseBuilder.topics };
   };
   const commit = {
     groupId,
@@ -57,26 +58,26 @@ export function commitInTransaction(
     isTransactional: true,
     connection,
   };
-  const write = (shard: ShardContext, transaction: VerifiedProducer, answer: typeof reply): void => {
-    const decision = commitOffsets(shard, commit, apiVersion);
-    shard.perform({ records: decision.records, transaction }, (error) => {
+  const write = (shard: ShardContext, transaction: VerifiedProducer, respond: typeof reply): void => {
+    const result = commitOffsets(shard, commit, apiVersion);
+    shard.write({ records: result.records, transaction }, (error) => {
       if (error !== undefined) {
-        answer(fail(coordinatorErrorCode(error)));
+        respond(fail(coordinatorErrorCode(error)));
         return;
       }
-      for (const { name, topicId, partitions } of decision.topics) answers.add(name, topicId, partitions);
-      answer({ topics: answers.topics });
+      for (const { name, topicId, partitions } of result.topics) responseBuilder.add(name, topicId, partitions);
+      respond({ topics: responseBuilder.topics });
     });
   };
-  if (topics.length === 0) reply({ topics: answers.topics });
+  if (topics.length === 0) reply({ topics: responseBuilder.topics });
   else if (groupId === '') reply(fail(ErrorCode.INVALID_GROUP_ID));
   else if (request.producerId < 0) reply(fail(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
   else {
-    runtime.onKey(groupId, reply, fail, (_shard, answer) => {
+    runtime.runForKey(groupId, reply, fail, (_shard, respond) => {
       verify(runtime.partitionFor(groupId), (producer) => {
-        if (producer instanceof KafkaError) answer(fail(coordinatorErrorCode(producer)));
+        if (producer instanceof KafkaError) respond(fail(coordinatorErrorCode(producer)));
         // The group may have changed or moved during the verification.
-        else runtime.onKey(groupId, answer, fail, (shard) => write(shard, producer, answer));
+        else runtime.runForKey(groupId, respond, fail, (shard) => write(shard, producer, respond));
       });
     });
   }

@@ -16,7 +16,7 @@ import type {
 import { errorFields } from '../answers.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { findShareGroup, NO_STATE_PARTITIONS, ShareGroup, shareGroup } from './share-group.ts';
-import { deleteState, initializeState, type Start, topicsWithState } from './state-partitions.ts';
+import { deleteState, initializeState, type PartitionStartOffset, topicsWithState } from './state-partitions.ts';
 
 /** Sets start offsets, and creates the group if needed. Throws GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
 export function alterOffsets(
@@ -29,7 +29,7 @@ export function alterOffsets(
   const requested = topics.map((topic) => ({ ...topic, topicId: ctx.metadata.topicId(topic.topicName) ?? ZERO_UUID }));
   // Kafka lists unknown topics first.
   requested.sort((a, b) => Number(b.topicId === ZERO_UUID) - Number(a.topicId === ZERO_UUID));
-  const startsByTopic = new Map<Uuid, Map<number, Start>>();
+  const startsByTopic = new Map<Uuid, Map<number, PartitionStartOffset>>();
   for (const { topicName, topicId, partitions } of requested) {
     for (const { partitionIndex: partition, startOffset } of partitions) {
       if (partition < 0 || partition >= ctx.metadata.partitionCount(topicName)) continue;
@@ -52,7 +52,7 @@ export function alterOffsets(
     reply(coordinatorFailure(outcomes) ?? { responses });
   };
   if (starts.length === 0) respond([]);
-  else ctx.perform(initializeState(ctx, group, starts, respond));
+  else ctx.write(initializeState(ctx, group, starts, respond));
 }
 
 /** Deletes the state of topics. Throws GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
@@ -65,18 +65,18 @@ export function deleteOffsets(
   if (!group.isEmpty) throw new KafkaError('NON_EMPTY_GROUP');
   const withState = new Set(topicsWithState(group));
   const names = new Map<Uuid, string>();
-  const refused: { topicName: string }[] = [];
+  const rejected: { topicName: string }[] = [];
   // Kafka returns no topics when the group never had state
   // (GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion).
   for (const { topicName } of group.statePartitions === NO_STATE_PARTITIONS ? [] : topics) {
     const topicId = ctx.metadata.topicId(topicName);
     const message = topicId === undefined ? null : 'There is no offset information to delete.';
     if (topicId !== undefined && withState.has(topicId)) names.set(topicId, topicName);
-    else refused.push({ topicName, ...errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message) });
+    else rejected.push({ topicName, ...errorFields(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message) });
   }
   const respond = (outcomes: readonly (KafkaError | undefined)[]): void => {
-    const answers = [...names].map(([topicId, topicName], i) => ({ topicId, topicName, ...fieldsOf(outcomes[i]) }));
-    reply(coordinatorFailure(outcomes) ?? { responses: [...answers, ...refused] });
+    const results = [...names].map(([topicId, topicName], i) => ({ topicId, topicName, ...fieldsOf(outcomes[i]) }));
+    reply(coordinatorFailure(outcomes) ?? { responses: [...results, ...rejected] });
   };
   if (names.size === 0) respond([]);
   else deleteState(ctx, group, [...names.keys()], respond);

@@ -19,7 +19,7 @@ type Services = Pick<GroupCoordinatorOptions, 'metadata' | 'persister' | 'endOff
 export type RequestedTopics = readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
 
 /** The share state and end offsets of one topic. Each is read once, even if a request repeats it. */
-interface TopicFacts {
+interface TopicInfo {
   /** The state by group id and partition; undefined when it is not known. */
   readonly summaries: Map<string, Map<number, ShareStateSummary | undefined>>;
   endOffsets: ReadonlyMap<number, number | KafkaError>;
@@ -33,14 +33,18 @@ export function describeOffsets(
   reply: Reply<DescribeShareGroupOffsetsResponseInput>,
 ): void {
   const { metadata } = services;
-  const facts = new Map<string, TopicFacts>();
+  const infoByTopic = new Map<string, TopicInfo>();
   const plan = (groupId: string, topics: RequestedTopics) => {
     for (const { topicName, partitions } of groupId === '' ? [] : topics) {
       const count = metadata.partitionCount(topicName);
       if (count === 0) continue;
-      const { summaries } = getOrInsert(facts, topicName, () => ({ summaries: new Map(), endOffsets: new Map() }));
-      const ofGroup = getOrInsert(summaries, groupId, () => new Map());
-      for (const partition of partitions) if (partition >= 0 && partition < count) ofGroup.set(partition, undefined);
+      const { summaries } = getOrInsert(infoByTopic, topicName, () => ({
+        summaries: new Map(),
+        endOffsets: new Map(),
+      }));
+      const groupSummaries = getOrInsert(summaries, groupId, () => new Map());
+      for (const partition of partitions)
+        if (partition >= 0 && partition < count) groupSummaries.set(partition, undefined);
     }
     return { groupId, topics };
   };
@@ -58,7 +62,9 @@ export function describeOffsets(
     const topics = group.topics.map(({ topicName, partitions }) => ({
       topicName,
       topicId: metadata.topicId(topicName) ?? ZERO_UUID,
-      partitions: partitions.map((partition) => describePartition(facts.get(topicName), group.groupId, partition)),
+      partitions: partitions.map((partition) =>
+        describePartition(infoByTopic.get(topicName), group.groupId, partition),
+      ),
     }));
     // Kafka lists unknown topics last.
     return {
@@ -67,37 +73,37 @@ export function describeOffsets(
     };
   });
   collectEach(
-    [...facts],
-    ([topicName, ofTopic], answer) => readFacts(services, topicName, ofTopic, () => answer(undefined)),
+    [...infoByTopic],
+    ([topicName, topicInfo], callback) => readTopicInfo(services, topicName, topicInfo, () => callback(undefined)),
     () => reply({ groups: groups.map(describe) }),
   );
 }
 
 // The end offsets are read last, so that they are not older than the state.
-function readFacts(
+function readTopicInfo(
   { metadata, persister, endOffsets }: Services,
   topic: string,
-  facts: TopicFacts,
+  info: TopicInfo,
   done: () => void,
 ): void {
   const topicId = metadata.topicId(topic) ?? ZERO_UUID;
-  const keys = [...facts.summaries].flatMap(([groupId, ofGroup]) =>
-    [...ofGroup.keys()].map((partition) => ({ groupId, topicId, partition })),
+  const keys = [...info.summaries].flatMap(([groupId, groupSummaries]) =>
+    [...groupSummaries.keys()].map((partition) => ({ groupId, topicId, partition })),
   );
   collectEach(
     keys,
-    (key, answer) => persister.readSummary(key, answer),
+    (key, callback) => persister.readSummary(key, callback),
     (summaries: (ShareStateSummary | KafkaError)[]) => {
       const withLag = new Set<number>();
       keys.forEach(({ groupId, partition }, i) => {
         const summary = summaries[i];
         // Kafka shows state that cannot be read like no state (GroupCoordinatorService.computeShareGroupLagAndBuildResponse).
         if (summary === undefined || summary instanceof KafkaError) return;
-        facts.summaries.get(groupId)?.set(partition, summary);
+        info.summaries.get(groupId)?.set(partition, summary);
         if (hasLag(summary)) withLag.add(partition);
       });
       endOffsets(topic, [...withLag], (offsets) => {
-        facts.endOffsets = offsets;
+        info.endOffsets = offsets;
         done();
       });
     },
@@ -108,12 +114,12 @@ function hasLag({ startOffset, deliveryCompleteCount }: ShareStateSummary): bool
   return startOffset >= 0 && deliveryCompleteCount >= 0;
 }
 
-function describePartition(facts: TopicFacts | undefined, groupId: string, partitionIndex: number) {
-  const summary = facts?.summaries.get(groupId)?.get(partitionIndex);
+function describePartition(info: TopicInfo | undefined, groupId: string, partitionIndex: number) {
+  const summary = info?.summaries.get(groupId)?.get(partitionIndex);
   if (summary === undefined) return { partitionIndex, startOffset: -1 };
   const { startOffset, leaderEpoch, deliveryCompleteCount } = summary;
   if (!hasLag(summary)) return { partitionIndex, startOffset, leaderEpoch };
-  const endOffset = facts?.endOffsets.get(partitionIndex);
+  const endOffset = info?.endOffsets.get(partitionIndex);
   if (endOffset === undefined) return { partitionIndex, ...errorFields(ErrorCode.LEADER_NOT_AVAILABLE) };
   if (endOffset instanceof KafkaError) return { partitionIndex, ...errorFields(errorCodeOf(endOffset)) };
   const lag = Math.max(endOffset - startOffset - deliveryCompleteCount, Number.MIN_SAFE_INTEGER);

@@ -10,11 +10,11 @@ import type {
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
 import {
   existingTopicIds,
+  filterTopics,
   hasSamePartitions,
   hasSameTopics,
   NO_PARTITIONS,
   namedPartitions,
-  onlyTopics,
   sortedNames,
   type TopicPartitions,
   toTopicPartitions,
@@ -33,13 +33,18 @@ import {
   newTargetAssignmentRecord,
 } from './share-records.ts';
 import { assignSimple, SIMPLE_ASSIGNOR } from './simple-assignor.ts';
-import { initializeState, isBeingInitialized, type Start, uninitializedPartitions } from './state-partitions.ts';
+import {
+  initializeState,
+  isBeingInitialized,
+  type PartitionStartOffset,
+  uninitializedPartitions,
+} from './state-partitions.ts';
 
 const JOIN_EPOCH = 0;
 const LEAVE_EPOCH = -1;
 const MIN_HEARTBEAT_INTERVAL_MS = 50;
 
-interface HeartbeatDecision extends CoordinatorWrite {
+interface HeartbeatResult extends CoordinatorWrite {
   readonly response: ShareGroupHeartbeatResponseInput;
 }
 
@@ -50,7 +55,7 @@ interface GroupUpdate {
   /** The target of the member that sent the heartbeat. */
   readonly target: TopicPartitions;
   /** The partitions to initialise now. */
-  readonly starts: readonly Start[];
+  readonly starts: readonly PartitionStartOffset[];
   readonly uninitializedSinceMs: number | undefined;
 }
 
@@ -62,9 +67,10 @@ export function shareGroupHeartbeat(
   reply: Reply<ShareGroupHeartbeatResponseInput>,
 ): void {
   validateHeartbeat(request);
-  const decision = request.memberEpoch === LEAVE_EPOCH ? decideLeave(ctx, request) : decide(ctx, request, context);
-  ctx.perform(decision, (error) =>
-    reply(error === undefined ? decision.response : { errorCode: coordinatorErrorCode(error) }),
+  const result =
+    request.memberEpoch === LEAVE_EPOCH ? handleLeave(ctx, request) : handleHeartbeat(ctx, request, context);
+  ctx.write(result, (error) =>
+    reply(error === undefined ? result.response : { errorCode: coordinatorErrorCode(error) }),
   );
 }
 
@@ -78,21 +84,21 @@ function validateHeartbeat(request: ShareGroupHeartbeatRequest): void {
   }
 }
 
-function decideLeave(ctx: ShardContext, { groupId, memberId }: ShareGroupHeartbeatRequest): HeartbeatDecision {
+function handleLeave(ctx: ShardContext, { groupId, memberId }: ShareGroupHeartbeatRequest): HeartbeatResult {
   const group = shareGroup(ctx, groupId);
   return { response: { memberId, memberEpoch: LEAVE_EPOCH }, ...group.leave(ctx, group.member(memberId)) };
 }
 
-function decide(
+function handleHeartbeat(
   ctx: ShardContext,
   request: ShareGroupHeartbeatRequest,
   context: GroupRequestContext,
-): HeartbeatDecision {
+): HeartbeatResult {
   const { groupId, memberId, memberEpoch, subscribedTopicNames } = request;
   const isJoining = memberEpoch === JOIN_EPOCH;
   const group = findShareGroup(ctx, groupId) ?? (isJoining ? new ShareGroup(groupId) : undefined);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Share group ${groupId} not found.`);
-  group.refuseIfFull(ctx, memberId);
+  group.throwIfFull(ctx, memberId);
   const member = isJoining ? group.memberOrNew(memberId) : group.member(memberId);
   if (!isJoining) validateEpoch(member, memberEpoch);
   const updated: ShareGroupMember = {
@@ -108,7 +114,7 @@ function decide(
   const records = hasNewTopics || !isSameClient(member, updated) ? [newMemberMetadataRecord(groupId, updated)] : [];
   const update = updateGroup(ctx, group, updated, hasNewTopics, records);
   const isUpToDate = member.memberEpoch === update.assignmentEpoch && update.groupEpoch === group.groupEpoch;
-  const next = isUpToDate ? updated : moveMember(ctx, groupId, updated, update, records);
+  const next = isUpToDate ? updated : reconcile(ctx, groupId, updated, update, records);
   const initialization = update.starts.length === 0 ? undefined : initializeState(ctx, group, update.starts);
   records.push(...(initialization?.records ?? []));
   // A member that missed the last response has not seen its assignment.
@@ -166,7 +172,7 @@ function updateGroup(
   const topics = [...group.byTopic.countsAfter([group.members.get(updated.memberId)], updated).keys()];
   const topicIds = existingTopicIds(topics, ctx.metadata);
   const hash = ctx.topicHashes.groupHash(topics);
-  const assignable = onlyTopics(group.statePartitions.initialized, (topicId) => topicIds.has(topicId));
+  const assignable = filterTopics(group.statePartitions.initialized, (topicId) => topicIds.has(topicId));
   const uninitialized = uninitializedPartitions(ctx, group, topicIds);
   const starts = uninitialized.filter((start) => !isBeingInitialized(ctx, group, start));
   // Each initialisation has a new epoch. It fences an older one that arrives late and would reset the state.
@@ -183,7 +189,7 @@ function updateGroup(
     return update;
   }
   // Nobody reads new partitions yet, so they do not wait for the assignment interval.
-  const isUrgent = group.hasNewPartitions && ctx.config.hurriesShareAssignments;
+  const isUrgent = group.hasNewPartitions && ctx.config.expeditesShareAssignments;
   if (!isUrgent && assignmentDelayMs(ctx, group) > 0) return update;
   const members = [...new Map(group.members).set(updated.memberId, updated).values()];
   const newTargets = assign(ctx, group, members, assignable, records);
@@ -227,24 +233,24 @@ function assign(
 }
 
 /** Gives a member its target, without the topics that it has left. Unchanged partitions stay the same object. */
-function moveMember(
+function reconcile(
   ctx: ShardContext,
   groupId: string,
   member: ShareGroupMember,
-  { assignmentEpoch, target: wholeTarget }: GroupUpdate,
+  { assignmentEpoch, target: fullTarget }: GroupUpdate,
   records: CoordinatorRecord[],
 ): ShareGroupMember {
   const isNewEpoch = assignmentEpoch !== member.memberEpoch;
   const topicIds = existingTopicIds(member.subscribedTopicNames, ctx.metadata);
-  const target = onlyTopics(wholeTarget, (topicId) => topicIds.has(topicId));
+  const target = filterTopics(fullTarget, (topicId) => topicIds.has(topicId));
   let next = isNewEpoch ? { ...member, memberEpoch: assignmentEpoch, previousMemberEpoch: member.memberEpoch } : member;
   if (!hasSamePartitions(target, member.assignedPartitions)) {
     next = { ...next, assignedPartitions: target };
-    const named = namedPartitions(target, ctx.metadata).map(({ topicName, partitions }) => ({
+    const assignment = namedPartitions(target, ctx.metadata).map(({ topicName, partitions }) => ({
       topic: topicName,
       partitions,
     }));
-    ctx.events.assigned(groupId, next, assignmentEpoch, named);
+    ctx.events.assigned(groupId, next, assignmentEpoch, assignment);
   }
   if (next !== member) records.push(newCurrentAssignmentRecord(groupId, next));
   return next;
@@ -260,7 +266,7 @@ function heartbeatIntervalMs(
   update: GroupUpdate,
   member: ShareGroupMember,
 ): number {
-  if (!ctx.config.hurriesShareAssignments) return settingsOf(ctx, group).heartbeatIntervalMs;
+  if (!ctx.config.expeditesShareAssignments) return settingsOf(ctx, group).heartbeatIntervalMs;
   const { uninitializedSinceMs, assignmentEpoch, groupEpoch } = update;
   let waitMs = Infinity;
   if (uninitializedSinceMs !== undefined) waitMs = Math.ceil(ctx.clock.monotonicMs() - uninitializedSinceMs);

@@ -78,7 +78,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   protected removeMember(ctx: ShardContext, leaving: ShareGroupMember): CoordinatorWrite {
     const hash = ctx.topicHashes.groupHash(this.byTopic.countsAfter([leaving]).keys());
     const epoch = this.groupEpoch + 1;
-    return this.decideRemoval(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
+    return this.removalRecords(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
   }
 
   /** Members share partitions, so nothing is revoked. */

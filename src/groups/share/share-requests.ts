@@ -19,7 +19,7 @@ import type {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponseInput,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
-import { errorFields, failureWithMessage } from '../answers.ts';
+import { errorFields, errorResponseWithMessage } from '../answers.ts';
 import { describeEach } from '../modern/describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';
 import { notFoundText } from '../modern/refusals.ts';
@@ -47,8 +47,8 @@ export class ShareRequests {
     context: GroupRequestContext,
     reply: Reply<ShareGroupHeartbeatResponseInput>,
   ): void {
-    this.#runtime.onKey(request.groupId, reply, failureWithMessage, (shard, answer) =>
-      shareGroupHeartbeat(shard, request, context, answer),
+    this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) =>
+      shareGroupHeartbeat(shard, request, context, respond),
     );
   }
 
@@ -76,7 +76,8 @@ export class ShareRequests {
   ): void {
     const { groupId } = request;
     if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
-    else this.#runtime.onKey(groupId, reply, errorFields, (shard, answer) => alterOffsets(shard, request, answer));
+    else
+      this.#runtime.runForKey(groupId, reply, errorFields, (shard, respond) => alterOffsets(shard, request, respond));
   }
 
   deleteOffsets(
@@ -86,7 +87,8 @@ export class ShareRequests {
   ): void {
     const { groupId } = request;
     if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
-    else this.#runtime.onKey(groupId, reply, errorFields, (shard, answer) => deleteOffsets(shard, request, answer));
+    else
+      this.#runtime.runForKey(groupId, reply, errorFields, (shard, respond) => deleteOffsets(shard, request, respond));
   }
 }
 

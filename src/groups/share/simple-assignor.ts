@@ -25,7 +25,7 @@ export interface Subscriber {
 }
 
 /** A member during the assignment. Most members do not change, so the partitions are copied at the first change. */
-class Holder {
+class MemberAssignmentBuilder {
   readonly subscriber: Subscriber;
   /** Its partition count in the pool being assigned, and in the previous pools. */
   count = 0;
@@ -35,7 +35,7 @@ class Holder {
   constructor(subscriber: Subscriber, assignable: TopicPartitions) {
     this.subscriber = subscriber;
     for (const topicId of subscriber.current.keys()) {
-      if (!assignable.has(topicId) || !subscriber.topicIds.has(topicId)) this.#changeable().delete(topicId);
+      if (!assignable.has(topicId) || !subscriber.topicIds.has(topicId)) this.#mutableTarget().delete(topicId);
     }
   }
 
@@ -44,16 +44,16 @@ class Holder {
   }
 
   add(topicId: Uuid, partition: number): void {
-    getOrInsert(this.#changeable(), topicId, () => new Set()).add(partition);
+    getOrInsert(this.#mutableTarget(), topicId, () => new Set()).add(partition);
   }
 
   remove(topicId: Uuid, partition: number): void {
-    const target = this.#changeable();
+    const target = this.#mutableTarget();
     target.get(topicId)?.delete(partition);
     if (target.get(topicId)?.size === 0) target.delete(topicId);
   }
 
-  #changeable(): Map<Uuid, Set<number>> {
+  #mutableTarget(): Map<Uuid, Set<number>> {
     this.#copy ??= copyPartitions(this.subscriber.current);
     return this.#copy;
   }
@@ -79,17 +79,17 @@ export function assignSimple(
   subscribers: readonly Subscriber[],
   partitions: TopicPartitions,
 ): Map<string, TopicPartitions> {
-  const holders = subscribers.map((subscriber) => new Holder(subscriber, partitions));
-  const subscribedTo = (topicId: Uuid) => holders.filter(({ subscriber }) => subscriber.topicIds.has(topicId));
-  if ([...partitions.keys()].every((topicId) => subscribedTo(topicId).length === holders.length)) {
-    divide(holders, partitions);
+  const members = subscribers.map((subscriber) => new MemberAssignmentBuilder(subscriber, partitions));
+  const subscribedTo = (topicId: Uuid) => members.filter(({ subscriber }) => subscriber.topicIds.has(topicId));
+  if ([...partitions.keys()].every((topicId) => subscribedTo(topicId).length === members.length)) {
+    assignPool(members, partitions);
   } else {
     for (const [topicId, indexes] of partitions) {
       const leastLoadedFirst = subscribedTo(topicId).sort((a, b) => a.earlierCount - b.earlierCount);
-      divide(leastLoadedFirst, new Map([[topicId, indexes]]));
+      assignPool(leastLoadedFirst, new Map([[topicId, indexes]]));
     }
   }
-  const changed = holders.filter(({ subscriber, target }) => target !== subscriber.current);
+  const changed = members.filter(({ subscriber, target }) => target !== subscriber.current);
   return new Map(changed.map(({ subscriber, target }) => [subscriber.memberId, target]));
 }
 
@@ -97,21 +97,21 @@ export function assignSimple(
  * Assigns a pool of partitions that are balanced together. Each member gets its quota, and some get one extra
  * partition.
  */
-function divide(holders: readonly Holder[], pool: TopicPartitions): void {
+function assignPool(members: readonly MemberAssignmentBuilder[], pool: TopicPartitions): void {
   const partitionCount = [...pool.values()].reduce((sum, { size }) => sum + size, 0);
-  if (partitionCount === 0 || holders.length === 0) return;
-  const sharing = Math.ceil(holders.length / partitionCount);
-  const quota = Math.floor((sharing * partitionCount) / holders.length);
+  if (partitionCount === 0 || members.length === 0) return;
+  const membersPerPartition = Math.ceil(members.length / partitionCount);
+  const quota = Math.floor((membersPerPartition * partitionCount) / members.length);
   const topics = [...pool].map(([topicId, partitions]): TopicVacancies => {
     const byPartition: number[] = new Array(partitions.size);
-    for (const partition of partitions) byPartition[partition] = sharing;
+    for (const partition of partitions) byPartition[partition] = membersPerPartition;
     return { topicId, byPartition };
   });
-  let extraCount = (sharing * partitionCount) % holders.length;
-  for (const holder of holders) {
-    holder.count = 0;
-    for (const topic of topics) keepCurrent(holder, topic, extraCount > 0 ? quota + 1 : quota);
-    if (holder.count > quota) extraCount--;
+  let extraCount = (membersPerPartition * partitionCount) % members.length;
+  for (const member of members) {
+    member.count = 0;
+    for (const topic of topics) keepCurrent(member, topic, extraCount > 0 ? quota + 1 : quota);
+    if (member.count > quota) extraCount--;
   }
   const slots: OpenSlot[] = [];
   for (const { topicId, byPartition } of topics) {
@@ -119,36 +119,36 @@ function divide(holders: readonly Holder[], pool: TopicPartitions): void {
       if (vacancies > 0) slots.push({ topicId, partition, vacancies });
     });
   }
-  fill(holders, slots, quota);
-  fill(holders, slots, quota + 1);
-  for (const holder of holders) holder.earlierCount += holder.count;
+  fill(members, slots, quota);
+  fill(members, slots, quota + 1);
+  for (const member of members) member.earlierCount += member.count;
 }
 
-function keepCurrent(holder: Holder, { topicId, byPartition }: TopicVacancies, limit: number): void {
-  const current = holder.subscriber.current.get(topicId);
+function keepCurrent(member: MemberAssignmentBuilder, { topicId, byPartition }: TopicVacancies, limit: number): void {
+  const current = member.subscriber.current.get(topicId);
   if (current === undefined) return;
   for (const partition of current) {
     const vacancies = byPartition[partition] ?? 0;
-    if (vacancies === 0 || holder.count === limit) holder.remove(topicId, partition);
+    if (vacancies === 0 || member.count === limit) member.remove(topicId, partition);
     else {
       byPartition[partition] = vacancies - 1;
-      holder.count++;
+      member.count++;
     }
   }
 }
 
 // Round-robin over both members and slots. This spreads each topic over the members, and the members over the
 // partitions.
-function fill(holders: readonly Holder[], slots: readonly OpenSlot[], limit: number): void {
-  const waitingHolders = holders.filter(({ count }) => count < limit);
-  const waitingSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);
-  for (const slot of waitingSlots) {
-    const index = waitingHolders.findIndex(({ target }) => target.get(slot.topicId)?.has(slot.partition) !== true);
-    const holder = waitingHolders[index];
-    if (holder === undefined) continue;
-    holder.add(slot.topicId, slot.partition);
-    waitingHolders.splice(index, 1);
-    if (++holder.count < limit) waitingHolders.push(holder);
-    if (--slot.vacancies > 0) waitingSlots.push(slot);
+function fill(members: readonly MemberAssignmentBuilder[], slots: readonly OpenSlot[], limit: number): void {
+  const unfilledMembers = members.filter(({ count }) => count < limit);
+  const unfilledSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);
+  for (const slot of unfilledSlots) {
+    const index = unfilledMembers.findIndex(({ target }) => target.get(slot.topicId)?.has(slot.partition) !== true);
+    const member = unfilledMembers[index];
+    if (member === undefined) continue;
+    member.add(slot.topicId, slot.partition);
+    unfilledMembers.splice(index, 1);
+    if (++member.count < limit) unfilledMembers.push(member);
+    if (--slot.vacancies > 0) unfilledSlots.push(slot);
   }
 }

@@ -11,13 +11,13 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import { coordinatorError } from '../../coordinator/errors.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
-import { copyPartitions, onlyTopics, type TopicPartitions } from '../modern/partitions.ts';
+import { copyPartitions, filterTopics, type TopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ShareGroup, shareGroup } from './share-group.ts';
 import { newStatePartitionsRecord, type StatePartitions } from './share-records.ts';
 
 /** A share partition and its start offset. With -1, the partition's leader applies share.auto.offset.reset. */
-export interface Start {
+export interface PartitionStartOffset {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly startOffset: number;
@@ -27,8 +27,12 @@ export interface Start {
 type Outcomes = (KafkaError | undefined)[];
 
 /** The partitions of these topics that have no state. A partition that was added to a known topic starts at offset 0. */
-export function uninitializedPartitions(ctx: ShardContext, group: ShareGroup, topicIds: Iterable<Uuid>): Start[] {
-  const starts: Start[] = [];
+export function uninitializedPartitions(
+  ctx: ShardContext,
+  group: ShareGroup,
+  topicIds: Iterable<Uuid>,
+): PartitionStartOffset[] {
+  const starts: PartitionStartOffset[] = [];
   for (const topicId of topicIds) {
     const initialized = group.statePartitions.initialized.get(topicId);
     const count = partitionCount(ctx, topicId);
@@ -45,7 +49,11 @@ function partitionCount({ metadata }: ShardContext, topicId: Uuid): number {
   return metadata.partitionCount(metadata.topicName(topicId) ?? '');
 }
 
-export function isBeingInitialized({ clock, config }: ShardContext, group: ShareGroup, start: Start): boolean {
+export function isBeingInitialized(
+  { clock, config }: ShardContext,
+  group: ShareGroup,
+  start: PartitionStartOffset,
+): boolean {
   const attempt = group.initializations.get(start.topicId)?.get(start.partition);
   return attempt !== undefined && clock.monotonicMs() - attempt.startedMs < config.shareInitializeRetryIntervalMs;
 }
@@ -54,18 +62,18 @@ export function isBeingInitialized({ clock, config }: ShardContext, group: Share
 export function initializeState(
   ctx: ShardContext,
   draft: ShareGroup,
-  starts: readonly Start[],
+  starts: readonly PartitionStartOffset[],
   done?: (outcomes: Outcomes) => void,
 ): Required<Pick<CoordinatorWrite, 'records' | 'onApplied' | 'onWritten'>> {
   const { groupId, statePartitions } = draft;
-  const initializing = changed(statePartitions.initializing, 'add', starts);
+  const initializing = updatePartitions(statePartitions.initializing, 'add', starts);
   const deleting = statePartitions.deleting.filter((topicId) => !initializing.has(topicId));
   const attempt = { startedMs: ctx.clock.monotonicMs() };
   // The records may create the group.
   let group = draft;
   let stateEpoch = 0;
   const finish = (outcomes: Outcomes): void => {
-    const succeeded: Start[] = [];
+    const succeeded: PartitionStartOffset[] = [];
     // A new topic succeeds as a whole. Otherwise its failed partitions would count as added ones, and start at offset 0.
     const failedTopics = new Set(
       starts.filter((start, i) => start.startOffset === -1 && outcomes[i] !== undefined).map(({ topicId }) => topicId),
@@ -81,9 +89,7 @@ export function initializeState(
     const failure = outcomes.find((outcome) => outcome !== undefined);
     if (failure !== undefined) ctx.events.add(groupId, 'other', `could not initialise its state: ${failure.message}`);
     const isCurrent = ctx.groups.get(groupId) === group;
-    ctx.perform(isCurrent ? markInitialized(ctx, group, succeeded) : null, (error) =>
-      done?.(withError(outcomes, error)),
-    );
+    ctx.write(isCurrent ? markInitialized(ctx, group, succeeded) : null, (error) => done?.(withError(outcomes, error)));
   };
   return {
     records: [changeRecord(ctx, draft, { initializing, deleting })],
@@ -96,19 +102,23 @@ export function initializeState(
     onWritten: (error) =>
       collectEach(
         starts,
-        ({ topicId, partition, startOffset }, answer) => {
-          if (error !== undefined) answer(coordinatorError(error));
-          else ctx.persister.initialize({ groupId, topicId, partition }, stateEpoch, startOffset, answer);
+        ({ topicId, partition, startOffset }, callback) => {
+          if (error !== undefined) callback(coordinatorError(error));
+          else ctx.persister.initialize({ groupId, topicId, partition }, stateEpoch, startOffset, callback);
         },
         finish,
       ),
   };
 }
 
-function markInitialized(ctx: ShardContext, group: ShareGroup, starts: readonly Start[]): CoordinatorWrite {
+function markInitialized(
+  ctx: ShardContext,
+  group: ShareGroup,
+  starts: readonly PartitionStartOffset[],
+): CoordinatorWrite {
   if (starts.length === 0) return { records: [] };
-  const initializing = changed(group.statePartitions.initializing, 'delete', starts);
-  const initialized = changed(group.statePartitions.initialized, 'add', starts);
+  const initializing = updatePartitions(group.statePartitions.initializing, 'delete', starts);
+  const initialized = updatePartitions(group.statePartitions.initialized, 'add', starts);
   return {
     records: [changeRecord(ctx, group, { initializing, initialized })],
     onApplied: () => {
@@ -125,30 +135,30 @@ export function deleteState(
   done: (outcomes: Outcomes) => void,
 ): void {
   const { groupId, statePartitions } = group;
-  const doomed = new Set(topicIds);
-  const isKept = (topicId: Uuid): boolean => !doomed.has(topicId);
-  const intention = changeRecord(ctx, group, {
-    initializing: onlyTopics(statePartitions.initializing, isKept),
-    initialized: onlyTopics(statePartitions.initialized, isKept),
-    deleting: [...statePartitions.deleting.filter(isKept), ...doomed],
+  const topicsToDelete = new Set(topicIds);
+  const isKept = (topicId: Uuid): boolean => !topicsToDelete.has(topicId);
+  const intentRecord = changeRecord(ctx, group, {
+    initializing: filterTopics(statePartitions.initializing, isKept),
+    initialized: filterTopics(statePartitions.initialized, isKept),
+    deleting: [...statePartitions.deleting.filter(isKept), ...topicsToDelete],
   });
-  const deleteTopic = (topicId: Uuid, answer: (outcome: KafkaError | undefined) => void): void =>
+  const deleteTopic = (topicId: Uuid, callback: (outcome: KafkaError | undefined) => void): void =>
     collectEach(
       Array.from({ length: partitionCount(ctx, topicId) }, (_, partition) => ({ groupId, topicId, partition })),
-      (key, answerPartition) => ctx.persister.delete(key, answerPartition),
+      (key, onPartitionDeleted) => ctx.persister.delete(key, onPartitionDeleted),
       // The state of a topic that was deleted in the meantime goes with the topic.
-      (outcomes: Outcomes) => answer(partitionCount(ctx, topicId) === 0 ? undefined : outcomes.find(Boolean)),
+      (outcomes: Outcomes) => callback(partitionCount(ctx, topicId) === 0 ? undefined : outcomes.find(Boolean)),
     );
   const finish = (outcomes: Outcomes): void => {
     const deleted = new Set(topicIds.filter((_, i) => outcomes[i] === undefined));
     const deleting = group.statePartitions.deleting.filter((topicId) => !deleted.has(topicId));
     const records = ctx.groups.get(groupId) === group ? [changeRecord(ctx, group, { deleting })] : [];
-    ctx.perform({ records }, (error) => done(withError(outcomes, error)));
+    ctx.write({ records }, (error) => done(withError(outcomes, error)));
   };
   const onApplied = (): void => {
     for (const topicId of topicIds) group.initializations.delete(topicId);
   };
-  ctx.perform({ records: [intention], onApplied }, (error) => {
+  ctx.write({ records: [intentRecord], onApplied }, (error) => {
     if (error === undefined) collectEach(topicIds, deleteTopic, finish);
     else done(topicIds.map(() => coordinatorError(error)));
   });
@@ -172,8 +182,8 @@ export function deleteStateOfGroups(
     });
   collectEach(
     groupsWithState(),
-    (group, answer) =>
-      deleteState(ctx, group, topicsWithState(group), (outcomes) => answer([group, outcomes.find(Boolean)])),
+    (group, callback) =>
+      deleteState(ctx, group, topicsWithState(group), (outcomes) => callback([group, outcomes.find(Boolean)])),
     (outcomes: [ShareGroup, KafkaError | undefined][]) => {
       const errors = new Map(outcomes);
       // A group without an error has new state when a client has used it in the meantime.
@@ -198,10 +208,14 @@ function changeRecord(ctx: ShardContext, group: ShareGroup, change: Partial<Stat
   return newStatePartitionsRecord(group.groupId, { ...group.statePartitions, ...change }, ctx.metadata);
 }
 
-function changed(partitions: TopicPartitions, operation: 'add' | 'delete', starts: readonly Start[]): TopicPartitions {
+function updatePartitions(
+  partitions: TopicPartitions,
+  operation: 'add' | 'delete',
+  starts: readonly PartitionStartOffset[],
+): TopicPartitions {
   const copy = copyPartitions(partitions);
   for (const { topicId, partition } of starts) getOrInsert(copy, topicId, () => new Set())[operation](partition);
-  return onlyTopics(copy, (topicId) => copy.get(topicId)?.size !== 0);
+  return filterTopics(copy, (topicId) => copy.get(topicId)?.size !== 0);
 }
 
 function withError(outcomes: Outcomes, writeError: KafkaError | undefined): Outcomes {

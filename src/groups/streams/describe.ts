@@ -41,19 +41,21 @@ export function describeStreamsGroup(
 }
 
 // Internal topics have their numbers of partitions only after a heartbeat has found the topology ready.
-function describeTopology({ topology, fitted }: StreamsGroup) {
+function describeTopology({ topology, resolvedTopology }: StreamsGroup) {
   if (topology === undefined) return null;
-  const isReady = fitted !== undefined && fitted.problem === undefined;
+  const isReady = resolvedTopology !== undefined && resolvedTopology.problem === undefined;
   const byName = (topics: readonly InternalTopic[]) => [...topics].sort((a, b) => compareNames(a.name, b.name));
   return {
     epoch: topology.epoch,
-    subtopologies: sortedById(isReady ? [...fitted.subtopologies.values()] : topology.subtopologies).map((sub) => ({
-      subtopologyId: sub.subtopologyId,
-      sourceTopics: [...new Set(sub.sourceTopics)].sort(),
-      repartitionSinkTopics: [...new Set(sub.repartitionSinkTopics)].sort(),
-      repartitionSourceTopics: byName(sub.repartitionSourceTopics),
-      stateChangelogTopics: byName(sub.stateChangelogTopics),
-    })),
+    subtopologies: sortedById(isReady ? [...resolvedTopology.subtopologies.values()] : topology.subtopologies).map(
+      (sub) => ({
+        subtopologyId: sub.subtopologyId,
+        sourceTopics: [...new Set(sub.sourceTopics)].sort(),
+        repartitionSinkTopics: [...new Set(sub.repartitionSinkTopics)].sort(),
+        repartitionSourceTopics: byName(sub.repartitionSourceTopics),
+        stateChangelogTopics: byName(sub.stateChangelogTopics),
+      }),
+    ),
   };
 }
 

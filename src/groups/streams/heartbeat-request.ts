@@ -115,10 +115,10 @@ export function validateOwnedTasks(request: StreamsGroupHeartbeatRequest, { subt
     for (const { subtopologyId, partitions } of request[role] ?? []) {
       const count = subtopologies.get(subtopologyId)?.taskCount;
       if (count === undefined) throw invalidRequest(`Subtopology ${subtopologyId} does not exist in the topology.`);
-      const wrong = partitions.find((partition) => partition < 0 || partition >= count);
-      if (wrong === undefined) continue;
+      const invalidPartition = partitions.find((partition) => partition < 0 || partition >= count);
+      if (invalidPartition === undefined) continue;
       throw invalidRequest(
-        `Task ${wrong} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${count}`,
+        `Task ${invalidPartition} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${count}`,
       );
     }
   }

@@ -15,7 +15,7 @@ import { settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
-import { admit, leave, requestShutdown } from './membership.ts';
+import { getOrCreateMember, leaveStreamsGroup, requestShutdown } from './membership.ts';
 import { mayStillRun, type Reconciliation, reconcile } from './reconcile.ts';
 import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
 import {
@@ -27,7 +27,13 @@ import {
   type StreamsGroupMember,
 } from './streams-member.ts';
 import { newCurrentAssignmentRecord, newMemberMetadataRecord, newTopologyRecord } from './streams-records.ts';
-import { type GroupDraft, nextEpoch, scheduleFirstAssignment, type Target, updateTarget } from './target-assignment.ts';
+import {
+  type MemberTargetAssignment,
+  maybeBumpGroupEpoch,
+  maybeUpdateTargetAssignment,
+  type PendingGroupUpdate,
+  scheduleFirstAssignment,
+} from './target-assignment.ts';
 import { taskSettingsOf } from './task-settings.ts';
 import { bySubtopology, hasSameTasks, listTasks, NO_TASKS, readTasks, type TaskOffsets } from './tasks.ts';
 import { type InternalTopic, inputTopics, type Status, StatusCode, sortedById, type Topology } from './topology.ts';
@@ -47,13 +53,13 @@ interface HeartbeatDecision extends CoordinatorWrite {
 }
 
 /** The effects of one heartbeat. */
-interface Step extends GroupDraft {
+interface HeartbeatTransition extends PendingGroupUpdate {
   readonly request: StreamsGroupHeartbeatRequest;
-  readonly formerId: string;
+  readonly previousMemberId: string;
   readonly before: StreamsGroupMember;
   readonly after: StreamsGroupMember;
   readonly groupEpoch: number;
-  readonly target: Target;
+  readonly target: MemberTargetAssignment;
   readonly taskOffsets: TaskOffsets | undefined;
   readonly taskEndOffsets: TaskOffsets | undefined;
   /** True when the member's tasks changed, or it has not received its current epoch yet. */
@@ -69,36 +75,46 @@ export function decideHeartbeat(
 ): HeartbeatDecision {
   const { groupId, memberId, memberEpoch } = request;
   if (memberEpoch < 0) {
-    return { response: { memberId, memberEpoch }, ...leave(ctx, requireStreamsGroup(ctx, groupId), request) };
+    return {
+      response: { memberId, memberEpoch },
+      ...leaveStreamsGroup(ctx, requireStreamsGroup(ctx, groupId), request),
+    };
   }
-  const step = decideStep(ctx, request, context);
-  const response = responseOf(ctx, step, context.apiVersion);
-  addEvents(ctx, step);
-  return { records: step.records, response, onApplied: () => updateSession(ctx, step, response) };
+  const transition = computeTransition(ctx, request, context);
+  const response = responseOf(ctx, transition, context.apiVersion);
+  addEvents(ctx, transition);
+  return { records: transition.records, response, onApplied: () => updateSession(ctx, transition, response) };
 }
 
-function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, context: GroupRequestContext): Step {
+function computeTransition(
+  ctx: ShardContext,
+  request: StreamsGroupHeartbeatRequest,
+  context: GroupRequestContext,
+): HeartbeatTransition {
   const { groupId, memberId } = request;
   const records: CoordinatorRecord[] = [];
   const group = findGroup(ctx, request, records);
-  const { member: before, formerId } = admit(ctx, group, request, records);
+  const { member: before, previousMemberId } = getOrCreateMember(ctx, group, request, records);
   const member = withRequestFields(before, request, context);
   const isSame = hasSameMetadata(before, member);
   if (!isSame) records.push(newMemberMetadataRecord(groupId, member));
-  const fitted = group.fit(ctx, agreeOnTopology(group, request.topology, records));
-  if (fitted.problem === undefined) validateOwnedTasks(request, fitted);
+  const resolvedTopology = group.resolveTopology(ctx, maybeUpdateTopology(group, request.topology, records));
+  if (resolvedTopology.problem === undefined) validateOwnedTasks(request, resolvedTopology);
   const reported = group.reportedOffsets.get(memberId);
   const taskOffsets = readTaskOffsets(request.taskOffsets) ?? reported?.taskOffsets;
   const taskEndOffsets = readTaskOffsets(request.taskEndOffsets) ?? reported?.taskEndOffsets;
-  const draft = { group, fitted, settings: taskSettingsOf(ctx, groupId), records };
-  const groupEpoch = nextEpoch(draft, request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member));
-  const target = updateTarget(ctx, draft, groupEpoch, { member, formerId, taskOffsets });
+  const draft = { group, resolvedTopology, settings: taskSettingsOf(ctx, groupId), records };
+  const groupEpoch = maybeBumpGroupEpoch(
+    draft,
+    request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member),
+  );
+  const target = maybeUpdateTargetAssignment(ctx, draft, groupEpoch, { member, previousMemberId, taskOffsets });
   const input: Reconciliation = {
     member,
     targetEpoch: target.epoch,
     target: target.tasks,
     owned: ownedTasks(request),
-    holdersOf: (id) => group.holdersOf(id),
+    ownersOf: (id) => group.ownersOf(id),
   };
   const revoking = group.revokesAll(member, target.epoch) ? reconcile({ ...input, target: NO_TASKS }) : undefined;
   const after = revoking?.state === MemberState.UnrevokedTasks ? revoking : reconcile(input);
@@ -107,7 +123,7 @@ function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, co
   const hasEndpointChanged = !hasSameEndpoint(before, after) || (haveTasksChanged && after.userEndpoint !== null);
   return {
     request,
-    formerId,
+    previousMemberId,
     before,
     after,
     groupEpoch,
@@ -137,38 +153,43 @@ function findGroup(
 }
 
 // The first member sets the topology. A later one must have the same topology, or one with an older epoch.
-function agreeOnTopology(group: StreamsGroup, offered: Topology | null, records: CoordinatorRecord[]): Topology {
+function maybeUpdateTopology(
+  group: StreamsGroup,
+  requestTopology: Topology | null,
+  records: CoordinatorRecord[],
+): Topology {
   const { topology } = group;
   if (topology === undefined) {
-    if (offered === null)
+    if (requestTopology === null)
       throw new KafkaError('FENCED_MEMBER_EPOCH', 'The group has no topology. The member must rejoin.');
-    records.push(newTopologyRecord(group.groupId, offered));
-    return offered;
+    records.push(newTopologyRecord(group.groupId, requestTopology));
+    return requestTopology;
   }
-  if (offered === null || offered.epoch < topology.epoch) return topology;
-  const isEqual = isDeepStrictEqual(sortedById(offered.subtopologies), sortedById(topology.subtopologies));
-  if (isEqual && offered.epoch === topology.epoch) return topology;
+  if (requestTopology === null || requestTopology.epoch < topology.epoch) return topology;
+  const isEqual = isDeepStrictEqual(sortedById(requestTopology.subtopologies), sortedById(topology.subtopologies));
+  if (isEqual && requestTopology.epoch === topology.epoch) return topology;
   throw new KafkaError('INVALID_REQUEST', 'Topology updates are not supported yet.');
 }
 
-function responseOf(ctx: ShardContext, step: Step, apiVersion: number): HeartbeatResult {
-  const { group, fitted, settings, request, after, endpointInformationEpoch } = step;
-  const canDescribe = apiVersion >= FIRST_VERSION_WITH_DESCRIPTION && after.topologyEpoch >= fitted.topology.epoch;
-  const isRepeated = ctx.config.streamsTasks.repeatsTasks && hasMissedTasks(step);
+function responseOf(ctx: ShardContext, transition: HeartbeatTransition, apiVersion: number): HeartbeatResult {
+  const { group, resolvedTopology, settings, request, after, endpointInformationEpoch } = transition;
+  const canDescribe =
+    apiVersion >= FIRST_VERSION_WITH_DESCRIPTION && after.topologyEpoch >= resolvedTopology.topology.epoch;
+  const shouldResendTasks = ctx.config.streamsTasks.repeatsTasks && hasMissedTasks(transition);
   return {
     memberId: after.memberId,
     memberEpoch: after.memberEpoch,
     heartbeatIntervalMs: settingsOf(ctx, group).heartbeatIntervalMs,
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
-    status: statusesOf(step, apiVersion),
+    status: statusesOf(transition, apiVersion),
     topologyDescriptionRequired: canDescribe && group.description.isDue(ctx),
     // The epoch stays 0 until the group exists.
     endpointInformationEpoch: ctx.groups.get(group.groupId) === group ? endpointInformationEpoch : 0,
     partitionsByUserEndpoint:
-      endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, step),
-    missingTopics: fitted.missingTopics,
-    ...(step.hasNewTasks || isRepeated ? listTasks(after.tasks) : {}),
+      endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, transition),
+    missingTopics: resolvedTopology.missingTopics,
+    ...(transition.hasNewTasks || shouldResendTasks ? listTasks(after.tasks) : {}),
   };
 }
 
@@ -177,7 +198,7 @@ function responseOf(ctx: ShardContext, step: Step, apiVersion: number): Heartbea
  * are not resent to a member that received the last change, whatever it reports: it could mistake them for a new
  * assignment.
  */
-function hasMissedTasks({ request, before, after }: Step): boolean {
+function hasMissedTasks({ request, before, after }: HeartbeatTransition): boolean {
   const owned = ownedTasks(request);
   if (owned === undefined || hasSameTasks(readTasks(owned), after.tasks)) return false;
   if (before.state === MemberState.UnrevokedTasks) return mayStillRun(owned, before.tasksPendingRevocation);
@@ -185,10 +206,13 @@ function hasMissedTasks({ request, before, after }: Step): boolean {
   return before.previousMemberEpoch === before.memberEpoch;
 }
 
-function statusesOf({ group, fitted, settings, request, after, target }: Step, apiVersion: number): Status[] {
+function statusesOf(
+  { group, resolvedTopology, settings, request, after, target }: HeartbeatTransition,
+  apiVersion: number,
+): Status[] {
   const statuses: Status[] = [];
   const add = (statusCode: number, statusDetail: string) => statuses.push({ statusCode, statusDetail });
-  const { epoch } = fitted.topology;
+  const { epoch } = resolvedTopology.topology;
   if (after.topologyEpoch < epoch) {
     add(
       StatusCode.STALE_TOPOLOGY,
@@ -198,7 +222,7 @@ function statusesOf({ group, fitted, settings, request, after, target }: Step, a
   if (target.delayedBy !== undefined) {
     add(StatusCode.ASSIGNMENT_DELAYED, `Assignment delayed due to the configured ${target.delayedBy}.`);
   }
-  if (fitted.problem !== undefined) statuses.push(fitted.problem);
+  if (resolvedTopology.problem !== undefined) statuses.push(resolvedTopology.problem);
   if (group.shutdownMemberId !== undefined || request.shutdownApplication) {
     const memberId = (group.shutdownMemberId ?? after.memberId).slice(0, MAX_NAMES_LENGTH);
     add(
@@ -220,21 +244,28 @@ function statusesOf({ group, fitted, settings, request, after, target }: Step, a
 }
 
 // Interactive queries use these lists to find the instance that has the state of a key.
-function endpointsOf(ctx: ShardContext, step: Step) {
-  const others = [...step.group.members.values()].filter(({ memberId }) => memberId !== step.formerId);
-  return [...others, step.after].flatMap((member) => {
+function endpointsOf(ctx: ShardContext, transition: HeartbeatTransition) {
+  const others = [...transition.group.members.values()].filter(
+    ({ memberId }) => memberId !== transition.previousMemberId,
+  );
+  return [...others, transition.after].flatMap((member) => {
     const { userEndpoint } = member;
     if (userEndpoint === null) return [];
-    const activePartitions = partitionsOf(ctx, step, member, 'active');
-    return { userEndpoint, activePartitions, standbyPartitions: partitionsOf(ctx, step, member, 'copies') };
+    const activePartitions = partitionsOf(ctx, transition, member, 'active');
+    return { userEndpoint, activePartitions, standbyPartitions: partitionsOf(ctx, transition, member, 'copies') };
   });
 }
 
 // The topics of a subtopology can have different sizes, so not every task reads each of them.
-function partitionsOf(ctx: ShardContext, { fitted }: Step, member: StreamsGroupMember, kind: 'active' | 'copies') {
+function partitionsOf(
+  ctx: ShardContext,
+  { resolvedTopology }: HeartbeatTransition,
+  member: StreamsGroupMember,
+  kind: 'active' | 'copies',
+) {
   const selected = [...member.tasks.values()].filter(({ role }) => (role === 'activeTasks') === (kind === 'active'));
   return [...bySubtopology(selected)].flatMap(([subtopologyId, tasks]) => {
-    const subtopology = fitted.subtopologies.get(subtopologyId);
+    const subtopology = resolvedTopology.subtopologies.get(subtopologyId);
     const topics = subtopology === undefined ? [] : inputTopics(subtopology);
     return topics.flatMap((topic) => {
       const count = ctx.metadata.partitionCount(topic);
@@ -247,33 +278,33 @@ function partitionsOf(ctx: ShardContext, { fitted }: Step, member: StreamsGroupM
   });
 }
 
-function addEvents(ctx: ShardContext, step: Step): void {
-  const { group, after, formerId, groupEpoch } = step;
+function addEvents(ctx: ShardContext, transition: HeartbeatTransition): void {
+  const { group, after, previousMemberId, groupEpoch } = transition;
   const { groupId } = group;
   if (ctx.groups.get(groupId)?.type === 'classic') ctx.events.add(groupId, 'other', 'becomes a streams group');
   if (!group.members.has(after.memberId)) {
-    ctx.events.joined(groupId, after, formerId === after.memberId ? null : formerId);
+    ctx.events.joined(groupId, after, previousMemberId === after.memberId ? null : previousMemberId);
   }
   if (groupEpoch !== group.metadata.epoch) {
-    const { problem } = step.fitted;
+    const { problem } = transition.resolvedTopology;
     const waiting = problem === undefined ? '' : ` and cannot run yet: ${problem.statusDetail}`;
     ctx.events.add(groupId, 'rebalance', `is in epoch ${groupEpoch}${waiting}`, { generation: groupEpoch });
   }
-  if (step.hasNewTasks)
-    ctx.events.assigned(groupId, after, after.memberEpoch, partitionsOf(ctx, step, after, 'active'));
+  if (transition.hasNewTasks)
+    ctx.events.assigned(groupId, after, after.memberEpoch, partitionsOf(ctx, transition, after, 'active'));
 }
 
 /** Updates the soft (non-persisted) state after the records are applied. */
-function updateSession(ctx: ShardContext, step: Step, response: HeartbeatResult): void {
-  const { request, before, after, settings, taskOffsets, taskEndOffsets } = step;
+function updateSession(ctx: ShardContext, transition: HeartbeatTransition, response: HeartbeatResult): void {
+  const { request, before, after, settings, taskOffsets, taskEndOffsets } = transition;
   // The records may have created a new group object.
   const group = requireStreamsGroup(ctx, request.groupId);
   group.reportedOffsets.set(after.memberId, { taskOffsets, taskEndOffsets });
   group.endpointInformationEpoch = response.endpointInformationEpoch ?? 0;
   group.scheduleSession(ctx, after.memberId);
   if (!hasSameAssignment(before, after)) group.scheduleRebalanceTimeout(ctx, after);
-  if (step.target.delayedBy === 'initial rebalance delay')
+  if (transition.target.delayedBy === 'initial rebalance delay')
     scheduleFirstAssignment(ctx, group, settings.initialRebalanceDelayMs);
   if (request.shutdownApplication) requestShutdown(ctx, group, after.memberId);
-  if (response.topologyDescriptionRequired === true) group.description.noteRequest(ctx);
+  if (response.topologyDescriptionRequired === true) group.description.recordRequest(ctx);
 }

@@ -13,44 +13,44 @@ import {
   newMemberMetadataRecord,
   newTargetAssignmentRecord,
 } from './streams-records.ts';
-import { inRole, NO_TASKS, someTask } from './tasks.ts';
+import { NO_TASKS, someTask, withRole } from './tasks.ts';
 
-export interface Sender {
+export interface HeartbeatSender {
   readonly member: StreamsGroupMember;
   /**
    * The member id that owns the tasks so far. It differs from the member's id when a static member replaces its
    * previous incarnation.
    */
-  readonly formerId: string;
+  readonly previousMemberId: string;
 }
 
 /** Finds or creates the sender of a heartbeat. Throws KafkaError when the group does not accept it. */
-export function admit(
+export function getOrCreateMember(
   ctx: ShardContext,
   group: StreamsGroup,
   request: StreamsGroupHeartbeatRequest,
   records: CoordinatorRecord[],
-): Sender {
+): HeartbeatSender {
   const { groupId, memberId, instanceId } = request;
   if (request.memberEpoch !== 0) {
     const member = knownMember(group, request);
     validateEpoch(member, request);
-    return { member, formerId: memberId };
+    return { member, previousMemberId: memberId };
   }
-  const former = instanceId === null ? undefined : group.staticMember(instanceId);
-  if (former === undefined) {
-    group.refuseIfFull(ctx, memberId);
-    return { member: group.members.get(memberId) ?? newStreamsGroupMember(memberId), formerId: memberId };
+  const previousMember = instanceId === null ? undefined : group.staticMember(instanceId);
+  if (previousMember === undefined) {
+    group.throwIfFull(ctx, memberId);
+    return { member: group.members.get(memberId) ?? newStreamsGroupMember(memberId), previousMemberId: memberId };
   }
-  requireReleased(former, memberId);
-  const member = { ...former, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
+  requireReleased(previousMember, memberId);
+  const member = { ...previousMember, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
   records.push(
-    ...memberTombstones(groupId, former.memberId),
+    ...memberTombstones(groupId, previousMember.memberId),
     newMemberMetadataRecord(groupId, member),
-    newTargetAssignmentRecord(groupId, memberId, group.targets.get(former.memberId) ?? NO_TASKS),
+    newTargetAssignmentRecord(groupId, memberId, group.targets.get(previousMember.memberId) ?? NO_TASKS),
     newCurrentAssignmentRecord(groupId, member),
   );
-  return { member, formerId: former.memberId };
+  return { member, previousMemberId: previousMember.memberId };
 }
 
 function knownMember(group: StreamsGroup, { instanceId, memberId }: StreamsGroupHeartbeatRequest): StreamsGroupMember {
@@ -71,16 +71,20 @@ function validateEpoch(member: StreamsGroupMember, request: StreamsGroupHeartbea
  * Builds the records for a leaving member. A static member can leave temporarily; it keeps its tasks until its session
  * expires.
  */
-export function leave(ctx: ShardContext, group: StreamsGroup, request: StreamsGroupHeartbeatRequest): CoordinatorWrite {
+export function leaveStreamsGroup(
+  ctx: ShardContext,
+  group: StreamsGroup,
+  request: StreamsGroupHeartbeatRequest,
+): CoordinatorWrite {
   // Honor the shutdown request even if the member was already removed: its error is still fatal.
   if (request.shutdownApplication && !group.isEmpty) requestShutdown(ctx, group, request.memberId);
   const member = knownMember(group, request);
   const { memberEpoch } = request;
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) return group.leave(ctx, member);
   ctx.events.add(group.groupId, 'left', 'left temporarily and keeps its tasks', member);
-  const tasks = new Map([...member.tasks].map(([id, task]) => [id, inRole(task, task.role)]));
-  const away = { ...member, memberEpoch, tasks, tasksPendingRevocation: NO_TASKS };
-  return { records: [newCurrentAssignmentRecord(group.groupId, away)] };
+  const tasks = new Map([...member.tasks].map(([id, task]) => [id, withRole(task, task.role)]));
+  const leavingMember = { ...member, memberEpoch, tasks, tasksPendingRevocation: NO_TASKS };
+  return { records: [newCurrentAssignmentRecord(group.groupId, leavingMember)] };
 }
 
 /** Tells all members to stop, until the group is empty. */

@@ -7,10 +7,10 @@
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { MemberState, type StreamsGroupMember } from './streams-member.ts';
-import { type AssignedTask, inRole, NO_TASKS, someTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
+import { type AssignedTask, NO_TASKS, someTask, type TaskLists, type TaskRole, type Tasks, withRole } from './tasks.ts';
 
 /** A member that owns a task, as assigned or pending revocation. */
-export interface TaskHolder {
+export interface TaskOwner {
   readonly memberId: string;
   readonly processId: string;
   readonly role: TaskRole;
@@ -22,7 +22,7 @@ export interface Reconciliation {
   readonly target: Tasks;
   /** The tasks that the member runs; undefined when its request does not report them. */
   readonly owned: TaskLists | undefined;
-  holdersOf(taskId: string): readonly TaskHolder[];
+  ownersOf(taskId: string): readonly TaskOwner[];
 }
 
 /** Returns the member after its next step. Throws FENCED_MEMBER_EPOCH for a state that only a newer Kafka knows. */
@@ -58,26 +58,31 @@ function nextStep(input: Reconciliation, revokingEpoch: number): StreamsGroupMem
       if (task.role === 'activeTasks' || !tasks.has(id)) revoked.set(id, task);
     }
   }
-  const moved = { ...member, previousMemberEpoch: member.memberEpoch, tasks };
+  const updatedMember = { ...member, previousMemberEpoch: member.memberEpoch, tasks };
   if (revoked.size > 0 && mayStillRun(owned, revoked)) {
-    return { ...moved, state: MemberState.UnrevokedTasks, memberEpoch: revokingEpoch, tasksPendingRevocation: revoked };
+    return {
+      ...updatedMember,
+      state: MemberState.UnrevokedTasks,
+      memberEpoch: revokingEpoch,
+      tasksPendingRevocation: revoked,
+    };
   }
   let state: number = MemberState.Stable;
   for (const [id, task] of target) {
     if (tasks.get(id)?.role === task.role) continue;
-    if (isReleased(input, task)) tasks.set(id, inRole(task, task.role, targetEpoch));
+    if (isReleased(input, task)) tasks.set(id, withRole(task, task.role, targetEpoch));
     else state = MemberState.UnreleasedTasks;
   }
-  return { ...moved, state, memberEpoch: targetEpoch, tasksPendingRevocation: NO_TASKS };
+  return { ...updatedMember, state, memberEpoch: targetEpoch, tasksPendingRevocation: NO_TASKS };
 }
 
 // A task is active in one place only. The threads of a process share the directory of its state, so only one of them may have it.
-function isReleased({ member, holdersOf }: Reconciliation, { id, role }: AssignedTask): boolean {
-  const presentRole = member.tasks.get(id)?.role;
-  if (presentRole === 'activeTasks' && role === 'warmupTasks') return false;
-  return holdersOf(id).every((holder) =>
-    holder.processId === member.processId
-      ? holder.role === presentRole
-      : holder.role !== 'activeTasks' || role !== 'activeTasks',
+function isReleased({ member, ownersOf }: Reconciliation, { id, role }: AssignedTask): boolean {
+  const currentRole = member.tasks.get(id)?.role;
+  if (currentRole === 'activeTasks' && role === 'warmupTasks') return false;
+  return ownersOf(id).every((owner) =>
+    owner.processId === member.processId
+      ? owner.role === currentRole
+      : owner.role !== 'activeTasks' || role !== 'activeTasks',
   );
 }

@@ -4,7 +4,7 @@
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java/hash.ts';
-import { type AssignedTask, compareTasks, inRole, type Task, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
+import { type AssignedTask, compareTasks, type Task, type TaskOffsets, type Tasks, taskId, withRole } from './tasks.ts';
 
 export interface MemberSpec {
   readonly memberId: string;
@@ -36,7 +36,7 @@ interface Thread {
 }
 
 /** A task of the topology, with the objects that all assignments share. */
-interface KnownTask extends Task {
+interface TopologyTask extends Task {
   readonly isStateful: boolean;
   readonly active: AssignedTask;
   readonly standby: AssignedTask;
@@ -44,11 +44,11 @@ interface KnownTask extends Task {
 
 /** A task during one assignment. */
 interface Slot {
-  readonly task: KnownTask;
+  readonly task: TopologyTask;
   /** The thread that runs the task now. */
   owner: Thread | undefined;
   /** The threads that have state of the task. */
-  readonly copies: { thread: Thread; isStandby: boolean; offset: number }[];
+  readonly stateHolders: { thread: Thread; isStandby: boolean; offset: number }[];
   /** The processes that have got the task in this assignment. */
   readonly processes: Process[];
 }
@@ -57,7 +57,7 @@ type Role = 'active' | 'standby';
 
 /** Assigns the tasks of one topology. It lists them once, because every member that joins causes an assignment. */
 export class StickyAssignor {
-  readonly #tasks: readonly KnownTask[];
+  readonly #tasks: readonly TopologyTask[];
   readonly #positions: ReadonlyMap<string, number>;
 
   constructor(subtopologies: readonly SubtopologySpec[]) {
@@ -66,40 +66,46 @@ export class StickyAssignor {
   }
 
   assign(members: readonly MemberSpec[], standbyReplicas: number): readonly Pick<Thread, 'member' | 'tasks'>[] {
-    const slots = this.#tasks.map((task): Slot => ({ task, owner: undefined, copies: [], processes: [] }));
+    const slots = this.#tasks.map((task): Slot => ({ task, owner: undefined, stateHolders: [], processes: [] }));
     const stateful = standbyReplicas === 0 ? [] : slots.filter(({ task }) => task.isStateful);
     const placement = new Placement(members, slots.length, stateful.length * standbyReplicas);
-    for (const thread of placement.threads) this.#noteState(thread, slots);
-    for (const { copies } of slots) {
-      if (copies.length > 1) copies.sort((a, b) => Number(b.isStandby) - Number(a.isStandby) || b.offset - a.offset);
+    for (const thread of placement.threads) this.#recordPreviousTasks(thread, slots);
+    for (const { stateHolders } of slots) {
+      if (stateHolders.length > 1)
+        stateHolders.sort((a, b) => Number(b.isStandby) - Number(a.isStandby) || b.offset - a.offset);
     }
     placement.placeActive(slots);
     placement.placeStandby(stateful.reverse(), standbyReplicas);
     return placement.threads;
   }
 
-  #noteState(thread: Thread, slots: readonly Slot[]): void {
+  #recordPreviousTasks(thread: Thread, slots: readonly Slot[]): void {
     const { tasks, taskOffsets } = thread.member;
     for (const { id, role } of tasks.values()) {
       const slot = slots[this.#positions.get(id) ?? slots.length];
       if (role === 'standbyTasks')
-        slot?.copies.push({ thread, isStandby: true, offset: taskOffsets?.get(id)?.offset ?? 0 });
+        slot?.stateHolders.push({ thread, isStandby: true, offset: taskOffsets?.get(id)?.offset ?? 0 });
       else if (role === 'activeTasks' && slot !== undefined) slot.owner = thread;
     }
     taskOffsets?.forEach(({ offset }, id) => {
       const slot = slots[this.#positions.get(id) ?? slots.length];
-      if (tasks.get(id)?.role !== 'standbyTasks') slot?.copies.push({ thread, isStandby: false, offset });
+      if (tasks.get(id)?.role !== 'standbyTasks') slot?.stateHolders.push({ thread, isStandby: false, offset });
     });
   }
 }
 
 // The order is by partition, so that a member that must give up tasks keeps some of each subtopology.
-function tasksOf(subtopologies: readonly SubtopologySpec[]): KnownTask[] {
-  const tasks: KnownTask[] = [];
+function tasksOf(subtopologies: readonly SubtopologySpec[]): TopologyTask[] {
+  const tasks: TopologyTask[] = [];
   for (const { subtopologyId, taskCount, isStateful } of subtopologies) {
     for (let partition = 0; partition < taskCount; partition++) {
       const task = { id: taskId(subtopologyId, partition), subtopologyId, partition };
-      tasks.push({ isStateful, active: inRole(task, 'activeTasks'), standby: inRole(task, 'standbyTasks'), ...task });
+      tasks.push({
+        isStateful,
+        active: withRole(task, 'activeTasks'),
+        standby: withRole(task, 'standbyTasks'),
+        ...task,
+      });
     }
   }
   return tasks.sort((a, b) => a.partition - b.partition || compareTasks(a, b));
@@ -122,8 +128,8 @@ const compareSlots = (a: Slot, b: Slot): number => compareTasks(a.task, b.task);
 class Placement {
   readonly threads: readonly Thread[];
   readonly #processes: readonly Process[];
-  readonly #activeShare: Share;
-  readonly #totalShare: Share;
+  readonly #activeQuota: TaskQuota;
+  readonly #totalQuota: TaskQuota;
 
   constructor(members: readonly MemberSpec[], activeCount: number, standbyCount: number) {
     const processes = new Map<string, Process>();
@@ -140,30 +146,30 @@ class Placement {
       return thread;
     });
     this.#processes = inKafkaOrder(processes, this.threads);
-    this.#activeShare = new Share(activeCount, members.length);
-    this.#totalShare = new Share(activeCount + standbyCount, members.length);
+    this.#activeQuota = new TaskQuota(activeCount, members.length);
+    this.#totalQuota = new TaskQuota(activeCount + standbyCount, members.length);
   }
 
   placeActive(slots: readonly Slot[]): void {
-    const moving = slots.filter((slot) => !this.#offer(slot, 'active', slot.owner));
-    const withoutState = moving.filter((slot) => !this.#offer(slot, 'active', this.#bestCopy(slot)));
-    this.#spread(withoutState.sort(compareSlots), 'active');
+    const moving = slots.filter((slot) => !this.#tryAssign(slot, 'active', slot.owner));
+    const withoutState = moving.filter((slot) => !this.#tryAssign(slot, 'active', this.#bestStateHolder(slot)));
+    this.#assignByLoad(withoutState.sort(compareSlots), 'active');
   }
 
   placeStandby(slots: readonly Slot[], replicas: number): void {
     const withoutState: Slot[] = [];
     for (const slot of slots) {
       for (let i = 0; i < Math.min(replicas, this.#processes.length - 1); i++) {
-        if (this.#offer(slot, 'standby', slot.owner)) continue;
-        if (!this.#offer(slot, 'standby', this.#bestCopy(slot))) withoutState.push(slot);
+        if (this.#tryAssign(slot, 'standby', slot.owner)) continue;
+        if (!this.#tryAssign(slot, 'standby', this.#bestStateHolder(slot))) withoutState.push(slot);
       }
     }
-    this.#spread(withoutState.sort(compareSlots).reverse(), 'standby');
+    this.#assignByLoad(withoutState.sort(compareSlots).reverse(), 'standby');
   }
 
-  #bestCopy(slot: Slot): Thread | undefined {
+  #bestStateHolder(slot: Slot): Thread | undefined {
     let best: Thread | undefined;
-    for (const { thread } of slot.copies) {
+    for (const { thread } of slot.stateHolders) {
       if (slot.processes.includes(thread.process)) continue;
       best ??= thread;
       if (processLoad(thread.process) < processLoad(best.process) && threadLoad(thread) < threadLoad(best))
@@ -173,50 +179,50 @@ class Placement {
   }
 
   /** Assigns the task to the thread if it is below its quota and its process does not have the task yet. */
-  #offer(slot: Slot, role: Role, thread: Thread | undefined): boolean {
+  #tryAssign(slot: Slot, role: Role, thread: Thread | undefined): boolean {
     if (thread === undefined || slot.processes.includes(thread.process)) return false;
-    if (threadLoad(thread) >= (role === 'active' ? this.#activeShare : this.#totalShare).size) return false;
-    this.#give(slot, role, thread);
+    if (threadLoad(thread) >= (role === 'active' ? this.#activeQuota : this.#totalQuota).size) return false;
+    this.#assign(slot, role, thread);
     thread.process.queue = undefined;
     return true;
   }
 
-  #spread(slots: readonly Slot[], role: Role): void {
+  #assignByLoad(slots: readonly Slot[], role: Role): void {
     if (slots.length === 0) return;
     const processes = new LoadQueue(this.#processes, processLoad);
     for (const slot of slots) {
-      processes.useLightest((process) => {
+      processes.withLeastLoaded((process) => {
         if (slot.processes.includes(process)) return false;
-        this.#giveToLightest(slot, role, process);
+        this.#assignToLeastLoadedThread(slot, role, process);
         return true;
       });
     }
   }
 
-  #giveToLightest(slot: Slot, role: Role, process: Process): void {
-    const only = process.threads.length === 1 ? process.threads[0] : undefined;
-    if (only !== undefined) {
-      this.#give(slot, role, only);
+  #assignToLeastLoadedThread(slot: Slot, role: Role, process: Process): void {
+    const onlyThread = process.threads.length === 1 ? process.threads[0] : undefined;
+    if (onlyThread !== undefined) {
+      this.#assign(slot, role, onlyThread);
       return;
     }
     process.queue ??= new LoadQueue(process.threads, threadLoad);
-    process.queue.useLightest((thread) => {
-      this.#give(slot, role, thread);
+    process.queue.withLeastLoaded((thread) => {
+      this.#assign(slot, role, thread);
       return true;
     });
   }
 
-  #give(slot: Slot, role: Role, thread: Thread): void {
+  #assign(slot: Slot, role: Role, thread: Thread): void {
     thread.tasks.push(slot.task[role]);
     thread.process.taskCount++;
     slot.processes.push(thread.process);
-    if (role === 'active') this.#activeShare.noteLoad(threadLoad(thread));
-    this.#totalShare.noteLoad(threadLoad(thread));
+    if (role === 'active') this.#activeQuota.recordLoad(threadLoad(thread));
+    this.#totalQuota.recordLoad(threadLoad(thread));
   }
 }
 
 /** The number of tasks that a member may keep. It falls by one when enough members have the rounded-up number. */
-class Share {
+class TaskQuota {
   #taskCount: number;
   #memberCount: number;
 
@@ -229,7 +235,7 @@ class Share {
     return this.#memberCount === 0 ? 0 : Math.ceil(this.#taskCount / this.#memberCount);
   }
 
-  noteLoad(load: number): void {
+  recordLoad(load: number): void {
     if (load !== this.size) return;
     this.#taskCount -= load;
     this.#memberCount--;
@@ -238,7 +244,7 @@ class Share {
 
 /** A binary min-heap by load. Ties are broken as in Java's PriorityQueue. */
 class LoadQueue<T> {
-  readonly #heap: Weighed<T>[] = [];
+  readonly #heap: HeapEntry<T>[] = [];
   readonly #load: (item: T) => number;
 
   constructor(items: readonly T[], load: (item: T) => number) {
@@ -249,8 +255,8 @@ class LoadQueue<T> {
   /**
    * Calls `use` with the items in ascending order of load, until it returns true. It may change the load of its item.
    */
-  useLightest(use: (item: T) => boolean): void {
-    const removed: Weighed<T>[] = [];
+  withLeastLoaded(use: (item: T) => boolean): void {
+    const removed: HeapEntry<T>[] = [];
     for (let entry = this.#removeTop(); entry !== undefined; entry = this.#removeTop()) {
       if (use(entry.item)) {
         entry.load = this.#load(entry.item);
@@ -262,37 +268,38 @@ class LoadQueue<T> {
     for (let entry = removed.pop(); entry !== undefined; entry = removed.pop()) this.#add(entry);
   }
 
-  #add(entry: Weighed<T>): void {
+  #add(entry: HeapEntry<T>): void {
     const heap = this.#heap;
-    let at = heap.length;
-    while (at > 0) {
-      const parent = heap[(at - 1) >> 1];
+    let index = heap.length;
+    while (index > 0) {
+      const parent = heap[(index - 1) >> 1];
       if (parent === undefined || entry.load >= parent.load) break;
-      heap[at] = parent;
-      at = (at - 1) >> 1;
+      heap[index] = parent;
+      index = (index - 1) >> 1;
     }
-    heap[at] = entry;
+    heap[index] = entry;
   }
 
-  #removeTop(): Weighed<T> | undefined {
+  #removeTop(): HeapEntry<T> | undefined {
     const heap = this.#heap;
     const last = heap.pop();
     if (last === undefined || heap.length === 0) return last;
     const top = heap[0];
-    let at = 0;
-    for (let childAt = 1; childAt < heap.length; childAt = 2 * at + 1) {
-      if (childAt + 1 < heap.length && (heap[childAt + 1]?.load ?? 0) < (heap[childAt]?.load ?? 0)) childAt++;
-      const child = heap[childAt];
+    let index = 0;
+    for (let childIndex = 1; childIndex < heap.length; childIndex = 2 * index + 1) {
+      if (childIndex + 1 < heap.length && (heap[childIndex + 1]?.load ?? 0) < (heap[childIndex]?.load ?? 0))
+        childIndex++;
+      const child = heap[childIndex];
       if (child === undefined || child.load >= last.load) break;
-      heap[at] = child;
-      at = childAt;
+      heap[index] = child;
+      index = childIndex;
     }
-    heap[at] = last;
+    heap[index] = last;
     return top;
   }
 }
 
-interface Weighed<T> {
+interface HeapEntry<T> {
   readonly item: T;
   load: number;
 }

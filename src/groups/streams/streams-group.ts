@@ -10,7 +10,7 @@ import { notFoundText } from '../modern/refusals.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type { ShardContext } from '../shard-context.ts';
-import type { TaskHolder } from './reconcile.ts';
+import type { TaskOwner } from './reconcile.ts';
 import { StickyAssignor } from './sticky-assignor.ts';
 import { MemberState, NO_ASSIGNMENT, newStreamsGroupMember, type StreamsGroupMember } from './streams-member.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from './streams-records.ts';
 import { readTasks, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 import { type ConfiguredTopology, configureTopology, inputTopics, requiredTopics, type Topology } from './topology.ts';
-import { DescriptionSlot } from './topology-description.ts';
+import { TopologyDescriptionStore } from './topology-description.ts';
 
 /** The task offsets that a member has reported. Not persisted. */
 interface ReportedOffsets {
@@ -33,7 +33,7 @@ interface ReportedOffsets {
 }
 
 /** A topology configured against the topic metadata with the given hash. */
-export interface FittedTopology extends ConfiguredTopology {
+export interface ResolvedTopology extends ConfiguredTopology {
   readonly topology: Topology;
   readonly metadataHash: string;
   /** It has no tasks while the topology is not ready. */
@@ -59,7 +59,7 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
   topology: Topology | undefined;
   readonly targets = new Map<string, Tasks>();
   readonly #staticMembers = new Map<string, StreamsGroupMember>();
-  readonly #holders = new Map<string, TaskHolder[]>();
+  readonly #taskOwners = new Map<string, TaskOwner[]>();
   readonly #subtopologyIdsByTopic = new Map<string, string>();
 
   // These fields are lost when the coordinator moves, as in Kafka.
@@ -68,11 +68,11 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
   /** Bumped when an endpoint or its tasks change. A member that sends a different epoch gets all endpoints. */
   endpointInformationEpoch = 0;
   /** The result of the last {@link resolveTopology}. */
-  fitted: FittedTopology | undefined;
+  resolvedTopology: ResolvedTopology | undefined;
   readonly initialDelayTimer = new TimerSlot();
-  readonly description = new DescriptionSlot();
+  readonly description = new TopologyDescriptionStore();
   readonly reportedOffsets = new Map<string, ReportedOffsets>();
-  #fittedTopicChanges = -1;
+  #resolvedAtTopicChanges = -1;
 
   get state(): string {
     if (this.isEmpty) return 'Empty';
@@ -88,27 +88,28 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
     return this.#staticMembers.get(instanceId);
   }
 
-  holdersOf(id: string): readonly TaskHolder[] {
-    return this.#holders.get(id) ?? [];
+  ownersOf(id: string): readonly TaskOwner[] {
+    return this.#taskOwners.get(id) ?? [];
   }
 
   /**
    * Configures the topology against the current topic metadata. Cached until that changes. Throws
    * STREAMS_INVALID_TOPOLOGY.
    */
-  fit({ metadata, topicHashes }: ShardContext, topology: Topology): FittedTopology {
-    if (this.fitted?.topology === topology && this.#fittedTopicChanges === metadata.topicChanges) return this.fitted;
+  resolveTopology({ metadata, topicHashes }: ShardContext, topology: Topology): ResolvedTopology {
+    if (this.resolvedTopology?.topology === topology && this.#resolvedAtTopicChanges === metadata.topicChanges)
+      return this.resolvedTopology;
     const metadataHash = topicHashes.groupHash(requiredTopics(topology));
-    if (this.fitted?.topology !== topology || this.fitted.metadataHash !== metadataHash) {
+    if (this.resolvedTopology?.topology !== topology || this.resolvedTopology.metadataHash !== metadataHash) {
       const configured = configureTopology(topology, (topic) => metadata.partitionCount(topic));
       const ready = configured.problem === undefined ? [...configured.subtopologies.values()] : [];
       const assignor = new StickyAssignor(
         ready.map((sub) => ({ ...sub, isStateful: sub.stateChangelogTopics.length > 0 })),
       );
-      this.fitted = { topology, metadataHash, assignor, ...configured };
+      this.resolvedTopology = { topology, metadataHash, assignor, ...configured };
     }
-    this.#fittedTopicChanges = metadata.topicChanges;
-    return this.fitted;
+    this.#resolvedAtTopicChanges = metadata.topicChanges;
+    return this.resolvedTopology;
   }
 
   isSubscribedTo(topic: string): boolean {
@@ -149,7 +150,7 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
   protected removeMember(ctx: ShardContext, member: StreamsGroupMember): CoordinatorWrite {
     const { groupId, metadata } = this;
     const epoch = metadata.epoch + 1;
-    return this.decideRemoval(ctx, [member], epoch, [newGroupMetadataRecord(groupId, { ...metadata, epoch })]);
+    return this.removalRecords(ctx, [member], epoch, [newGroupMetadataRecord(groupId, { ...metadata, epoch })]);
   }
 
   protected revocationTimeoutMs({ state, rebalanceTimeoutMs }: StreamsGroupMember) {
@@ -199,7 +200,7 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
     const { instanceId, processId } = member;
     if (instanceId !== null) this.#staticMembers.set(instanceId, member);
     for (const { id, role } of [...member.tasks.values(), ...member.tasksPendingRevocation.values()]) {
-      getOrInsert(this.#holders, id, () => []).push({ memberId, processId, role });
+      getOrInsert(this.#taskOwners, id, () => []).push({ memberId, processId, role });
     }
   }
 
@@ -216,9 +217,9 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
     const { instanceId } = member;
     if (instanceId !== null && this.staticMember(instanceId) === member) this.#staticMembers.delete(instanceId);
     for (const id of [...member.tasks.keys(), ...member.tasksPendingRevocation.keys()]) {
-      const others = this.holdersOf(id).filter((holder) => holder.memberId !== memberId);
-      if (others.length > 0) this.#holders.set(id, others);
-      else this.#holders.delete(id);
+      const others = this.ownersOf(id).filter((owner) => owner.memberId !== memberId);
+      if (others.length > 0) this.#taskOwners.set(id, others);
+      else this.#taskOwners.delete(id);
     }
   }
 }

@@ -8,7 +8,7 @@ import type {
   StreamsGroupTopologyDescriptionUpdateRequest,
   StreamsGroupTopologyDescriptionUpdateResponseInput,
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
-import { failure, failureWithMessage } from '../answers.ts';
+import { errorResponse, errorResponseWithMessage } from '../answers.ts';
 import { describeEach } from '../modern/describe.ts';
 import { requireNotEmpty } from '../modern/refusals.ts';
 import type { GroupShard } from '../shard.ts';
@@ -31,11 +31,11 @@ export class StreamsRequests {
   }
 
   heartbeat(request: StreamsGroupHeartbeatRequest, context: GroupRequestContext, reply: Reply<HeartbeatResult>): void {
-    if (isRefused(reply, () => validateHeartbeat(request))) return;
-    this.#runtime.onKey(request.groupId, reply, failureWithMessage, (shard, answer) => {
+    if (rejectIfInvalid(reply, () => validateHeartbeat(request))) return;
+    this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       const decision = decideHeartbeat(shard, request, context);
-      shard.perform(decision, (error) =>
-        answer(error === undefined ? decision.response : failure(coordinatorErrorCode(error))),
+      shard.write(decision, (error) =>
+        respond(error === undefined ? decision.response : errorResponse(coordinatorErrorCode(error))),
       );
     });
   }
@@ -60,21 +60,21 @@ export class StreamsRequests {
       requireNotEmpty(request.memberId, 'MemberId');
       requireNotEmpty(groupId, 'GroupId');
     };
-    if (isRefused(reply, validate)) return;
-    this.#runtime.onKey(groupId, reply, failureWithMessage, (shard, answer) => {
+    if (rejectIfInvalid(reply, validate)) return;
+    this.#runtime.runForKey(groupId, reply, errorResponseWithMessage, (shard, respond) => {
       const decision = storeDescription(requireStreamsGroup(shard, groupId), request);
-      shard.perform(decision, (error) => answer(failure(coordinatorErrorCode(error))));
+      shard.write(decision, (error) => respond(errorResponse(coordinatorErrorCode(error))));
     });
   }
 }
 
 // Every broker rejects an invalid request, not only the coordinator.
-function isRefused(reply: Reply<ReturnType<typeof failureWithMessage>>, validate: () => void): boolean {
+function rejectIfInvalid(reply: Reply<ReturnType<typeof errorResponseWithMessage>>, validate: () => void): boolean {
   try {
     validate();
     return false;
   } catch (error) {
-    reply(failureWithMessage(errorCodeOf(error), error instanceof KafkaError ? error.detail : null));
+    reply(errorResponseWithMessage(errorCodeOf(error), error instanceof KafkaError ? error.detail : null));
     return true;
   }
 }

@@ -39,7 +39,7 @@ export function taskId(subtopologyId: string, partition: number): string {
   return `${subtopologyId}_${partition}`;
 }
 
-export function inRole({ id, subtopologyId, partition }: Task, role: TaskRole, epoch = 0): AssignedTask {
+export function withRole({ id, subtopologyId, partition }: Task, role: TaskRole, epoch = 0): AssignedTask {
   return { id, subtopologyId, partition, role, epoch: role === 'activeTasks' ? epoch : 0 };
 }
 
@@ -59,7 +59,7 @@ export function readTasks(lists: TaskLists, defaultEpoch = 0): Tasks {
     for (const { subtopologyId, partitions, assignmentEpochs } of lists[role]) {
       partitions.forEach((partition, i) => {
         const id = taskId(subtopologyId, partition);
-        tasks.set(id, inRole({ id, subtopologyId, partition }, role, assignmentEpochs?.[i] ?? defaultEpoch));
+        tasks.set(id, withRole({ id, subtopologyId, partition }, role, assignmentEpochs?.[i] ?? defaultEpoch));
       });
     }
   }

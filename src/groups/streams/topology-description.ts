@@ -19,7 +19,7 @@ const MAX_DESCRIPTION_LENGTH = 1_000_000;
  * Keeps a group's description in memory, like Kafka's InMemoryTopologyDescriptionPlugin. Kafka trusts the group's record
  * and so never gets a lost description back. Here, a coordinator without the description asks a member again.
  */
-export class DescriptionSlot {
+export class TopologyDescriptionStore {
   value: TopologyDescription | undefined;
   #nextRequestMs = 0;
   #backoffMs = FIRST_BACKOFF_MS;
@@ -32,7 +32,7 @@ export class DescriptionSlot {
     return config.streamsTasks.keepsDescriptions && this.value === undefined && clock.nowMs() >= this.#nextRequestMs;
   }
 
-  noteRequest({ clock }: ShardContext): void {
+  recordRequest({ clock }: ShardContext): void {
     this.#nextRequestMs = clock.nowMs() + this.#backoffMs;
     this.#backoffMs = Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS);
   }

@@ -78,24 +78,24 @@ export function configureTopology(topology: Topology, existingCount: PartitionCo
   if (missingSources.length > 0) {
     return notReady(StatusCode.MISSING_SOURCE_TOPICS, `Source topics ${summarize(missingSources)} are missing.`);
   }
-  const decided = repartitionCounts(subtopologies, existingCount);
-  const count: PartitionCount = (topic) => existingCount(topic) || (decided.get(topic) ?? 0);
-  const mismatch = copartition(subtopologies, count, decided);
+  const internalCounts = repartitionCounts(subtopologies, existingCount);
+  const count: PartitionCount = (topic) => existingCount(topic) || (internalCounts.get(topic) ?? 0);
+  const mismatch = copartition(subtopologies, count, internalCounts);
   if (mismatch !== undefined) return notReady(StatusCode.INCORRECTLY_PARTITIONED_TOPICS, mismatch);
   if (subtopologies.flatMap(inputTopics).reduce((sum, topic) => sum + count(topic), 0) > MAX_INPUT_PARTITIONS) {
     throw invalidTopology(`The topology reads more than ${MAX_INPUT_PARTITIONS} partitions.`);
   }
-  const counted = subtopologies.map((sub) => ({ ...sub, taskCount: largest(inputTopics(sub), count) }));
-  for (const { subtopologyId, taskCount, stateChangelogTopics } of counted) {
+  const withTaskCounts = subtopologies.map((sub) => ({ ...sub, taskCount: largest(inputTopics(sub), count) }));
+  for (const { subtopologyId, taskCount, stateChangelogTopics } of withTaskCounts) {
     if (taskCount === 0) throw invalidTopology(`No source topics found for subtopology ${subtopologyId}`);
-    for (const { name } of stateChangelogTopics) decided.set(name, taskCount);
+    for (const { name } of stateChangelogTopics) internalCounts.set(name, taskCount);
   }
   const withCount = (topic: InternalTopic): InternalTopic => ({
     ...topic,
-    partitions: topic.partitions || (decided.get(topic.name) ?? 0),
+    partitions: topic.partitions || (internalCounts.get(topic.name) ?? 0),
     topicConfigs: inHashMapOrder(topic.topicConfigs, ({ key }) => key),
   });
-  const configured = sortedById(counted).map((sub) => ({
+  const configured = sortedById(withTaskCounts).map((sub) => ({
     ...sub,
     repartitionSourceTopics: sub.repartitionSourceTopics.map(withCount),
     stateChangelogTopics: sub.stateChangelogTopics.map(withCount),
@@ -155,13 +155,13 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existingCount:
 }
 
 /**
- * Gives topics that are joined the same number of partitions, in `decided`. Returns the reason when that is not possible.
+ * Gives topics that are joined the same number of partitions, in `internalCounts`. Returns the reason when that is not possible.
  * A join of repartition topics alone follows the fixed topics of the whole topology (CopartitionedTopicsEnforcer.enforce).
  */
 function copartition(
   subtopologies: readonly Subtopology[],
   count: PartitionCount,
-  decided: Map<string, number>,
+  internalCounts: Map<string, number>,
 ): string | undefined {
   const topics = subtopologies.flatMap((sub) => sub.repartitionSourceTopics);
   const repartitioned = new Set(topics.map(({ name }) => name));
@@ -171,8 +171,8 @@ function copartition(
     const sources = joined.filter((topic) => !repartitioned.has(topic));
     const [common = largest(joined, count), other] = sources.length > 0 ? new Set(sources.map(count)) : fixedCounts;
     if (other !== undefined) {
-      const shown = (sources.length > 0 ? sources : joined).slice(0, MAX_COUNTS_IN_STATUS);
-      const counts = shown.map((topic) => `${topic}=${count(topic)}`).join(', ');
+      const listedTopics = (sources.length > 0 ? sources : joined).slice(0, MAX_COUNTS_IN_STATUS);
+      const counts = listedTopics.map((topic) => `${topic}=${count(topic)}`).join(', ');
       return `Following topics do not have the same number of partitions: [{${counts}}]`;
     }
     for (const topic of joined) {
@@ -182,7 +182,7 @@ function copartition(
           `doesn't match number of partitions [${common}] of the source topic.`
         );
       }
-      if (repartitioned.has(topic)) decided.set(topic, common);
+      if (repartitioned.has(topic)) internalCounts.set(topic, common);
     }
   }
   return undefined;
@@ -209,6 +209,6 @@ function notReady(statusCode: number, statusDetail: string): ConfiguredTopology 
 
 /** Lists the first few texts, and counts the others. */
 export function summarize(texts: readonly string[], others = 'additional topics'): string {
-  const shown = texts.slice(0, MAX_NAMES_IN_STATUS).join(', ');
-  return texts.length > MAX_NAMES_IN_STATUS ? `${shown} and ${texts.length - MAX_NAMES_IN_STATUS} ${others}` : shown;
+  const head = texts.slice(0, MAX_NAMES_IN_STATUS).join(', ');
+  return texts.length > MAX_NAMES_IN_STATUS ? `${head} and ${texts.length - MAX_NAMES_IN_STATUS} ${others}` : head;
 }

@@ -3,66 +3,67 @@
  * `ottla groups`, `ottla topics`, the doctor, the web UI and the test waits all use {@link computeConsumption}. Kafka's
  * tools and the metrics count offsets instead.
  */
-import { within } from '../../base/waiting/deadline.ts';
-import type { BrokerAccount } from '../../broker/operations.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
+import type { BrokerDiagnostics } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { comparePartitions, type KafkaClient, nameOfPartition } from '../../client/index.ts';
-import { ifAnswered, succeeded } from '../../client/results.ts';
-import { type AccountSource, readAccounts } from '../accounts.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
+import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
+import { type DiagnosticsSource, readDiagnostics } from '../accounts.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
 import type { CountedLog, RecordCounter } from '../record-counter.ts';
-import { type LogOffsets, type Logs, readLogOffsets, readTopics, type TopicFacts } from '../topics.ts';
-import { furtherTopics } from './further-topics.ts';
-import { Histories } from './histories.ts';
-import type { DroppedRecords, MissedRecords, PartitionAccount, Recreation } from './kinds.ts';
-import { type Ledger, ledgerOf, shareLedgerOf } from './ledger.ts';
-import { common, type Spans, sizeOf, span, union, without } from './spans.ts';
+import { type LogOffsets, type LogOffsetsByPartition, readLogOffsets, readTopics, type TopicInfo } from '../topics.ts';
+import { inferredTopics } from './further-topics.ts';
+import { PartitionHistories } from './histories.ts';
+import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from './kinds.ts';
+import { classifyOffsets, classifyShareOffsets, type OffsetClassification } from './ledger.ts';
+import { intersect, type OffsetRanges, offsetRange, sizeOf, subtract, union } from './spans.ts';
 import { droppedIn } from './totals.ts';
 
-type Topics = ReadonlyMap<string, TopicFacts>;
+type Topics = ReadonlyMap<string, TopicInfo>;
 
-export interface AccountOptions {
+export interface ConsumptionOptions {
   /** The timeout of each request. */
   readonly timeoutMs?: number | undefined;
   /** The unresponsive brokers, which are not queried. */
-  readonly silent?: ReadonlySet<number> | undefined;
+  readonly unresponsive?: ReadonlySet<number> | undefined;
   /**
    * Topics and log offsets that the caller has already read. The default is each partition's `log`; missing ones are
    * fetched.
    */
   readonly topics?: Topics | undefined;
-  readonly logs?: Logs | undefined;
+  readonly logs?: LogOffsetsByPartition | undefined;
   /** True when the counter already tracks `logs`. */
   readonly isCounted?: boolean | undefined;
   /** True when the result is used for a group status, which needs more diagnostics. */
   readonly isForStatus?: boolean;
 }
 
-export interface Accounted<G> {
+export interface ConsumptionResult<G> {
   /**
    * The groups, with all partitions of their topics in order. Each partition with a leader has its log offsets and
    * consumption.
    */
   readonly groups: G[];
   /** What the brokers reported about these groups and their topics. */
-  readonly seen: BrokerAccount;
+  readonly diagnostics: BrokerDiagnostics;
 }
 
 /** A share group also lists partitions that it has never read. */
-const isOwn = ({ committed, member }: GroupPartitionFacts): boolean => committed !== null || member !== undefined;
+const isUsedByGroup = ({ committed, member }: GroupPartitionInfo): boolean =>
+  committed !== null || member !== undefined;
 
 /** The topics that a group subscribes to or has committed in. A streams group names its topics also while it has no tasks. */
-export function topicsOfGroup({ partitions, members, subtopologies = [] }: GroupFacts): Set<string> {
+export function topicsOfGroup({ partitions, members, subtopologies = [] }: GroupInfo): Set<string> {
   return new Set([
-    ...partitions.filter(isOwn).map(({ topic }) => topic),
+    ...partitions.filter(isUsedByGroup).map(({ topic }) => topic),
     ...members.flatMap(({ subscribedTopics }) => subscribedTopics),
     ...subtopologies.flatMap(topicsReadBy),
   ]);
 }
 
-function allPartitions(group: GroupFacts, names: Iterable<string>, topics: Topics): GroupPartitionFacts[] {
-  const partitions = new Map(group.partitions.filter(isOwn).map((entry) => [nameOfPartition(entry), entry]));
+function allPartitions(group: GroupInfo, names: Iterable<string>, topics: Topics): GroupPartitionInfo[] {
+  const partitions = new Map(group.partitions.filter(isUsedByGroup).map((entry) => [nameOfPartition(entry), entry]));
   for (const topic of group.offsetsError === undefined ? names : []) {
     for (const partition of topics.get(topic)?.partitions.keys() ?? []) {
       const entry = { topic, partition, committed: null };
@@ -72,18 +73,18 @@ function allPartitions(group: GroupFacts, names: Iterable<string>, topics: Topic
   return [...partitions.values()].sort(comparePartitions);
 }
 
-async function withTopics(client: KafkaClient, names: readonly string[], options: AccountOptions): Promise<Topics> {
+async function withTopics(client: KafkaClient, names: readonly string[], options: ConsumptionOptions): Promise<Topics> {
   const { topics: known = new Map(), timeoutMs } = options;
   const missing = names.filter((name) => !known.has(name));
   if (missing.length === 0) return known;
-  return new Map([...known, ...((await ifAnswered(readTopics(client, missing, { timeoutMs }))) ?? [])]);
+  return new Map([...known, ...((await ignoreKafkaError(readTopics(client, missing, { timeoutMs }))) ?? [])]);
 }
 
 /**
  * Drops log offsets that end before a committed offset, so that they are fetched from the leader. A follower learns the
  * high watermark later than a consumer, and a caller may have read end offsets and commits concurrently.
  */
-function withoutStaleLogs(logs: Logs, groups: readonly GroupFacts[]): Logs {
+function withoutStaleLogs(logs: LogOffsetsByPartition, groups: readonly GroupInfo[]): LogOffsetsByPartition {
   const current = new Map(logs);
   for (const entry of groups.flatMap(({ partitions }) => partitions)) {
     const log = logs.get(nameOfPartition(entry));
@@ -94,35 +95,36 @@ function withoutStaleLogs(logs: Logs, groups: readonly GroupFacts[]): Logs {
 
 async function withLogs(
   client: KafkaClient,
-  partitions: readonly GroupPartitionFacts[],
+  partitions: readonly GroupPartitionInfo[],
   topics: Topics,
-  options: AccountOptions,
-): Promise<Logs> {
-  const { silent, timeoutMs } = options;
+  options: ConsumptionOptions,
+): Promise<LogOffsetsByPartition> {
+  const { unresponsive, timeoutMs } = options;
   const known =
     options.logs ??
     new Map(partitions.flatMap((entry) => (entry.log ? [[nameOfPartition(entry), entry.log] as const] : [])));
   // Skip partitions without a responsive leader.
   const missing = partitions.filter((entry) => {
     const leader = topics.get(entry.topic)?.partitions[entry.partition]?.leader ?? -1;
-    return !known.has(nameOfPartition(entry)) && leader >= 0 && !silent?.has(leader);
+    return !known.has(nameOfPartition(entry)) && leader >= 0 && !unresponsive?.has(leader);
   });
   if (missing.length === 0) return known;
   const unique = [...new Map(missing.map((entry) => [nameOfPartition(entry), entry])).values()];
-  return new Map([...known, ...succeeded(await readLogOffsets(client, unique, { timeoutMs }))]);
+  return new Map([...known, ...successfulResults(await readLogOffsets(client, unique, { timeoutMs }))]);
 }
 
 interface Classified {
-  readonly entry: GroupPartitionFacts;
+  readonly entry: GroupPartitionInfo;
   readonly log: LogOffsets | undefined;
-  readonly ledger: Ledger | undefined;
+  readonly classification: OffsetClassification | undefined;
   readonly dropped?: DroppedRecords | undefined;
-  readonly recreated?: Recreation | undefined;
+  readonly recreated?: TopicRecreation | undefined;
 }
 
-const openSpans = ({ waiting, mayWait, skipped }: Ledger): Spans => union(waiting, mayWait, ...skipped.values());
+const unreadRanges = ({ waiting, mayWait, skipped }: OffsetClassification): OffsetRanges =>
+  union(waiting, mayWait, ...skipped.values());
 /** Without a fetch history these would be all records before the commit, which are not worth fetching. */
-const pastSpans = ({ read, unknown, unknownCause }: Ledger): Spans =>
+const pastRanges = ({ read, unknown, unknownCause }: OffsetClassification): OffsetRanges =>
   unknownCause === 'no-history' ? [] : union(read, unknown);
 
 /**
@@ -132,14 +134,14 @@ const pastSpans = ({ read, unknown, unknownCause }: Ledger): Spans =>
 function logsToCount(
   classified: readonly Classified[],
   topics: Topics,
-  options: AccountOptions,
-  spansOf: (ledger: Ledger) => Spans,
+  options: ConsumptionOptions,
+  rangesOf: (classification: OffsetClassification) => OffsetRanges,
 ): CountedLog[] {
   const logs = new Map<string, CountedLog>();
-  for (const { entry, log, ledger } of classified) {
+  for (const { entry, log, classification } of classified) {
     const name = nameOfPartition(entry);
-    if (log === undefined || ledger === undefined || (options.isCounted && options.logs?.has(name))) continue;
-    const [first] = spansOf(ledger);
+    if (log === undefined || classification === undefined || (options.isCounted && options.logs?.has(name))) continue;
+    const [first] = rangesOf(classification);
     if (first === undefined || first[0] >= (logs.get(name)?.fromOffset ?? Number.POSITIVE_INFINITY)) continue;
     const { topic, partition } = entry;
     logs.set(name, {
@@ -154,124 +156,145 @@ function logsToCount(
   return [...logs.values()];
 }
 
-function counted({ entry, log, ledger, dropped, recreated }: Classified, counter: RecordCounter): GroupPartitionFacts {
-  const { topic, partition, committed, member, unfinishedCount } = entry;
-  const bare = { topic, partition, committed, unfinishedCount, ...(member && { member }) };
-  if (log === undefined || ledger === undefined) return bare;
-  const countsOf = (spans: Spans) =>
-    spans.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
-  const gone = span(0, log.startOffset);
+function withCounts(
+  { entry, log, classification, dropped, recreated }: Classified,
+  counter: RecordCounter,
+): GroupPartitionInfo {
+  const { topic, partition, committed, member, shareLag } = entry;
+  const base = { topic, partition, committed, shareLag, ...(member && { member }) };
+  if (log === undefined || classification === undefined) return base;
+  const countsOf = (ranges: OffsetRanges) =>
+    ranges.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
+  const deletedRange = offsetRange(0, log.startOffset);
   // Deleted offsets all count as records: only a long-running counter knows the markers among them, and a new one must
   // agree with it.
-  const countOf = (spans: Spans): number =>
-    countsOf(without(spans, gone)).reduce((sum, { count }) => sum + count, sizeOf(common(spans, gone)));
-  const isExact = (spans: Spans): boolean => countsOf(without(spans, gone)).every((part) => part.isExact);
-  const missed = [...ledger.skipped, ['deleted', ledger.deleted] as const].flatMap(
-    ([cause, spans]): MissedRecords[] => {
-      const count = countOf(spans);
-      return count === 0 ? [] : [{ topic, partition, offset: spans[0]?.[0] ?? 0, count, cause }];
+  const countOf = (ranges: OffsetRanges): number =>
+    countsOf(subtract(ranges, deletedRange)).reduce(
+      (sum, { count }) => sum + count,
+      sizeOf(intersect(ranges, deletedRange)),
+    );
+  const isExact = (ranges: OffsetRanges): boolean =>
+    countsOf(subtract(ranges, deletedRange)).every((part) => part.isExact);
+  const missed = [...classification.skipped, ['deleted', classification.deleted] as const].flatMap(
+    ([cause, ranges]): MissedRecords[] => {
+      const count = countOf(ranges);
+      return count === 0 ? [] : [{ topic, partition, offset: ranges[0]?.[0] ?? 0, count, cause }];
     },
   );
   // A share group acknowledges records in any order, and the broker counts the unacknowledged ones.
-  const waiting = Math.min(countOf(ledger.waiting), unfinishedCount ?? Number.POSITIVE_INFINITY);
-  const skipped = union(...ledger.skipped.values());
+  const waiting = Math.min(countOf(classification.waiting), shareLag ?? Number.POSITIVE_INFINITY);
+  const skipped = union(...classification.skipped.values());
   const counts = {
-    read: countOf(ledger.read) + countOf(ledger.waiting) - waiting,
+    read: countOf(classification.read) + countOf(classification.waiting) - waiting,
     waiting,
     skipped: countOf(skipped),
-    deleted: countOf(ledger.deleted),
-    unknown: countOf(ledger.unknown),
+    deleted: countOf(classification.deleted),
+    unknown: countOf(classification.unknown),
   };
-  const mayWait = countOf(ledger.mayWait);
-  const isKnown = committed !== null || ledger.unknownCause !== 'no-history' || ledger.waiting.length > 0;
-  const hasPlace = isKnown && (ledger.waiting.length > 0 || mayWait === 0);
-  const behind = span(committed ?? log.startOffset, log.startOffset);
+  const mayWait = countOf(classification.mayWait);
+  const isKnown =
+    committed !== null || classification.unknownCause !== 'no-history' || classification.waiting.length > 0;
+  const hasPosition = isKnown && (classification.waiting.length > 0 || mayWait === 0);
+  const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
   // A single offset that was sent and never committed is most likely the marker of a transaction.
-  const unclearLoss = sizeOf(common(ledger.unknown, behind));
-  const possibleCount = countOf(common(ledger.unknown, ledger.possibleSkip?.offsets ?? []));
-  const account: PartitionAccount = {
+  const unclearLoss = sizeOf(intersect(classification.unknown, deletedAfterCommit));
+  const possibleCount = countOf(intersect(classification.unknown, classification.possibleSkip?.offsets ?? []));
+  const consumption: PartitionConsumption = {
     counts,
     missed,
     mayWait,
-    lossMs: ledger.lossMs,
-    pendingLoss: sizeOf(common(ledger.deleted, behind)) + (unclearLoss > 1 ? unclearLoss : 0),
-    unknownCause: counts.unknown === 0 ? null : ledger.unknownCause,
-    next: hasPlace ? (ledger.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
+    lossMs: classification.lossMs,
+    pendingLoss: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (unclearLoss > 1 ? unclearLoss : 0),
+    unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
+    next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),
-    ...(ledger.possibleSkip &&
-      possibleCount > 0 && { possibleSkip: { clientId: ledger.possibleSkip.clientId, count: possibleCount } }),
+    ...(classification.possibleSkip &&
+      possibleCount > 0 && { possibleSkip: { clientId: classification.possibleSkip.clientId, count: possibleCount } }),
     ...(recreated &&
       missed.some(({ offset, cause }) => offset === 0 && (cause === 'seek' || cause === 'latest')) && { recreated }),
     ...(dropped && { dropped }),
   };
-  const isLagEstimate = unfinishedCount === undefined && !isExact(ledger.waiting);
-  return { ...bare, log, account, lag: hasPlace ? waiting : undefined, ...(isLagEstimate && { isLagEstimate }) };
+  const isLagEstimate = shareLag === undefined && !isExact(classification.waiting);
+  return {
+    ...base,
+    log,
+    account: consumption,
+    lag: hasPosition ? waiting : undefined,
+    ...(isLagEstimate && { isLagEstimate }),
+  };
 }
 
 /** Classifies every record of the topics that the groups subscribe to, have been assigned, or have committed in. */
-export async function accountFor<G extends GroupFacts>(
+export async function computeConsumption<G extends GroupInfo>(
   client: KafkaClient,
   groups: readonly G[],
-  { source, counter }: { readonly source: AccountSource; readonly counter: RecordCounter },
-  given: AccountOptions = {},
-): Promise<Accounted<G>> {
-  const options = { ...given, logs: given.logs && withoutStaleLogs(given.logs, groups) };
+  { source, counter }: { readonly source: DiagnosticsSource; readonly counter: RecordCounter },
+  input: ConsumptionOptions = {},
+): Promise<ConsumptionResult<G>> {
+  const options = { ...input, logs: input.logs && withoutStaleLogs(input.logs, groups) };
   const groupIds = groups.map(({ groupId }) => groupId);
-  const own = groups.map(topicsOfGroup);
-  const ask = (names: readonly string[]) =>
-    readAccounts(source, {
+  const topicsByGroup = groups.map(topicsOfGroup);
+  const queryDiagnostics = (names: readonly string[]) =>
+    readDiagnostics(source, {
       groupIds,
       topics: names,
       ...(options.isForStatus && { growingTopics: names, wantsRefusals: true }),
     });
-  const namesOf = (): string[] => [...new Set(own.flatMap((names) => [...names]))];
+  const namesOf = (): string[] => [...new Set(topicsByGroup.flatMap((names) => [...names]))];
   // End offsets are read before the fetch history, so that a record in flight does not look skipped.
   let topics = await withTopics(client, namesOf(), options);
-  const partitionsOf = () => groups.map((group, at) => allPartitions(group, own[at] ?? [], topics));
+  const partitionsOf = () => groups.map((group, index) => allPartitions(group, topicsByGroup[index] ?? [], topics));
   let logs = await withLogs(client, partitionsOf().flat(), topics, options);
-  const asked = namesOf();
-  let seen = await (groups.length === 0 ? readAccounts(async () => [], {}) : ask(asked));
-  const coordinated = new Map(seen.groups.map((group) => [group.groupId, group]));
-  for (const [at, group] of groups.entries())
-    for (const name of furtherTopics(group, coordinated.get(group.groupId), seen)) own[at]?.add(name);
-  if (namesOf().length > asked.length) {
+  const queriedTopics = namesOf();
+  let diagnostics = await (groups.length === 0 ? readDiagnostics(async () => [], {}) : queryDiagnostics(queriedTopics));
+  const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+  for (const [index, group] of groups.entries())
+    for (const name of inferredTopics(group, coordinated.get(group.groupId), diagnostics))
+      topicsByGroup[index]?.add(name);
+  if (namesOf().length > queriedTopics.length) {
     topics = await withTopics(client, namesOf(), { ...options, topics });
     logs = await withLogs(client, partitionsOf().flat(), topics, { ...options, logs });
-    seen = await ask(namesOf());
+    diagnostics = await queryDiagnostics(namesOf());
   }
-  const histories = new Histories(seen, topics);
+  const histories = new PartitionHistories(diagnostics, topics);
   // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
-  const runs = seen.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
-  const shares = groupBy(runs, (share) => `${nameOfPartition(share)} ${share.groupId}`);
+  const shareHistories = diagnostics.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
+  const shares = groupBy(shareHistories, (share) => `${nameOfPartition(share)} ${share.groupId}`);
   const partitions = partitionsOf();
-  const classified = groups.map((group, at) => {
+  const classified = groups.map((group, index) => {
     const historyOf = histories.of(group);
-    return (partitions[at] ?? []).map((entry): Classified => {
+    return (partitions[index] ?? []).map((entry): Classified => {
       const log = logs.get(nameOfPartition(entry));
-      if (log === undefined) return { entry, log, ledger: undefined };
+      if (log === undefined) return { entry, log, classification: undefined };
       const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];
       if (group.groupType !== 'share')
         return {
           entry,
           log,
-          ledger: ledgerOf(entry.committed, log, floorOffset, history),
+          classification: classifyOffsets(entry.committed, log, floorOffset, history),
           recreated: history?.recreated,
         };
       const share = shares.get(`${nameOfPartition(entry)} ${group.groupId}`) ?? [];
-      const ledger = shareLedgerOf(entry.committed, log, floorOffset, share.at(-1), history !== undefined);
-      return { entry, log, ledger, dropped: droppedIn(share) };
+      const classification = classifyShareOffsets(
+        entry.committed,
+        log,
+        floorOffset,
+        share.at(-1),
+        history !== undefined,
+      );
+      return { entry, log, classification, dropped: droppedIn(share) };
     });
   });
-  const count = (spansOf: typeof openSpans) =>
-    counter.follow(client, logsToCount(classified.flat(), topics, options, spansOf));
+  const count = (rangesOf: typeof unreadRanges) =>
+    counter.refresh(client, logsToCount(classified.flat(), topics, options, rangesOf));
   // Count the lag first, so that a long history does not exhaust the limits. Test waits need nothing else.
-  const counting = count(openSpans).then(() => (options.isForStatus ? count(pastSpans) : undefined));
+  const counting = count(unreadRanges).then(() => (options.isForStatus ? count(pastRanges) : undefined));
   await (options.timeoutMs === undefined
     ? counting
-    : within(client.environment.clock, options.timeoutMs, counting, true));
-  const accounted = groups.map((group, at) => ({
+    : withTimeout(client.environment.clock, options.timeoutMs, counting, true));
+  const countedGroups = groups.map((group, index) => ({
     ...group,
-    partitions: (classified[at] ?? []).map((one) => counted(one, counter)),
+    partitions: (classified[index] ?? []).map((one) => withCounts(one, counter)),
   }));
-  return { groups: accounted, seen };
+  return { groups: countedGroups, diagnostics };
 }

@@ -2,18 +2,18 @@
  * Attributes fetches to groups. A Fetch names no group, and many applications keep their library's default client id, so a connection
  * may fit several consumers. Only the order of events and the offsets decide which ones fit; no duration does.
  */
-import type { Owner, SeenDelivery } from '../../broker/operations.ts';
+import type { DeliveryView, PartitionOwner } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
-import { type Spans, span, union, without } from './spans.ts';
+import { type OffsetRanges, offsetRange, subtract, union } from './spans.ts';
 
 /** A member of any group, with the time at which it first got the partition. */
-export type Member = Omit<Owner, 'partitions'>;
+export type Member = Omit<PartitionOwner, 'partitions'>;
 
 /** The fetches of one connection from one partition. */
 export interface FetchChain {
   /** Oldest first; each seek begins a new one. */
-  readonly deliveries: readonly SeenDelivery[];
-  readonly first: SeenDelivery;
+  readonly deliveries: readonly DeliveryView[];
+  readonly first: DeliveryView;
   /** The members of any group that may have opened it. Empty for a consumer that no coordinator has seen joining. */
   readonly members: readonly Member[];
 }
@@ -34,8 +34,10 @@ export interface ConsumerSession {
   readonly lastMs: number;
 }
 
-export function offsetsIn(chains: readonly Pick<FetchChain, 'deliveries'>[]): Spans {
-  return union(...chains.flatMap(({ deliveries }) => deliveries.map((it) => span(it.firstOffset, it.endOffset))));
+export function offsetsIn(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
+  return union(
+    ...chains.flatMap(({ deliveries }) => deliveries.map((it) => offsetRange(it.firstOffset, it.endOffset))),
+  );
 }
 
 const closedMsOf = ({ first }: FetchChain): number => first.closedMs ?? Number.POSITIVE_INFINITY;
@@ -55,7 +57,7 @@ function takesOver({ first }: FetchChain, earlier: FetchChain): boolean {
 }
 
 /** The chains of a partition, oldest first. A member fits a chain if it had the partition by then, and no other connection for it. */
-export function fetchChainsOf(all: readonly SeenDelivery[], owners: readonly Member[]): FetchChain[] {
+export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Member[]): FetchChain[] {
   const chains: FetchChain[] = [];
   // A takeover may also be another application, so it does not count as a member's connection.
   const opened: FetchChain[] = [];
@@ -126,22 +128,22 @@ function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[])
 export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
   const reconnected = new Set(reconnectedChains(session, all).map(({ first }) => first));
-  const during: FetchChain[] = all
+  const overlapping: FetchChain[] = all
     .filter(
       (chain) => chain.first.firstMs <= lastMs && (closedMsOf(chain) >= connectedMs || reconnected.has(chain.first)),
     )
     .map((chain) => ({ ...chain, deliveries: chain.deliveries.filter(({ firstMs }) => firstMs <= lastMs) }));
-  const named = during.filter(({ first }) => first.clientId === clientId);
+  const sameClientId = overlapping.filter(({ first }) => first.clientId === clientId);
   const begins = (chain: FetchChain): boolean => beginsSession(chain, session);
   const wasSeenJoining = memberId !== '' && connectedMs > 0;
   // A process that rejoins gets a new member id, and keeps its connections.
-  const joined = named.filter(({ members }) =>
+  const joined = sameClientId.filter(({ members }) =>
     members.some((it) => it.groupId === groupId && it.connectedMs === connectedMs),
   );
-  const unclaimed = named.filter((chain) => chain.members.length === 0 || fitsGroup(chain, groupId));
-  const fitting = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
-  const starts = fitting.filter(begins);
-  const own = fitting.filter(
+  const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || fitsGroup(chain, groupId));
+  const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
+  const starts = candidates.filter(begins);
+  const matching = candidates.filter(
     (chain) =>
       starts.includes(chain) ||
       reconnected.has(chain.first) ||
@@ -149,39 +151,41 @@ export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
   );
   // Some applications consume with one client, and commit with another.
-  const anonymous = own.length > 0 ? [] : during.filter(({ members }) => members.length === 0);
-  const possible = [...own, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : named)];
-  const sole = own.filter((chain) => own.every((other) => other === chain || !areConcurrent(chain, other)));
-  return { own, sole, possible, startMs: starts.at(-1)?.first.firstMs };
+  const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
+  const possible = [...matching, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
+  const exclusive = matching.filter((chain) =>
+    matching.every((other) => other === chain || !areConcurrent(chain, other)),
+  );
+  return { matching, exclusive, possible, startMs: starts.at(-1)?.first.firstMs };
 }
 
 /** True when a chain begins at the committed offset, or where another chain of the session has stopped. */
-export function resumes(chain: FetchChain, committed: number | null, own: readonly FetchChain[]): boolean {
-  return chain.first.firstOffset === committed || own.some((other) => other !== chain && takesOver(chain, other));
+export function resumes(chain: FetchChain, committed: number | null, matching: readonly FetchChain[]): boolean {
+  return chain.first.firstOffset === committed || matching.some((other) => other !== chain && takesOver(chain, other));
 }
 
 /** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */
-export function jumpsOf(chain: FetchChain, fromOffset: number, own: readonly FetchChain[]): Spans {
+export function jumpsOf(chain: FetchChain, fromOffset: number, matching: readonly FetchChain[]): OffsetRanges {
   const { first, deliveries } = chain;
-  const relays = own.filter((other) => !areConcurrent(chain, other));
-  const later = relays.filter((other) => lastActiveMs(other) >= first.firstMs);
+  const sequential = matching.filter((other) => !areConcurrent(chain, other));
+  const later = sequential.filter((other) => lastActiveMs(other) >= first.firstMs);
   const furthestOffset = Math.max(...deliveries.map(({ firstOffset }) => firstOffset));
-  const atStart = without(span(fromOffset, first.firstOffset), offsetsIn(relays));
-  const inside = without(span(Math.max(fromOffset, first.firstOffset), furthestOffset), offsetsIn(later));
-  return without(union(atStart, inside), offsetsIn([chain]));
+  const atStart = subtract(offsetRange(fromOffset, first.firstOffset), offsetsIn(sequential));
+  const inside = subtract(offsetRange(Math.max(fromOffset, first.firstOffset), furthestOffset), offsetsIn(later));
+  return subtract(union(atStart, inside), offsetsIn([chain]));
 }
 
 /** The offsets that the members of a group may have received until some time, without committing them. */
-export function sentToMembers(groupId: string, untilMs: number, all: readonly FetchChain[]): Spans {
+export function sentToMembers(groupId: string, untilMs: number, all: readonly FetchChain[]): OffsetRanges {
   const chains = all.filter((chain) => fitsGroup(chain, groupId));
   const isLate = ({ members }: FetchChain, timeMs: number): boolean =>
     members.every((member) => member.groupId !== groupId || timeMs > (member.endMs ?? timeMs));
   const hasOutlived = (chain: FetchChain): boolean => isLate(chain, lastActiveMs(chain));
   // A concurrent chain that went on after the group's member had ended belongs to the other group.
-  const isForeign = (chain: FetchChain): boolean =>
+  const isOfOtherGroup = (chain: FetchChain): boolean =>
     hasOutlived(chain) && chains.some((other) => areConcurrent(chain, other) && !hasOutlived(other));
   const received = chains.flatMap((chain) =>
-    (!fitsOnlyGroup(chain, groupId) && isForeign(chain) ? [] : chain.deliveries)
+    (!fitsOnlyGroup(chain, groupId) && isOfOtherGroup(chain) ? [] : chain.deliveries)
       .filter(({ firstMs }) => firstMs <= untilMs)
       // The response to a client's last fetch may be sent after it has left.
       .map((it) => (isLate(chain, it.sentMs) ? { ...it, endOffset: it.responseOffset } : it)),

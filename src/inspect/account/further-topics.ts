@@ -1,11 +1,14 @@
 /** Finds the topics of a group that its description does not name. */
-import type { BrokerAccount, CoordinatedGroup, Owner } from '../../broker/operations.ts';
-import type { GroupFacts } from '../groups.ts';
+import type { BrokerDiagnostics, CoordinatedGroup, PartitionOwner } from '../../broker/operations.ts';
+import type { GroupInfo } from '../groups.ts';
 
 /** A client may use a connection that it has opened a moment before the one to its coordinator. */
 export const CONNECTING_MS = 50;
 
-function isJoiningAt(timeMs: number, { connectedMs, assignedMs }: Pick<Owner, 'connectedMs' | 'assignedMs'>): boolean {
+function isJoiningAt(
+  timeMs: number,
+  { connectedMs, assignedMs }: Pick<PartitionOwner, 'connectedMs' | 'assignedMs'>,
+): boolean {
   return connectedMs - CONNECTING_MS <= timeMs && timeMs <= assignedMs;
 }
 
@@ -14,24 +17,24 @@ function isJoiningAt(timeMs: number, { connectedMs, assignedMs }: Pick<Owner, 'c
  * topics that did not exist when a librdkafka member joined, unless another group's member with the same client id may
  * have requested them.
  */
-export function furtherTopics(
-  { groupId, members }: GroupFacts,
+export function inferredTopics(
+  { groupId, members }: GroupInfo,
   history: CoordinatedGroup | undefined,
-  seen: BrokerAccount,
+  diagnostics: BrokerDiagnostics,
 ): string[] {
-  const { topics = [], lives = [] } = history ?? {};
-  const missed = (seen.missedSubscriptions.length === 0 ? [] : members).flatMap(
+  const { topics = [], lives: sessions = [] } = history ?? {};
+  const missed = (diagnostics.missedSubscriptions.length === 0 ? [] : members).flatMap(
     ({ memberId, clientId, subscribedTopics }) => {
-      const life = lives.findLast((other) => other.memberId === memberId);
+      const session = sessions.findLast((other) => other.memberId === memberId);
       const subscription = subscribedTopics.toSorted().join();
-      const requests = seen.missedSubscriptions.filter(
+      const requests = diagnostics.missedSubscriptions.filter(
         (request) =>
           request.clientId === clientId &&
           request.existing.join() === subscription &&
-          life &&
-          isJoiningAt(request.timeMs, life),
+          session &&
+          isJoiningAt(request.timeMs, session),
       );
-      const rivals = seen.owners.filter(
+      const otherCandidates = diagnostics.owners.filter(
         (owner) =>
           owner.groupId !== groupId &&
           owner.clientId === clientId &&
@@ -40,7 +43,7 @@ export function furtherTopics(
               isJoiningAt(timeMs, owner) && owner.partitions.every(({ topic }) => existing.includes(topic)),
           ),
       );
-      if (requests.length <= rivals.length) return [];
+      if (requests.length <= otherCandidates.length) return [];
       return requests[0]?.missing.filter((topic) => requests.every(({ missing }) => missing.includes(topic))) ?? [];
     },
   );

@@ -1,36 +1,52 @@
 /** Indexes the fetch and commit histories of all brokers by group and partition. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { isOffsetTool } from '../../base/own-clients.ts';
-import type { BrokerAccount, CoordinatedGroup, Life, Owner, SeenDeliveries } from '../../broker/operations.ts';
+import type {
+  BrokerDiagnostics,
+  CoordinatedGroup,
+  MemberSession,
+  PartitionOwner,
+  ReplicaDeliveriesView,
+} from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
-import type { TopicFacts } from '../topics.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
+import type { TopicInfo } from '../topics.ts';
 import { type FetchChain, fetchChainsOf, type Member } from './fetch-chains.ts';
 import type { PartitionHistory } from './ledger.ts';
 
 /** A coordinator truncates a member's recorded assignment at these sizes. */
-const LISTED = { topics: 20, partitions: 50 };
+const ASSIGNMENT_LIMITS = { topics: 20, partitions: 50 };
 
 /** True when a member was assigned a partition, or its recorded assignment is truncated. */
-export function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, partition }: TopicPartition): boolean {
-  const own = partitions.filter((assigned) => assigned.topic === topic).map((assigned) => assigned.partitions);
-  if (own.length === 0) return partitions.length >= LISTED.topics;
-  return own.some((numbers) => numbers.length >= LISTED.partitions || numbers.includes(partition));
+export function mayHaveOwned(
+  { partitions }: Pick<MemberSession, 'partitions'>,
+  { topic, partition }: TopicPartition,
+): boolean {
+  const partitionLists = partitions
+    .filter((assigned) => assigned.topic === topic)
+    .map((assigned) => assigned.partitions);
+  if (partitionLists.length === 0) return partitions.length >= ASSIGNMENT_LIMITS.topics;
+  return partitionLists.some(
+    (numbers) => numbers.length >= ASSIGNMENT_LIMITS.partitions || numbers.includes(partition),
+  );
 }
 
 /** Undefined for a member that has not had the partition, or that joined under an earlier coordinator. */
-function memberOf(owner: Owner, place: TopicPartition): Member | undefined {
-  if (owner.connectedMs === 0 || !mayHaveHad(owner, place)) return undefined;
-  const first = owner.partitions.findLast((assigned) => mayHaveHad({ partitions: [assigned] }, place));
+function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): Member | undefined {
+  if (owner.connectedMs === 0 || !mayHaveOwned(owner, topicPartition)) return undefined;
+  const first = owner.partitions.findLast((assigned) => mayHaveOwned({ partitions: [assigned] }, topicPartition));
   return { ...owner, assignedMs: Math.max(owner.connectedMs, first?.sinceMs ?? 0) };
 }
 
 /** The client that has last committed for a group without joining it, unless it is a tool. */
-function unjoinedConsumer({ commits }: CoordinatedGroup, seen: BrokerAccount): PartitionHistory['consumer'] {
+function standaloneConsumer(
+  { commits }: CoordinatedGroup,
+  diagnostics: BrokerDiagnostics,
+): PartitionHistory['consumer'] {
   const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
   if (last?.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
-  const connected = seen.deliveries
+  const connected = diagnostics.deliveries
     .flatMap(({ all }) => all)
     .filter(
       (it) => it.clientId === last.clientId && it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
@@ -42,43 +58,49 @@ function unjoinedConsumer({ commits }: CoordinatedGroup, seen: BrokerAccount): P
   return isShared || connected.length === 0 ? { ...last, lastMs: 0 } : last;
 }
 
-export class Histories {
-  readonly #seen: BrokerAccount;
-  readonly #topics: ReadonlyMap<string, TopicFacts>;
+export class PartitionHistories {
+  readonly #diagnostics: BrokerDiagnostics;
+  readonly #topics: ReadonlyMap<string, TopicInfo>;
   readonly #groups: ReadonlyMap<string, CoordinatedGroup>;
-  readonly #replicas: ReadonlyMap<string, readonly SeenDeliveries[]>;
+  readonly #replicas: ReadonlyMap<string, readonly ReplicaDeliveriesView[]>;
   readonly #chains = new Map<string, FetchChain[]>();
 
-  constructor(seen: BrokerAccount, topics: ReadonlyMap<string, TopicFacts>) {
-    this.#seen = seen;
+  constructor(diagnostics: BrokerDiagnostics, topics: ReadonlyMap<string, TopicInfo>) {
+    this.#diagnostics = diagnostics;
     this.#topics = topics;
-    this.#groups = new Map(seen.groups.map((group) => [group.groupId, group]));
-    this.#replicas = groupBy(seen.deliveries, nameOfPartition);
+    this.#groups = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+    this.#replicas = groupBy(diagnostics.deliveries, nameOfPartition);
   }
 
-  floorOffsetOf(place: TopicPartition): number {
-    return Math.max(0, ...(this.#replicas.get(nameOfPartition(place)) ?? []).map(({ floorOffset }) => floorOffset));
+  floorOffsetOf(topicPartition: TopicPartition): number {
+    return Math.max(
+      0,
+      ...(this.#replicas.get(nameOfPartition(topicPartition)) ?? []).map(({ floorOffset }) => floorOffset),
+    );
   }
 
   /** Gives the history of each partition of a group; undefined where its coordinator or the leader has not reported it. */
-  of({ groupId, members }: GroupFacts): (entry: GroupPartitionFacts) => PartitionHistory | undefined {
+  of({ groupId, members }: GroupInfo): (entry: GroupPartitionInfo) => PartitionHistory | undefined {
     const group = this.#groups.get(groupId);
     if (group === undefined) return () => undefined;
     const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
-    const lives = new Map(group.lives.map((life) => [life.memberId, life]));
-    const unjoined = members.length === 0 ? unjoinedConsumer(group, this.#seen) : undefined;
+    const sessions = new Map(group.lives.map((session) => [session.memberId, session]));
+    const standalone = members.length === 0 ? standaloneConsumer(group, this.#diagnostics) : undefined;
     return (entry) => {
       const replicas = this.#replicas.get(nameOfPartition(entry)) ?? [];
       const topic = this.#topics.get(entry.topic);
-      const placed = topic?.partitions[entry.partition];
-      const leader = replicas.find(({ nodeId }) => nodeId === placed?.leader);
-      if (topic === undefined || placed === undefined || leader === undefined) return undefined;
+      const partitionInfo = topic?.partitions[entry.partition];
+      const leader = replicas.find(({ nodeId }) => nodeId === partitionInfo?.leader);
+      if (topic === undefined || partitionInfo === undefined || leader === undefined) return undefined;
       const highest = (field: 'completeSinceMs' | 'completeFromOffset'): number =>
-        Math.max(...placed.replicas.map((id) => replicas.find(({ nodeId }) => nodeId === id)?.[field] ?? Infinity));
+        Math.max(
+          ...partitionInfo.replicas.map((id) => replicas.find(({ nodeId }) => nodeId === id)?.[field] ?? Infinity),
+        );
       const series = commits.get(nameOfPartition(entry)) ?? [];
-      const last = entry.committed === null ? group.lives.findLast((it) => it.end && mayHaveHad(it, entry)) : undefined;
-      const member = entry.member ? { connectedMs: 0, ...entry.member, ...lives.get(entry.member.memberId) } : last;
-      const consumer = unjoined ?? (member && { ...member, lastMs: Number.POSITIVE_INFINITY });
+      const last =
+        entry.committed === null ? group.lives.findLast((it) => it.end && mayHaveOwned(it, entry)) : undefined;
+      const member = entry.member ? { connectedMs: 0, ...entry.member, ...sessions.get(entry.member.memberId) } : last;
+      const consumer = standalone ?? (member && { ...member, lastMs: Number.POSITIVE_INFINITY });
       const deleted = group.deletedTopics?.find(({ name }) => name === entry.topic);
       const isAffected =
         deleted && (deleted.hadOffsets || [...series, consumer].some((it) => it && it.connectedMs <= deleted.timeMs));
@@ -89,7 +111,7 @@ export class Histories {
         chains: getOrInsert(this.#chains, nameOfPartition(entry), () =>
           fetchChainsOf(
             replicas.flatMap(({ all }) => all),
-            this.#seen.owners.flatMap((owner) => memberOf(owner, entry) ?? []),
+            this.#diagnostics.owners.flatMap((owner) => memberOf(owner, entry) ?? []),
           ),
         ),
         beganMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],

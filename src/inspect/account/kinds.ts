@@ -18,7 +18,7 @@ export const SKIP_CAUSES = ['latest', 'reset', 'seek', 'seed'] as const;
 export type SkipCause = (typeof SKIP_CAUSES)[number];
 
 /** A topic was deleted and created again while the group had offsets in it, or a connected consumer. */
-export interface Recreation {
+export interface TopicRecreation {
   readonly oldTopicId: string;
   readonly newTopicId: string;
 }
@@ -50,7 +50,7 @@ export interface DroppedRecords {
  */
 export type UnknownCause = 'no-history' | 'forgotten' | 'uncommitted' | 'ambiguous' | 'deleted';
 
-export interface PartitionAccount {
+export interface PartitionConsumption {
   readonly counts: RecordCounts;
   readonly missed: readonly MissedRecords[];
   /** The time at which the group has last gone past deleted records; null when it has not, or has yet to. */
@@ -64,7 +64,7 @@ export interface PartitionAccount {
   /** The unknown records that either this group or another consumer with the same client id has skipped. */
   readonly possibleSkip?: { readonly clientId: string; readonly count: number };
   /** Set when the group has skipped the first records of a recreated topic. */
-  readonly recreated?: Recreation;
+  readonly recreated?: TopicRecreation;
   /** The next offset that the group will consume; null when unknown. */
   readonly next: number | null;
   /** Set when the number of skipped records includes offsets that may have no record. */

@@ -1,6 +1,6 @@
 /** Classifies the offsets of one partition for one group as read, waiting, skipped, deleted or unknown. It sends no request. */
-import { CONTROL_CLIENT_ID, isOffsetTool } from '../../base/own-clients.ts';
-import type { BrokerAccount, CommitSeries, Mark } from '../../broker/operations.ts';
+import { isOffsetTool, TEST_API_CLIENT_ID } from '../../base/own-clients.ts';
+import type { BrokerDiagnostics, CommitSeries, OffsetSample } from '../../broker/operations.ts';
 import type { LogOffsets } from '../topics.ts';
 import {
   areConcurrent,
@@ -13,8 +13,8 @@ import {
   resumes,
   sentToMembers,
 } from './fetch-chains.ts';
-import type { Recreation, SkipCause, UnknownCause } from './kinds.ts';
-import { common, type Spans, span, union, without } from './spans.ts';
+import type { SkipCause, TopicRecreation, UnknownCause } from './kinds.ts';
+import { intersect, type OffsetRanges, offsetRange, subtract, union } from './spans.ts';
 
 /** The commit and fetch history that the coordinator and all replicas of a partition reported. */
 export interface PartitionHistory {
@@ -28,51 +28,51 @@ export interface PartitionHistory {
   /** The fetch history of every replica is complete after this time, and from this offset on. */
   readonly completeSinceMs: number;
   readonly completeFromOffset: number;
-  readonly deletions: readonly Mark[];
-  readonly recreated?: Recreation | undefined;
+  readonly deletions: readonly OffsetSample[];
+  readonly recreated?: TopicRecreation | undefined;
 }
 
-export class Ledger {
-  read: Spans = [];
-  waiting: Spans = [];
-  deleted: Spans = [];
+export class OffsetClassification {
+  read: OffsetRanges = [];
+  waiting: OffsetRanges = [];
+  deleted: OffsetRanges = [];
   /** The unknown offsets that the group may yet consume. */
-  mayWait: Spans = [];
-  readonly skipped = new Map<SkipCause, Spans>();
+  mayWait: OffsetRanges = [];
+  readonly skipped = new Map<SkipCause, OffsetRanges>();
   /** The offsets that a consumer with the group's client id has skipped by starting at the end, while another one has read them. */
-  possibleSkip: { readonly clientId: string; readonly offsets: Spans } | undefined;
+  possibleSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
   lossMs: number | null = null;
   unknownCause: UnknownCause = 'forgotten';
   /** All offsets that concern the group. */
-  #all: Spans;
-  readonly #outside: Spans;
+  #all: OffsetRanges;
+  readonly #outside: OffsetRanges;
 
   /** @param floorOffset the offsets before it belong to earlier tests */
   constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
-    this.#outside = [...span(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
-    this.#all = without(span(startOffset, endOffset), this.#outside);
+    this.#outside = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
+    this.#all = subtract(offsetRange(startOffset, endOffset), this.#outside);
   }
 
-  get unknown(): Spans {
-    return without(this.#all, this.read, this.waiting, this.deleted, ...this.skipped.values());
+  get unknown(): OffsetRanges {
+    return subtract(this.#all, this.read, this.waiting, this.deleted, ...this.skipped.values());
   }
 
   /** Moves offsets into one class. Only an offset reset turns consumed records into lag again. */
-  enter(kind: SkipCause | 'read' | 'waiting' | 'deleted' | 'unknown', offsets: Spans): Spans {
-    const entered = without(offsets, this.#outside, kind === 'waiting' ? [] : this.read);
-    if (entered.length === 0) return entered;
-    this.#all = union(this.#all, entered);
-    for (const field of ['read', 'waiting', 'deleted'] as const) this[field] = without(this[field], entered);
-    for (const [cause, spans] of this.skipped) this.skipped.set(cause, without(spans, entered));
-    if (kind === 'read' || kind === 'waiting' || kind === 'deleted') this[kind] = union(this[kind], entered);
-    else if (kind !== 'unknown') this.skipped.set(kind, union(this.skipped.get(kind) ?? [], entered));
-    return entered;
+  mark(kind: SkipCause | 'read' | 'waiting' | 'deleted' | 'unknown', offsets: OffsetRanges): OffsetRanges {
+    const marked = subtract(offsets, this.#outside, kind === 'waiting' ? [] : this.read);
+    if (marked.length === 0) return marked;
+    this.#all = union(this.#all, marked);
+    for (const field of ['read', 'waiting', 'deleted'] as const) this[field] = subtract(this[field], marked);
+    for (const [cause, ranges] of this.skipped) this.skipped.set(cause, subtract(ranges, marked));
+    if (kind === 'read' || kind === 'waiting' || kind === 'deleted') this[kind] = union(this[kind], marked);
+    else if (kind !== 'unknown') this.skipped.set(kind, union(this.skipped.get(kind) ?? [], marked));
+    return marked;
   }
 
-  enterUnknown(offsets: Spans, cause: UnknownCause): Spans {
-    const entered = this.enter('unknown', offsets);
-    if (entered.length > 0) this.unknownCause = cause;
-    return entered;
+  markUnknown(offsets: OffsetRanges, cause: UnknownCause): OffsetRanges {
+    const marked = this.mark('unknown', offsets);
+    if (marked.length > 0) this.unknownCause = cause;
+    return marked;
   }
 }
 
@@ -82,20 +82,20 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
 }
 
 /** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
-function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: { lastMs: number }): Spans {
+function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
   const committers = series.filter(({ memberId, firstMs }) => memberId === '' && firstMs <= lastMs);
   const clientIds = new Set(committers.flatMap(({ clientId }) => (isOffsetTool(clientId) ? [] : clientId)));
-  const unjoined = chains.filter(
+  const standalone = chains.filter(
     ({ first, members }) => members.length === 0 && clientIds.has(first.clientId) && first.firstMs <= lastMs,
   );
-  return union(sentToMembers(groupId, lastMs, chains), offsetsIn(unjoined));
+  return union(sentToMembers(groupId, lastMs, chains), offsetsIn(standalone));
 }
 
 /** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */
-function isStartLost(session: ConsumerSession, own: readonly FetchChain[], history: PartitionHistory): boolean {
+function isStartLost(session: ConsumerSession, matching: readonly FetchChain[], history: PartitionHistory): boolean {
   const { completeSinceMs } = history;
   const isRestored = session.memberId !== '' && session.connectedMs === 0;
-  return isRestored && completeSinceMs > 0 && own.every(({ first }) => first.firstMs >= completeSinceMs);
+  return isRestored && completeSinceMs > 0 && matching.every(({ first }) => first.firstMs >= completeSinceMs);
 }
 
 /**
@@ -103,46 +103,53 @@ function isStartLost(session: ConsumerSession, own: readonly FetchChain[], histo
  * cause. A start at the log end proves a skip, unless the member began earlier; any other gap is a skip only where no
  * replica has lost its history.
  */
-function enterGaps(
-  ledger: Ledger,
-  gaps: Spans,
+function classifyGaps(
+  classification: OffsetClassification,
+  gaps: OffsetRanges,
   session: ConsumerSession,
-  own: readonly FetchChain[],
+  matching: readonly FetchChain[],
   history: PartitionHistory,
   log: LogOffsets,
-): Spans {
+): OffsetRanges {
   const { memberId, connectedMs, beforeOffset, firstMs } = session;
-  const deliveries = own.flatMap((chain) => chain.deliveries).sort((a, b) => a.firstMs - b.firstMs);
+  const deliveries = matching.flatMap((chain) => chain.deliveries).sort((a, b) => a.firstMs - b.firstMs);
   const isComplete = history.completeSinceMs <= (memberId === '' ? 0 : connectedMs);
-  const forgotten = gaps.map(([offset, endOffset]) => {
+  const withoutHistory = gaps.map(([offset, endOffset]) => {
     const after = deliveries.find(({ firstOffset }) => firstOffset >= endOffset);
     const logStartOffset = after?.logStartOffset ?? logStartAt(firstMs, history, log);
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;
     const isFromEnd = followsReset && after?.isFromEnd === true;
-    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, own, history));
+    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, matching, history));
     const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
-    if (ledger.enter('deleted', span(from, Math.min(endOffset, logStartOffset))).length > 0)
-      ledger.lossMs = after?.firstMs ?? firstMs;
+    if (classification.mark('deleted', offsetRange(from, Math.min(endOffset, logStartOffset))).length > 0)
+      classification.lossMs = after?.firstMs ?? firstMs;
     const withoutFetch = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
-    const cause = own.length === 0 ? withoutFetch : isFromEnd ? 'latest' : 'seek';
-    ledger.enter(cause, span(Math.max(from, logStartOffset), endOffset));
-    return span(offset, from);
+    const cause = matching.length === 0 ? withoutFetch : isFromEnd ? 'latest' : 'seek';
+    classification.mark(cause, offsetRange(Math.max(from, logStartOffset), endOffset));
+    return offsetRange(offset, from);
   });
-  return ledger.enterUnknown(union(...forgotten), 'forgotten');
+  return classification.markUnknown(union(...withoutHistory), 'forgotten');
 }
 
 /**
  * The offsets that only some of a session's chains jumped over. Records a start at the log end that also matches
  * another group's member.
  */
-function ambiguousOffsets(ledger: Ledger, session: ConsumerSession, own: readonly FetchChain[], from: number): Spans {
+function ambiguousOffsets(
+  classification: OffsetClassification,
+  session: ConsumerSession,
+  matching: readonly FetchChain[],
+  from: number,
+): OffsetRanges {
   const { groupId, clientId } = session;
-  const atEnd = own.filter((chain) => chain.first.isFromEnd && chain.members.length > 0);
+  const atEnd = matching.filter((chain) => chain.first.isFromEnd && chain.members.length > 0);
   const shared = atEnd.filter((chain) => !fitsOnlyGroup(chain, groupId));
-  const offsets = union(...shared.map((chain) => common(jumpsOf(chain, from, own), span(0, chain.first.firstOffset))));
-  if (offsets.length > 0) ledger.possibleSkip = { clientId, offsets };
-  return union(...own.map((chain) => jumpsOf(chain, from, own)));
+  const offsets = union(
+    ...shared.map((chain) => intersect(jumpsOf(chain, from, matching), offsetRange(0, chain.first.firstOffset))),
+  );
+  if (offsets.length > 0) classification.possibleSkip = { clientId, offsets };
+  return union(...matching.map((chain) => jumpsOf(chain, from, matching)));
 }
 
 /**
@@ -160,20 +167,25 @@ function sessionOf(
   return { ...consumer, groupId, connectedMs, beforeMs: earlier.at(-1)?.lastMs ?? 0 };
 }
 
-function enterReset(ledger: Ledger, series: CommitSeries, history: PartitionHistory, log: LogOffsets): void {
+function classifyReset(
+  classification: OffsetClassification,
+  series: CommitSeries,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
   const { beforeOffset, highestOffset, clientId, firstMs } = series;
-  const passed = span(
+  const passed = offsetRange(
     beforeOffset ?? logStartAt(Math.min(history.beganMs ?? firstMs, firstMs), history, log),
     highestOffset,
   );
-  const forgotten = common(passed, span(0, beforeOffset === null ? 0 : history.completeFromOffset));
-  const received = common(passed, sentToGroup(history, series));
-  const gaps = without(passed, received, forgotten);
-  const deleted = ledger.enter('deleted', common(gaps, span(0, logStartAt(firstMs, history, log))));
-  if (deleted.length > 0) ledger.lossMs = firstMs;
-  ledger.enter(clientId === CONTROL_CLIENT_ID ? 'seed' : 'reset', without(gaps, deleted));
-  ledger.enterUnknown(forgotten, 'forgotten');
-  ledger.enterUnknown(received, 'uncommitted');
+  const withoutHistory = intersect(passed, offsetRange(0, beforeOffset === null ? 0 : history.completeFromOffset));
+  const received = intersect(passed, sentToGroup(history, series));
+  const gaps = subtract(passed, received, withoutHistory);
+  const deleted = classification.mark('deleted', intersect(gaps, offsetRange(0, logStartAt(firstMs, history, log))));
+  if (deleted.length > 0) classification.lossMs = firstMs;
+  classification.mark(clientId === TEST_API_CLIENT_ID ? 'seed' : 'reset', subtract(gaps, deleted));
+  classification.markUnknown(withoutHistory, 'forgotten');
+  classification.markUnknown(received, 'uncommitted');
 }
 
 /**
@@ -181,146 +193,194 @@ function enterReset(ledger: Ledger, series: CommitSeries, history: PartitionHist
  * application with its client id. Such a chain has no member, and begins before every offset at which the group has been since.
  */
 function unprovenOffsets(
-  own: readonly FetchChain[],
+  matching: readonly FetchChain[],
   series: readonly CommitSeries[],
   history: PartitionHistory,
-): Spans {
+): OffsetRanges {
   const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? 0));
-  const proven = own.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
-  return without(span(0, history.completeFromOffset), offsetsIn(proven));
+  const proven = matching.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
+  return subtract(offsetRange(0, history.completeFromOffset), offsetsIn(proven));
 }
 
-function enterSeries(ledger: Ledger, series: CommitSeries, history: PartitionHistory, log: LogOffsets): void {
+function classifySeries(
+  classification: OffsetClassification,
+  series: CommitSeries,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
-  const { own, sole, possible, startMs } = chainsOf(session, history.chains);
+  const { matching, exclusive, possible, startMs } = chainsOf(session, history.chains);
   const from =
     series.beforeOffset ??
     logStartAt(Math.min(history.beganMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
-  const [passed, committed] = [span(from, series.highestOffset), span(0, series.highestOffset)];
-  const ambiguous = common(committed, offsetsIn(own), ambiguousOffsets(ledger, session, own, from));
-  const fetched = union(common(passed, offsetsIn(own)), common(committed, offsetsIn(sole)));
-  ledger.enter('read', without(fetched, ambiguous, unprovenOffsets(own, [...earlier, series], history)));
+  const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
+  const ambiguous = intersect(
+    committed,
+    offsetsIn(matching),
+    ambiguousOffsets(classification, session, matching, from),
+  );
+  const fetched = union(intersect(passed, offsetsIn(matching)), intersect(committed, offsetsIn(exclusive)));
+  classification.mark('read', subtract(fetched, ambiguous, unprovenOffsets(matching, [...earlier, series], history)));
   const received = union(offsetsIn(possible), sentToGroup(history, series));
-  ledger.enterUnknown(common(passed, received), 'uncommitted');
+  classification.markUnknown(intersect(passed, received), 'uncommitted');
   // Fetches with another client id make an earlier skip uncertain only where the commits have passed over it again.
-  const named = possible.filter(({ first }) => first.clientId === series.clientId);
-  const replayed = union(offsetsIn(named), span(series.firstOffset, series.highestOffset));
-  const doubted = union(passed, common(union(...ledger.skipped.values()), replayed));
-  ledger.enterUnknown(common(doubted, committed, offsetsIn(possible)), 'ambiguous');
-  enterGaps(ledger, without(passed, received), session, own, history, log);
+  const sameClientId = possible.filter(({ first }) => first.clientId === series.clientId);
+  const replayed = union(offsetsIn(sameClientId), offsetRange(series.firstOffset, series.highestOffset));
+  const uncertain = union(passed, intersect(union(...classification.skipped.values()), replayed));
+  classification.markUnknown(intersect(uncertain, committed, offsetsIn(possible)), 'ambiguous');
+  classifyGaps(classification, subtract(passed, received), session, matching, history, log);
 }
 
 /** Only a member's first connection may begin anywhere. While it reconnects, another application with its client id fits as well. */
 function showsPosition(
   current: readonly FetchChain[],
   { memberId, connectedMs, beforeOffset }: ConsumerSession,
-  own: readonly FetchChain[],
+  matching: readonly FetchChain[],
   { completeSinceMs }: PartitionHistory,
 ): boolean {
-  const first = connectedMs > 0 && completeSinceMs <= connectedMs ? own[0] : undefined;
-  return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, own));
+  const first = connectedMs > 0 && completeSinceMs <= connectedMs ? matching[0] : undefined;
+  return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, matching));
 }
 
 /** Classifies the offsets after the commit. The consumer may have passed some of them without committing yet. */
-function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
+function classifyUncommitted(
+  classification: OffsetClassification,
+  committed: number | null,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
   const { groupId, consumer, series, chains } = history;
   const lastMs = Number.POSITIVE_INFINITY;
   const session =
     consumer && sessionOf({ ...consumer, beforeOffset: committed, firstMs: lastMs, lastMs }, series, groupId);
-  const { own = [], sole = [], startMs = lastMs } = session === undefined ? {} : chainsOf(session, chains);
+  const { matching = [], exclusive = [], startMs = lastMs } = session === undefined ? {} : chainsOf(session, chains);
   const from = committed ?? logStartAt(history.beganMs ?? startMs, history, log);
-  const gone = span(from, log.startOffset);
-  const newest = own
+  const deletedRange = offsetRange(from, log.startOffset);
+  const newest = matching
     .toSorted((a, b) => (a.deliveries.at(-1)?.firstMs ?? 0) - (b.deliveries.at(-1)?.firstMs ?? 0))
     .at(-1);
-  const current = own.filter((chain) => chain === newest || (newest && areConcurrent(chain, newest)));
+  const current = matching.filter((chain) => chain === newest || (newest && areConcurrent(chain, newest)));
   // A connection that was opened after the last commit of a client outside the group may belong to another application.
   const isOwn = (chain: FetchChain): boolean =>
-    sole.includes(chain) &&
+    exclusive.includes(chain) &&
     (consumer?.memberId === '' ? chain.first.connectedMs <= consumer.lastMs : fitsOnlyGroup(chain, groupId));
-  const received = union(offsetsIn(own), sentToGroup(history, { lastMs }));
-  const missed = union(gone, common(span(0, committed ?? 0), union(...ledger.skipped.values())));
-  ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
-  ledger.enter('read', common(missed, offsetsIn(own.filter(isOwn))));
-  ledger.enterUnknown(common(missed, received), 'uncommitted');
-  ledger.enter('deleted', without(gone, received));
+  const received = union(offsetsIn(matching), sentToGroup(history, { lastMs }));
+  const missed = union(
+    deletedRange,
+    intersect(offsetRange(0, committed ?? 0), union(...classification.skipped.values())),
+  );
+  classification.mark('waiting', offsetRange(Math.max(from, log.startOffset), log.endOffset));
+  classification.mark('read', intersect(missed, offsetsIn(matching.filter(isOwn))));
+  classification.markUnknown(intersect(missed, received), 'uncommitted');
+  classification.mark('deleted', subtract(deletedRange, received));
   // A client outside the group counts only from its first commit on, whatever its client id.
   const isAnonymous =
-    consumer?.memberId === '' && consumer.lastMs > 0 && own.every(({ first }) => first.connectedMs > consumer.lastMs);
+    consumer?.memberId === '' &&
+    consumer.lastMs > 0 &&
+    matching.every(({ first }) => first.connectedMs > consumer.lastMs);
   if (session === undefined || isAnonymous) return;
   const positions = current.map(({ deliveries }) => deliveries.at(-1)?.firstOffset ?? 0);
-  const jumped = common(ambiguousOffsets(ledger, session, own, from), span(0, Math.max(0, ...positions)));
+  const jumped = intersect(
+    ambiguousOffsets(classification, session, matching, from),
+    offsetRange(0, Math.max(0, ...positions)),
+  );
   const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
-  const certain = isLive ? without(common(jumped, span(0, Math.min(...positions))), offsetsIn(own)) : [];
-  const forgotten = without(enterGaps(ledger, without(certain, received), session, own, history, log), gone);
-  const uncommitted = without(ledger.enterUnknown(common(certain, received), 'uncommitted'), gone);
+  const certain = isLive
+    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), offsetsIn(matching))
+    : [];
+  const withoutHistory = subtract(
+    classifyGaps(classification, subtract(certain, received), session, matching, history, log),
+    deletedRange,
+  );
+  const uncommitted = subtract(classification.markUnknown(intersect(certain, received), 'uncommitted'), deletedRange);
   if (committed !== null) {
-    const unproven = showsPosition(current, session, own, history)
+    const unproven = showsPosition(current, session, matching, history)
       ? []
-      : common(certain, union(...ledger.skipped.values()));
-    ledger.enter('deleted', common(unproven, gone));
+      : intersect(certain, union(...classification.skipped.values()));
+    classification.mark('deleted', intersect(unproven, deletedRange));
     // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
-    ledger.enter('waiting', union(forgotten, uncommitted, without(unproven, gone)));
+    classification.mark('waiting', union(withoutHistory, uncommitted, subtract(unproven, deletedRange)));
     return;
   }
   // A member that joined under an earlier coordinator may have begun anywhere.
-  if (own.length === 0 && session.connectedMs === 0) ledger.mayWait = ledger.enterUnknown(ledger.waiting, 'forgotten');
-  else if (isStartLost(session, own, history))
-    ledger.mayWait = ledger.enterUnknown(
-      without(union(jumped, span(from, history.completeFromOffset)), gone),
+  if (matching.length === 0 && session.connectedMs === 0)
+    classification.mayWait = classification.markUnknown(classification.waiting, 'forgotten');
+  else if (isStartLost(session, matching, history))
+    classification.mayWait = classification.markUnknown(
+      subtract(union(jumped, offsetRange(from, history.completeFromOffset)), deletedRange),
       'forgotten',
     );
-  else ledger.mayWait = union(forgotten, ledger.enterUnknown(without(jumped, certain, gone), 'ambiguous'));
+  else
+    classification.mayWait = union(
+      withoutHistory,
+      classification.markUnknown(subtract(jumped, certain, deletedRange), 'ambiguous'),
+    );
 }
 
 /** Classifies offsets for a group that commits them. Without a history, only the records after the commit are known. */
-export function ledgerOf(
+export function classifyOffsets(
   committed: number | null,
   log: LogOffsets,
   floorOffset: number,
   history: PartitionHistory | undefined,
-): Ledger {
-  const ledger = new Ledger(log, floorOffset);
+): OffsetClassification {
+  const classification = new OffsetClassification(log, floorOffset);
   if (history === undefined) {
-    ledger.unknownCause = 'no-history';
-    if (committed === null) ledger.mayWait = ledger.unknown;
+    classification.unknownCause = 'no-history';
+    if (committed === null) classification.mayWait = classification.unknown;
     else {
-      ledger.enter('waiting', span(Math.max(committed, log.startOffset), log.endOffset));
-      ledger.enter('deleted', span(committed, log.startOffset));
+      classification.mark('waiting', offsetRange(Math.max(committed, log.startOffset), log.endOffset));
+      classification.mark('deleted', offsetRange(committed, log.startOffset));
     }
-    return ledger;
+    return classification;
   }
   for (const series of history.series)
-    (series.memberId === '' && isOffsetTool(series.clientId) ? enterReset : enterSeries)(ledger, series, history, log);
+    (series.memberId === '' && isOffsetTool(series.clientId) ? classifyReset : classifySeries)(
+      classification,
+      series,
+      history,
+      log,
+    );
   // A group that was rewound before its history begins may have consumed the records that it has passed since.
-  const forgotten = span(0, history.series[0]?.peakOffset ?? 0);
-  ledger.enterUnknown(common(forgotten, union(ledger.deleted, ...ledger.skipped.values())), 'forgotten');
-  enterUncommitted(ledger, committed, history, log);
-  return ledger;
+  const withoutHistory = offsetRange(0, history.series[0]?.peakOffset ?? 0);
+  classification.markUnknown(
+    intersect(withoutHistory, union(classification.deleted, ...classification.skipped.values())),
+    'forgotten',
+  );
+  classifyUncommitted(classification, committed, history, log);
+  return classification;
 }
 
 /**
  * Classifies offsets for a share group. The leader has delivered every record from the group's initial offset to its
  * start offset.
  */
-export function shareLedgerOf(
+export function classifyShareOffsets(
   startOffset: number | null,
   log: LogOffsets,
   floorOffset: number,
-  run: BrokerAccount['shareRuns'][number] | undefined,
+  consumedRange: BrokerDiagnostics['shareRuns'][number] | undefined,
   hasHistory: boolean,
-): Ledger {
+): OffsetClassification {
   // A group without a session and without a start offset begins anew.
-  const position = startOffset ?? (run?.endOffset === null ? run.offset : null);
-  const ledger = ledgerOf(position, log, floorOffset, undefined);
+  const position = startOffset ?? (consumedRange?.endOffset === null ? consumedRange.offset : null);
+  const classification = classifyOffsets(position, log, floorOffset, undefined);
   // The stored start offset lags behind the deliveries.
-  ledger.enter('unknown', ledger.deleted);
-  if (hasHistory) ledger.unknownCause = 'forgotten';
-  if (run === undefined || position === null) return ledger;
-  if (run.isChosen) ledger.enter('latest', span(run.logStartOffset, Math.min(run.offset, position)));
-  ledger.enter('unknown', span(run.offset, run.logStartOffset));
-  ledger.enter('read', span(Math.max(run.offset, log.startOffset), Math.min(position, run.endOffset ?? position)));
-  if (without(ledger.unknown, span(0, log.startOffset)).length === 0) ledger.unknownCause = 'deleted';
-  return ledger;
+  classification.mark('unknown', classification.deleted);
+  if (hasHistory) classification.unknownCause = 'forgotten';
+  if (consumedRange === undefined || position === null) return classification;
+  if (consumedRange.isChosen)
+    classification.mark('latest', offsetRange(consumedRange.logStartOffset, Math.min(consumedRange.offset, position)));
+  classification.mark('unknown', offsetRange(consumedRange.offset, consumedRange.logStartOffset));
+  classification.mark(
+    'read',
+    offsetRange(
+      Math.max(consumedRange.offset, log.startOffset),
+      Math.min(position, consumedRange.endOffset ?? position),
+    ),
+  );
+  if (subtract(classification.unknown, offsetRange(0, log.startOffset)).length === 0)
+    classification.unknownCause = 'deleted';
+  return classification;
 }

@@ -1,16 +1,16 @@
 /** The messages about the records that a group has not consumed. All interfaces use them. */
-import { counted, plural } from '../../base/text/counts.ts';
+import { plural, pluralize } from '../../base/text/counts.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
-import { listed } from '../words.ts';
-import type { MissedRecords, PartitionAccount, UnknownCause } from './kinds.ts';
+import { formatList } from '../words.ts';
+import type { MissedRecords, PartitionConsumption, UnknownCause } from './kinds.ts';
 import { droppedCountOf, missedIn } from './totals.ts';
 
-type Entry = TopicPartition & { readonly account?: PartitionAccount | undefined };
+type Entry = TopicPartition & { readonly account?: PartitionConsumption | undefined };
 type Group = { readonly groupType: string; readonly partitions: readonly Entry[] };
 
-const recordsText = (total: number, places: readonly TopicPartition[]): string =>
-  `${counted(total, 'record')} of ${listed(places, nameOfPartition)}`;
+const recordsText = (total: number, affected: readonly TopicPartition[]): string =>
+  `${pluralize(total, 'record')} of ${formatList(affected, nameOfPartition)}`;
 
 const SKIP_TEXTS = {
   latest: 'it started at the end (auto.offset.reset=latest, or a seek)',
@@ -32,12 +32,12 @@ const UNKNOWN_TEXTS: Readonly<Record<UnknownCause, string>> = {
  * One message per cause of missed records.
  * @param subject how the message refers to the group, such as `It` or `Group billing`
  */
-export function missedSentences(
+export function missedRecordMessages(
   subject: string,
   { groupType, partitions }: Group,
-  isWanted: (cause: MissedRecords['cause']) => boolean = () => true,
+  includesCause: (cause: MissedRecords['cause']) => boolean = () => true,
 ): string[] {
-  const roughly = partitions.some(({ account }) => account?.isSkipEstimate) ? '~' : '';
+  const estimatePrefix = partitions.some(({ account: consumption }) => consumption?.isSkipEstimate) ? '~' : '';
   const reasonOf = ({ topic, partition, offset, cause }: MissedRecords): string => {
     if (cause === 'deleted') return cause;
     const { recreated } = partitions.find((it) => it.topic === topic && it.partition === partition)?.account ?? {};
@@ -45,39 +45,45 @@ export function missedSentences(
       return SKIP_TEXTS[groupType === 'share' && cause === 'latest' ? 'share' : cause];
     return `topic ${topic} was deleted and recreated (topic id ${recreated.oldTopicId}, now ${recreated.newTopicId})`;
   };
-  const missed = missedIn(partitions).filter(({ cause }) => isWanted(cause));
+  const missed = missedIn(partitions).filter(({ cause }) => includesCause(cause));
   return Array.from(groupBy(missed, reasonOf), ([reason, entries]) => {
     const total = entries.reduce((sum, { count }) => sum + count, 0);
     return reason === 'deleted'
       ? `${subject} lost ${recordsText(total, entries)}: ${plural(total, 'it was', 'they were')} deleted before being consumed.`
-      : `${subject} skipped ${roughly}${recordsText(total, entries)}: ${reason}.`;
+      : `${subject} skipped ${estimatePrefix}${recordsText(total, entries)}: ${reason}.`;
   });
 }
 
 /** The message about the records that a share group dropped; empty when there are none. */
-export function droppedSentences(partitions: readonly Entry[]): string[] {
-  const places = partitions.filter(({ account }) => account?.dropped);
-  return places.length === 0
+export function droppedRecordMessages(partitions: readonly Entry[]): string[] {
+  const affected = partitions.filter(({ account: consumption }) => consumption?.dropped);
+  return affected.length === 0
     ? []
-    : [`It dropped ${recordsText(droppedCountOf(places), places)} at its delivery limit.`];
+    : [`It dropped ${recordsText(droppedCountOf(affected), affected)} at its delivery limit.`];
 }
 
 /** Names the records of unknown history; undefined when there are none. */
-export function unknownSentence(object: string, partitions: readonly Entry[]): string | undefined {
-  const places = partitions.filter(({ account }) => account?.unknownCause);
+export function unknownRecordsMessage(groupLabel: string, partitions: readonly Entry[]): string | undefined {
+  const affected = partitions.filter(({ account: consumption }) => consumption?.unknownCause);
   const reasons = new Set(
-    places.flatMap(({ account }) => (account?.unknownCause ? UNKNOWN_TEXTS[account.unknownCause] : [])),
+    affected.flatMap(({ account: consumption }) =>
+      consumption?.unknownCause ? UNKNOWN_TEXTS[consumption.unknownCause] : [],
+    ),
   );
-  const total = places.reduce((sum, { account }) => sum + (account?.counts.unknown ?? 0), 0);
+  const total = affected.reduce((sum, { account: consumption }) => sum + (consumption?.counts.unknown ?? 0), 0);
   return total === 0
     ? undefined
-    : `It is unknown whether ${object} consumed ${recordsText(total, places)}: ${[...reasons].join(', and ')}.`;
+    : `It is unknown whether ${groupLabel} consumed ${recordsText(total, affected)}: ${[...reasons].join(', and ')}.`;
 }
 
 /** The messages about all records that a group has skipped, lost or dropped, or may have. */
-export function leftOutSentences(group: Group): string[] {
-  const unknown = unknownSentence('the group', group.partitions);
-  return [...missedSentences('It', group), ...droppedSentences(group.partitions), ...(unknown ? [unknown] : [])];
+export function unconsumedRecordMessages(group: Group): string[] {
+  const unknown = unknownRecordsMessage('the group', group.partitions);
+  return [
+    ...missedRecordMessages('It', group),
+    ...droppedRecordMessages(group.partitions),
+    ...(unknown ? [unknown] : []),
+  ];
 }
 
 /** A status label with the non-zero counts, such as `caught up, 3 skipped`. */

@@ -1,19 +1,19 @@
 /** Sets of offsets as short lists of ranges. */
 
 /** A half-open range. */
-type Span = readonly [offset: number, endOffset: number];
+type Range = readonly [offset: number, endOffset: number];
 /** Sorted, without empty or adjacent ranges. */
-export type Spans = readonly Span[];
+export type OffsetRanges = readonly Range[];
 
-export function span(offset: number, endOffset: number): Spans {
+export function offsetRange(offset: number, endOffset: number): OffsetRanges {
   return offset < endOffset ? [[offset, endOffset]] : [];
 }
 
-export function sizeOf(set: Spans): number {
+export function sizeOf(set: OffsetRanges): number {
   return set.reduce((size, [offset, endOffset]) => size + endOffset - offset, 0);
 }
 
-export function union(...sets: readonly Spans[]): Spans {
+export function union(...sets: readonly OffsetRanges[]): OffsetRanges {
   const joined: [number, number][] = [];
   for (const [offset, endOffset] of sets.flat().sort((a, b) => a[0] - b[0])) {
     const last = joined.at(-1);
@@ -23,13 +23,16 @@ export function union(...sets: readonly Spans[]): Spans {
   return joined;
 }
 
-export function without(set: Spans, ...others: readonly Spans[]): Spans {
-  const cut = (kept: Spans, [from, to]: Span): Spans =>
-    kept.flatMap(([offset, end]) => [...span(offset, Math.min(end, from)), ...span(Math.max(offset, to), end)]);
-  return others.flat().reduce(cut, set);
+export function subtract(set: OffsetRanges, ...others: readonly OffsetRanges[]): OffsetRanges {
+  const removeRange = (remaining: OffsetRanges, [from, to]: Range): OffsetRanges =>
+    remaining.flatMap(([offset, end]) => [
+      ...offsetRange(offset, Math.min(end, from)),
+      ...offsetRange(Math.max(offset, to), end),
+    ]);
+  return others.flat().reduce(removeRange, set);
 }
 
 /** The offsets that are in all of the sets; none when there is no set. */
-export function common(...sets: readonly Spans[]): Spans {
-  return sets.reduce((kept, other) => without(kept, without(kept, other)), sets[0] ?? []);
+export function intersect(...sets: readonly OffsetRanges[]): OffsetRanges {
+  return sets.reduce((remaining, other) => subtract(remaining, subtract(remaining, other)), sets[0] ?? []);
 }

@@ -1,13 +1,13 @@
 /** Sums per-partition consumption, for a whole group or one of its topics. */
-import type { DroppedRecords, MissedRecords, PartitionAccount, RecordCounts } from './kinds.ts';
+import type { DroppedRecords, MissedRecords, PartitionConsumption, RecordCounts } from './kinds.ts';
 
 interface Entry {
   readonly committed: number | null;
-  readonly account?: PartitionAccount | undefined;
+  readonly account?: PartitionConsumption | undefined;
   readonly isLagEstimate?: true | undefined;
 }
 
-export interface Totals {
+export interface ConsumptionTotals {
   /** In records; null when the group's position is unknown in every partition. */
   readonly lag: number | null;
   /** Set when the lag may be higher: a leader does not respond, or the group's position in a partition is unknown. */
@@ -18,9 +18,9 @@ export interface Totals {
   readonly records: RecordCounts;
 }
 
-export function totalsOf(partitions: readonly Entry[]): Totals {
-  const accounts = partitions.flatMap(({ account }) => account ?? []);
-  const sum = (name: keyof RecordCounts): number => accounts.reduce((total, { counts }) => total + counts[name], 0);
+export function totalsOf(partitions: readonly Entry[]): ConsumptionTotals {
+  const consumptions = partitions.flatMap(({ account: consumption }) => consumption ?? []);
+  const sum = (name: keyof RecordCounts): number => consumptions.reduce((total, { counts }) => total + counts[name], 0);
   const records = {
     read: sum('read'),
     waiting: sum('waiting'),
@@ -28,8 +28,8 @@ export function totalsOf(partitions: readonly Entry[]): Totals {
     deleted: sum('deleted'),
     unknown: sum('unknown'),
   };
-  if (accounts.every(({ next }) => next === null)) return { lag: null, records };
-  const isPartial = accounts.length < partitions.length || accounts.some(({ mayWait }) => mayWait > 0);
+  if (consumptions.every(({ next }) => next === null)) return { lag: null, records };
+  const isPartial = consumptions.length < partitions.length || consumptions.some(({ mayWait }) => mayWait > 0);
   return {
     lag: records.waiting,
     ...(isPartial && { isLagPartial: true }),
@@ -40,19 +40,19 @@ export function totalsOf(partitions: readonly Entry[]): Totals {
 
 /** The number of records that a share group has dropped at its delivery limit. */
 export function droppedCountOf(partitions: readonly Pick<Entry, 'account'>[]): number {
-  return partitions.reduce((sum, { account }) => sum + (account?.dropped?.count ?? 0), 0);
+  return partitions.reduce((sum, { account: consumption }) => sum + (consumption?.dropped?.count ?? 0), 0);
 }
 
 export function missedIn(partitions: readonly Pick<Entry, 'account'>[]): MissedRecords[] {
-  return partitions.flatMap(({ account }) => account?.missed ?? []);
+  return partitions.flatMap(({ account: consumption }) => consumption?.missed ?? []);
 }
 
 /** Joins the drops that several leaders have seen of one group in one partition. Those before the group's last reset do not count. */
 export function droppedIn(
-  runs: readonly { readonly stateEpoch: number; readonly drops?: DroppedRecords | undefined }[],
+  consumedRanges: readonly { readonly stateEpoch: number; readonly drops?: DroppedRecords | undefined }[],
 ): DroppedRecords | undefined {
-  const lastEpoch = Math.max(...runs.map(({ stateEpoch }) => stateEpoch));
-  const all = runs.flatMap(({ stateEpoch, drops }) => (stateEpoch === lastEpoch && drops) || []);
+  const lastEpoch = Math.max(...consumedRanges.map(({ stateEpoch }) => stateEpoch));
+  const all = consumedRanges.flatMap(({ stateEpoch, drops }) => (stateEpoch === lastEpoch && drops) || []);
   const last = all.toSorted((a, b) => a.timeMs - b.timeMs).at(-1);
   if (last === undefined) return undefined;
   const offset = Math.min(...all.map((drops) => drops.offset));

@@ -3,21 +3,21 @@ import { safeLine } from '../../base/text/escape.ts';
 import { type ErrorName, errorInfo } from '../../protocol/error-codes.ts';
 import { timesText } from '../status/messages.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../suggestion.ts';
-import { type CommandPrefix, commandLine, listed, nameText, subcommandLine } from '../words.ts';
+import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../words.ts';
 import type { UnexpectedRejection } from './unexpected.ts';
 
-interface Advice {
+interface Hint {
   readonly text: string;
   readonly suggestion?: OptionalSuggestion;
 }
 
-type Adviser = (rejection: UnexpectedRejection, prefix: CommandPrefix) => Advice | undefined;
+type HintProvider = (rejection: UnexpectedRejection, prefix: CommandPrefix) => Hint | undefined;
 
 const describeTopic = ({ topic }: UnexpectedRejection, prefix: CommandPrefix) =>
   suggest('To see the configs of the topic', topic ? subcommandLine(prefix, 'topic', 'describe', topic) : null);
 const describeGroup = ({ group }: UnexpectedRejection, prefix: CommandPrefix) =>
   suggest('To see the members of the group', group ? subcommandLine(prefix, 'group', 'describe', group) : null);
-const outsideCommit: Adviser = (rejection, prefix) =>
+const nonMemberCommit: HintProvider = (rejection, prefix) =>
   rejection.api.endsWith('OffsetCommit')
     ? {
         text: 'A group with active members accepts commits only from them. This client was removed from the group, or uses assign() and needs its own group.id.',
@@ -25,7 +25,7 @@ const outsideCommit: Adviser = (rejection, prefix) =>
       }
     : undefined;
 
-const ADVICE: Partial<Record<ErrorName, Adviser>> = {
+const HINTS: Partial<Record<ErrorName, HintProvider>> = {
   MESSAGE_TOO_LARGE: (rejection, prefix) => ({
     text: 'Send smaller records or batches, or raise the topic config max.message.bytes.',
     suggestion: describeTopic(rejection, prefix),
@@ -49,16 +49,16 @@ const ADVICE: Partial<Record<ErrorName, Adviser>> = {
   NOT_COORDINATOR: () => ({
     text: 'The coordinator has moved, and the client still uses the old one. Restart the client.',
   }),
-  UNKNOWN_MEMBER_ID: outsideCommit,
-  ILLEGAL_GENERATION: outsideCommit,
+  UNKNOWN_MEMBER_ID: nonMemberCommit,
+  ILLEGAL_GENERATION: nonMemberCommit,
   OFFSET_OUT_OF_RANGE: () => ({
     text: 'The consumer does not reset its position; check its auto.offset.reset.',
   }),
 };
 
-function adviceOf(rejection: UnexpectedRejection, prefix: CommandPrefix): Advice | undefined {
-  const { ground, transactionalId, error } = rejection;
-  if (ground !== 'repeated-fencing' || transactionalId === null) return ADVICE[error]?.(rejection, prefix);
+function hintOf(rejection: UnexpectedRejection, prefix: CommandPrefix): Hint | undefined {
+  const { category, transactionalId, error } = rejection;
+  if (category !== 'repeated-fencing' || transactionalId === null) return HINTS[error]?.(rejection, prefix);
   return {
     text: 'Several producers with this transactional id were fenced. Each concurrent producer needs its own transactional.id, and must end its transaction within transaction.timeout.ms.',
     suggestion: suggest(
@@ -75,15 +75,15 @@ export function rejectedClientText(client: Pick<UnexpectedRejection, 'clientId' 
   return `${name}${software === null ? '' : ` (${safeLine(software)})`} at ${host}`;
 }
 
-function resourceText({ topics, group, transactionalId, ground }: UnexpectedRejection): string {
+function resourceText({ topics, group, transactionalId, category }: UnexpectedRejection): string {
   const resources = [
-    ...(topics.length === 0 || ground === 'repeated-fencing'
+    ...(topics.length === 0 || category === 'repeated-fencing'
       ? []
-      : [`${topics.length === 1 ? 'topic' : 'topics'} ${listed(topics, nameText)}`]),
+      : [`${topics.length === 1 ? 'topic' : 'topics'} ${formatList(topics, nameText)}`]),
     ...(group === null ? [] : [`group ${nameText(group)}`]),
     ...(transactionalId === null ? [] : [`transactional id ${nameText(transactionalId)}`]),
   ];
-  return resources.length === 0 ? '' : ` for ${listed(resources)}`;
+  return resources.length === 0 ? '' : ` for ${formatList(resources)}`;
 }
 
 function asSentence(text: string): string {
@@ -91,9 +91,9 @@ function asSentence(text: string): string {
   return `${trimmed.charAt(0).toUpperCase()}${trimmed.slice(1)}${/[.…]$/.test(trimmed) ? '' : '.'}`;
 }
 
-function lossText({ ground, circumstance }: UnexpectedRejection): string {
+function lossText({ category, circumstance }: UnexpectedRejection): string {
   if (circumstance === 'closed') return 'The broker closed the connection.';
-  if (ground !== 'lost-records') return '';
+  if (category !== 'lost-records') return '';
   return circumstance === 'unanswered'
     ? 'The records were not written, and a producer with acks=0 gets no error.'
     : 'The records were not written.';
@@ -102,24 +102,24 @@ function lossText({ ground, circumstance }: UnexpectedRejection): string {
 /** The message, evidence and suggested command for a rejection, in a finding or a group status. */
 export function describeRejection(rejection: UnexpectedRejection, nowMs: number, prefix: CommandPrefix) {
   const { apis, error, reason, host, count, firstMs, lastMs, topic, partitions, isDenial } = rejection;
-  const meaning = errorInfo(error).message ?? '';
-  const advice = host === '' ? undefined : adviceOf(rejection, prefix);
+  const description = errorInfo(error).message ?? '';
+  const hint = host === '' ? undefined : hintOf(rejection, prefix);
   const opening =
     host === ''
-      ? `${listed(apis)} is rejected with ${error} for more clients or topics than a broker tracks.`
+      ? `${formatList(apis)} is rejected with ${error} for more clients or topics than a broker tracks.`
       : asSentence(
-          `${rejectedClientText(rejection)}: ${listed(apis)}${resourceText(rejection)} is rejected with ${error}`,
+          `${rejectedClientText(rejection)}: ${formatList(apis)}${resourceText(rejection)} is rejected with ${error}`,
         );
-  const cause = reason === null || reason === meaning ? '' : asSentence(reason);
+  const cause = reason === null || reason === description ? '' : asSentence(reason);
   return {
-    sentence: [opening, isDenial ? '' : meaning, cause, lossText(rejection), advice?.text].filter(Boolean).join(' '),
+    sentence: [opening, isDenial ? '' : description, cause, lossText(rejection), hint?.text].filter(Boolean).join(' '),
     evidence: [
       timesText({ count, firstMs, lastMs }, nowMs),
       ...(topic === null || partitions.length === 0
         ? []
-        : [`in ${listed(partitions, (it) => nameText(`${topic}-${it}`))}`]),
+        : [`in ${formatList(partitions, (it) => nameText(`${topic}-${it}`))}`]),
     ],
-    ...(advice?.suggestion ?? NO_SUGGESTION),
+    ...(hint?.suggestion ?? NO_SUGGESTION),
   };
 }
 

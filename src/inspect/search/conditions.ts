@@ -27,12 +27,12 @@ export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
   return size;
 }
 
-export type Place = Pick<QueriedRecord, 'topic' | 'partition'>;
+export type TopicPartitionRef = Pick<QueriedRecord, 'topic' | 'partition'>;
 
 export interface Condition {
   readonly matches: (record: QueriedRecord) => boolean;
   /** Tells whether all records of a partition match (true) or none (false); undefined when it depends on the record. */
-  readonly covers: (place: Place) => boolean | undefined;
+  readonly covers: (topicPartition: TopicPartitionRef) => boolean | undefined;
   /** Older records do not match. */
   readonly afterMs: number;
   /** The only offset that can match; undefined when there are others. */
@@ -42,45 +42,45 @@ export interface Condition {
 const ALWAYS = Number.NEGATIVE_INFINITY;
 
 /** The condition of an empty query. */
-export const none: Condition = { matches: () => true, covers: () => true, afterMs: ALWAYS };
+export const matchAll: Condition = { matches: () => true, covers: () => true, afterMs: ALWAYS };
 
 export function onRecord(matches: Condition['matches']): Condition {
   return { matches, covers: () => undefined, afterMs: ALWAYS };
 }
 
-export function onPlace(matches: (place: Place) => boolean): Condition {
+export function onPartition(matches: (topicPartition: TopicPartitionRef) => boolean): Condition {
   return { matches, covers: matches, afterMs: ALWAYS };
 }
 
 const OPTIONAL_ESCAPE = /\\(?:u([\da-fA-F]{4})|(\/)|.)/g;
 
 /** Tests a text as it is, and without the escapes that some writers of JSON use for `ü` and `/`. */
-export function inEitherSpelling(text: string, isFound: (text: string) => boolean): boolean {
-  if (isFound(text)) return true;
+export function matchesRawOrUnescaped(text: string, predicate: (text: string) => boolean): boolean {
+  if (predicate(text)) return true;
   if (!text.includes('\\') || !/^\s*["[{]/.test(text)) return false;
-  return isFound(
-    text.replace(OPTIONAL_ESCAPE, (whole, hex?: string, slash?: string) =>
-      hex === undefined ? (slash ?? whole) : String.fromCharCode(Number.parseInt(hex, 16)),
+  return predicate(
+    text.replace(OPTIONAL_ESCAPE, (match, hex?: string, slash?: string) =>
+      hex === undefined ? (slash ?? match) : String.fromCharCode(Number.parseInt(hex, 16)),
     ),
   );
 }
 
 /** A condition on any of the texts of a record: key, value, names and values of headers. */
-export function anyText(isFound: (text: string) => boolean): Condition {
-  const isIn = (text: string | null): boolean => text !== null && inEitherSpelling(text, isFound);
+export function anyText(predicate: (text: string) => boolean): Condition {
+  const isIn = (text: string | null): boolean => text !== null && matchesRawOrUnescaped(text, predicate);
   return onRecord(
     (record) =>
       isIn(record.valueText) ||
       isIn(record.keyText) ||
-      record.headers.some(({ key, value }) => isFound(key) || isIn(value?.toString() ?? null)),
+      record.headers.some(({ key, value }) => predicate(key) || isIn(value?.toString() ?? null)),
   );
 }
 
 export function not({ matches, covers }: Condition): Condition {
   return {
     matches: (record) => !matches(record),
-    covers: (place) => {
-      const isCovered = covers(place);
+    covers: (topicPartition) => {
+      const isCovered = covers(topicPartition);
       return isCovered === undefined ? undefined : !isCovered;
     },
     afterMs: ALWAYS,
@@ -90,8 +90,8 @@ export function not({ matches, covers }: Condition): Condition {
 export function allOf(parts: readonly Condition[]): Condition {
   return {
     matches: (record) => parts.every(({ matches }) => matches(record)),
-    covers: (place) => {
-      const results = parts.map(({ covers }) => covers(place));
+    covers: (topicPartition) => {
+      const results = parts.map(({ covers }) => covers(topicPartition));
       return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
     },
     afterMs: Math.max(...parts.map(({ afterMs }) => afterMs)),
@@ -102,8 +102,8 @@ export function allOf(parts: readonly Condition[]): Condition {
 export function anyOf(parts: readonly Condition[]): Condition {
   return {
     matches: (record) => parts.some(({ matches }) => matches(record)),
-    covers: (place) => {
-      const results = parts.map(({ covers }) => covers(place));
+    covers: (topicPartition) => {
+      const results = parts.map(({ covers }) => covers(topicPartition));
       return results.includes(true) ? true : results.includes(undefined) ? undefined : false;
     },
     afterMs: Math.min(...parts.map(({ afterMs }) => afterMs)),

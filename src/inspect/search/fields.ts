@@ -13,12 +13,12 @@ export interface Literal {
 }
 
 /** A value in a record. The kind `word` is JSON other than a string or number; `missing` is a null key or value. */
-export interface Found {
+export interface FieldValue {
   readonly text: string;
   readonly kind: 'text' | 'word' | 'missing';
 }
 
-export type Test = (found: Found) => boolean;
+export type FieldPredicate = (actual: FieldValue) => boolean;
 
 const ANY_MEMBER = Symbol('any member');
 type Step = string | number | typeof ANY_MEMBER;
@@ -34,7 +34,7 @@ export function stepsOf(path: string): Step[] {
 }
 
 /** The maximum number of path steps that are tried in both camelCase and snake_case. */
-const MAX_SPELLED_STEPS = 6;
+const MAX_ALIASED_STEPS = 6;
 
 /** The paths that a user may mean in Protobuf. Its JSON has `orderId` for the field `order_id`, but the keys of a map stay as they are. */
 export function withProtobufNames(steps: readonly Step[]): Step[][] {
@@ -42,7 +42,7 @@ export function withProtobufNames(steps: readonly Step[]): Step[][] {
   for (const step of steps) {
     const camel: Step =
       typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
-    const names: Step[] = camel === step || paths.length >= 2 ** MAX_SPELLED_STEPS ? [camel] : [camel, step];
+    const names: Step[] = camel === step || paths.length >= 2 ** MAX_ALIASED_STEPS ? [camel] : [camel, step];
     paths = paths.flatMap((path) => names.map((name): Step[] => [...path, name]));
   }
   return paths;
@@ -50,26 +50,26 @@ export function withProtobufNames(steps: readonly Step[]): Step[][] {
 
 export const withoutEscapes = (text: string): string => text.replaceAll(/\\(.)/g, '$1');
 
-const MISSING: Found = { text: '', kind: 'missing' };
+const MISSING: FieldValue = { text: '', kind: 'missing' };
 
 /** A whole key or value. A string that was written with a schema is JSON; its quotes count only if the search has quotes, too. */
-export function foundPart(record: QueriedRecord, part: 'key' | 'value', literal: Literal): Found {
+export function keyOrValueOf(record: QueriedRecord, part: 'key' | 'value', literal: Literal): FieldValue {
   const text = part === 'key' ? record.keyText : record.valueText;
   if (text === null) return MISSING;
   const isString = text.startsWith('"') && record.isDecoded(part) && !literal.text.includes('"');
-  return isString ? foundInJson(text) : { text, kind: 'text' };
+  return isString ? fieldValueOfJson(text) : { text, kind: 'text' };
 }
 
-function foundInJson(json: string): Found {
+function fieldValueOfJson(json: string): FieldValue {
   if (json.startsWith('"'))
     return { text: json.length > 1 && json.endsWith('"') ? unquoted(json) : json, kind: 'text' };
   return { text: json, kind: isNumber(json) ? 'text' : 'word' };
 }
 
 /** True when a value at a path within JSON text passes the test. Numbers keep all their digits. */
-export function testPath(json: string, steps: readonly Step[], test: Test, depth = 0): boolean {
+export function testPath(json: string, steps: readonly Step[], test: FieldPredicate, depth = 0): boolean {
   const step = steps[depth];
-  if (step === undefined) return test(foundInJson(json));
+  if (step === undefined) return test(fieldValueOfJson(json));
   if (typeof step === 'number' && step < 0) {
     const member = [...jsonMembers(json)].at(step);
     return typeof member?.name === 'number' && testPath(member.text, steps, test, depth + 1);
@@ -87,7 +87,7 @@ export function testPath(json: string, steps: readonly Step[], test: Test, depth
 const isNull = ({ text, isQuoted }: Literal): boolean => text === 'null' && !isQuoted;
 
 /** The test after a colon, where `*` stands for any text. */
-export function patternTest(literal: Literal): Test {
+export function patternTest(literal: Literal): FieldPredicate {
   const fits = wildcard(literal.text);
   return ({ text, kind }) => fits(text) || (kind === 'missing' && isNull(literal));
 }
@@ -99,19 +99,19 @@ const ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
   '>=': (order) => order >= 0,
 };
 
-export const isOperator = (signs: string): boolean => ['=', '==', '!='].includes(signs) || Object.hasOwn(ORDERS, signs);
+export const isOperator = (token: string): boolean => ['=', '==', '!='].includes(token) || Object.hasOwn(ORDERS, token);
 
 /** The seconds may be left out. */
 const instantOf = (text: string): ReturnType<typeof parseInstant> =>
   parseInstant(text.replace(/(?<=T\d\d:\d\d)(?=[Z+-])/, ':00'));
 
 /** Compares as numbers when both are numbers, as times when both are times with a zone, and else as texts. */
-export function comparisonTest(operator: string, literal: Literal): Test {
+export function comparisonTest(operator: string, literal: Literal): FieldPredicate {
   const expected = literal.text;
   const time = instantOf(expected);
   const order = (text: string): number => {
-    const found = time && instantOf(text);
-    if (time && found) return Number(found.seconds - time.seconds) || found.nanos - time.nanos;
+    const actual = time && instantOf(text);
+    if (time && actual) return Number(actual.seconds - time.seconds) || actual.nanos - time.nanos;
     return compareNumbers(text, expected) ?? (text === expected ? 0 : text < expected ? -1 : 1);
   };
   if (operator === '!=') return ({ text, kind }) => kind !== 'missing' && order(text) !== 0;

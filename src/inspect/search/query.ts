@@ -1,23 +1,23 @@
 import { isNumber } from '../../base/text/decimal.ts';
-import { momentHint, readMoment } from '../../base/text/moments.ts';
+import { parseTimestampInput, timestampHint } from '../../base/text/moments.ts';
 import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
 import { wildcard } from '../wildcard.ts';
 import type { Condition } from './conditions.ts';
-import { allOf, anyOf, anyText, inEitherSpelling, none, not, onPlace, onRecord } from './conditions.ts';
+import { allOf, anyOf, anyText, matchAll, matchesRawOrUnescaped, not, onPartition, onRecord } from './conditions.ts';
 import {
   comparisonTest,
-  foundPart,
+  type FieldPredicate,
   isOperator,
+  keyOrValueOf,
   type Literal,
   patternTest,
   STEP,
   stepsOf,
-  type Test,
   testPath,
   withoutEscapes,
   withProtobufNames,
 } from './fields.ts';
-import { adviceOnValue, adviceOnWord } from './warnings.ts';
+import { hintForValue, hintForWord } from './warnings.ts';
 
 /** A parsed search query. */
 export interface Query extends Condition {
@@ -47,9 +47,9 @@ const MAX_DEPTH = 50;
 /** The steps of a regular expression on one text that a broker can afford: the length of the text times the size of the pattern. */
 const MAX_REGEX_WORK = 2_000_000;
 const FIELDS = /(topic|partition|offset|header|after|before):/y;
-const PART = new RegExp(String.raw`(?<part>key|value)(?<path>(?:${STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`, 'uy');
+const KEY_OR_VALUE = new RegExp(String.raw`(?<part>key|value)(?<path>(?:${STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`, 'uy');
 /** Logs are full of texts such as `topic=orders`, so these stay words. */
-const PLACE = /(offset|size|(?:topic|partition)(?!=[^\s=]))(?=\s*(?:[<>=]|!=))/y;
+const METADATA_FIELD = /(offset|size|(?:topic|partition)(?!=[^\s=]))(?=\s*(?:[<>=]|!=))/y;
 const OPERATOR = /\s*(<>|=[<>~]|[<>=!]=*)\s*/y;
 const HEADER_NAME = /[^\s()"'=<>!]+(?=\s+(?:[<>=]|!=)|[<>]|[!=]=|=["'])/y;
 const SIZE = /[\d.]+\s+(?:[kmgt]i?b|bytes?)(?=[\s)]|$)/iy;
@@ -74,7 +74,7 @@ export async function parseQuery(text: string, nowMs: number, maxRegexWork = MAX
 }
 
 /** A JSON path in a query, and the best match that it has had so far. */
-interface PathUse {
+interface PathUsage {
   readonly name: string;
   readonly at: number;
   reached: 'no record' | 'nothing' | 'array' | 'object' | 'value';
@@ -82,11 +82,11 @@ interface PathUse {
 
 const NESTED: Readonly<Record<string, 'array' | 'object'>> = { '[': 'array', '{': 'object' };
 
-function missText({ name, at, reached }: PathUse): string[] {
-  const place = `${name} (character ${at + 1})`;
-  if (reached === 'nothing') return [`no record that was searched has ${place}`];
-  if (reached === 'array') return [`${place} is an array; ${name}[*] means any of its elements`];
-  return reached === 'object' ? [`${place} is an object; name one of its fields`] : [];
+function missText({ name, at, reached }: PathUsage): string[] {
+  const label = `${name} (character ${at + 1})`;
+  if (reached === 'nothing') return [`no record that was searched has ${label}`];
+  if (reached === 'array') return [`${label} is an array; ${name}[*] means any of its elements`];
+  return reached === 'object' ? [`${label} is an object; name one of its fields`] : [];
 }
 
 class Parser {
@@ -94,14 +94,14 @@ class Parser {
   readonly #nowMs: number;
   readonly #re2js: Re2js | undefined;
   readonly #maxRegexWork: number;
-  readonly #paths: PathUse[] = [];
+  readonly #paths: PathUsage[] = [];
   /** The start of a word that would continue the value before it, had the two been in quotes. */
   #afterValue = -1;
   /** The end of the last word that caused a warning. An operator after it gets no second warning. */
   #afterWarning = -1;
-  #at = 0;
+  #position = 0;
   #depth = 0;
-  readonly #remarks: (string | undefined)[] = [];
+  readonly #notes: (string | undefined)[] = [];
   #hasInternalTopics = false;
 
   constructor(text: string, nowMs: number, re2js: Re2js | undefined, maxRegexWork: number) {
@@ -112,106 +112,106 @@ class Parser {
   }
 
   parse(): Query {
-    this.#skipBlanks();
-    const isEmpty = this.#at === this.#text.length;
-    const condition = isEmpty ? none : this.#either();
-    if (this.#at < this.#text.length) throw new QueryError('a ")" has no "(" before it', this.#at);
+    this.#skipWhitespace();
+    const isEmpty = this.#position === this.#text.length;
+    const condition = isEmpty ? matchAll : this.#parseOr();
+    if (this.#position < this.#text.length) throw new QueryError('a ")" has no "(" before it', this.#position);
     return {
       ...condition,
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
-      remarks: this.#remarks.filter((remark) => remark !== undefined),
+      remarks: this.#notes.filter((note) => note !== undefined),
       missedPaths: () => this.#paths.flatMap(missText),
     };
   }
 
   #take(pattern: RegExp): RegExpExecArray | undefined {
-    pattern.lastIndex = this.#at;
+    pattern.lastIndex = this.#position;
     const match = pattern.exec(this.#text);
     if (match === null) return undefined;
-    this.#at = pattern.lastIndex;
+    this.#position = pattern.lastIndex;
     return match;
   }
 
-  #skipBlanks(): void {
+  #skipWhitespace(): void {
     this.#take(/\s+/y);
   }
 
   /** Takes the keyword if it comes next. */
   #takeKeyword(keyword: string): boolean {
-    const start = this.#at;
+    const start = this.#position;
     if (this.#take(KEYWORD)?.[1]?.toLowerCase() === keyword) {
-      this.#skipBlanks();
+      this.#skipWhitespace();
       return true;
     }
-    this.#at = start;
+    this.#position = start;
     return false;
   }
 
-  #either(): Condition {
-    const parts = [this.#both()];
-    while (this.#takeKeyword('or')) parts.push(this.#both());
+  #parseOr(): Condition {
+    const parts = [this.#parseAnd()];
+    while (this.#takeKeyword('or')) parts.push(this.#parseAnd());
     return parts.length === 1 && parts[0] !== undefined ? parts[0] : anyOf(parts);
   }
 
-  #both(): Condition {
-    const parts = [this.#single()];
+  #parseAnd(): Condition {
+    const parts = [this.#parseUnary()];
     for (;;) {
-      const start = this.#at;
+      const start = this.#position;
       const isJoined = this.#takeKeyword('and');
-      const isOver = this.#at === this.#text.length || this.#text[this.#at] === ')';
+      const isOver = this.#position === this.#text.length || this.#text[this.#position] === ')';
       if (!isJoined && (isOver || this.#takeKeyword('or'))) {
-        this.#at = start;
+        this.#position = start;
         return parts.length === 1 && parts[0] !== undefined ? parts[0] : allOf(parts);
       }
-      parts.push(this.#single());
+      parts.push(this.#parseUnary());
     }
   }
 
-  #single(): Condition {
-    if (this.#takeKeyword('not')) return not(this.#single());
-    const start = this.#at;
+  #parseUnary(): Condition {
+    if (this.#takeKeyword('not')) return not(this.#parseUnary());
+    const start = this.#position;
     if (this.#text[start] !== '(') {
       const term = this.#term();
-      this.#skipBlanks();
+      this.#skipWhitespace();
       return term;
     }
     if (++this.#depth > MAX_DEPTH) throw new QueryError(`there are more than ${MAX_DEPTH} parentheses`, start);
-    this.#at++;
-    this.#skipBlanks();
-    const inner = this.#either();
-    if (this.#text[this.#at] !== ')') throw new QueryError('this "(" has no ")"', start);
-    this.#at++;
+    this.#position++;
+    this.#skipWhitespace();
+    const inner = this.#parseOr();
+    if (this.#text[this.#position] !== ')') throw new QueryError('this "(" has no ")"', start);
+    this.#position++;
     this.#depth--;
-    this.#skipBlanks();
+    this.#skipWhitespace();
     return inner;
   }
 
   #term(): Condition {
-    const start = this.#at;
+    const start = this.#position;
     if (start === this.#text.length || this.#text[start] === ')') {
       throw new QueryError('something to search for is missing here', start);
     }
     const regex = this.#take(REGEX);
     if (regex !== undefined) return this.#regex(regex[1] ?? '', regex[2] === 'i', start);
-    const { part, path = '' } = this.#take(PART)?.groups ?? {};
-    if (part === 'key' || part === 'value') return this.#part(part, path, start);
-    const place = this.#take(PLACE)?.[1];
-    if (place !== undefined) return this.#place(place);
+    const { part, path = '' } = this.#take(KEY_OR_VALUE)?.groups ?? {};
+    if (part === 'key' || part === 'value') return this.#keyOrValue(part, path, start);
+    const metadataField = this.#take(METADATA_FIELD)?.[1];
+    if (metadataField !== undefined) return this.#metadataComparison(metadataField);
     const field = this.#take(FIELDS)?.[1];
     if (field === 'header') return this.#header();
-    return field === undefined ? this.#words() : this.#field(field);
+    return field === undefined ? this.#freeText() : this.#field(field);
   }
 
-  #words(): Condition {
-    const start = this.#at;
+  #freeText(): Condition {
+    const start = this.#position;
     const { text, isQuoted } = this.#literal('');
     if (!isQuoted) {
-      const loose = start === this.#afterValue ? 'a value with blanks needs quotes' : undefined;
-      const advice = adviceOnWord(text, this.#text.slice(this.#at)) ?? loose;
-      if (advice !== undefined) {
+      const quoteHint = start === this.#afterValue ? 'a value with blanks needs quotes' : undefined;
+      const hint = hintForWord(text, this.#text.slice(this.#position)) ?? quoteHint;
+      if (hint !== undefined) {
         if (start !== this.#afterWarning || /^\p{L}/u.test(text))
-          this.#warnOf(text, start, 'is searched as text', advice);
+          this.#warnOf(text, start, 'is searched as text', hint);
         this.#afterWarning = this.#nextWord();
       }
     }
@@ -220,16 +220,16 @@ class Parser {
   }
 
   #nextWord(): number {
-    return this.#text.length - this.#text.slice(this.#at).trimStart().length;
+    return this.#text.length - this.#text.slice(this.#position).trimStart().length;
   }
 
-  #warnOf(text: string, at: number, meaning: string, advice: string | undefined): void {
-    if (advice !== undefined) this.#remarks.push(`"${text}" (character ${at + 1}) ${meaning}: ${advice}`);
+  #warnOf(text: string, at: number, meaning: string, hint: string | undefined): void {
+    if (hint !== undefined) this.#notes.push(`"${text}" (character ${at + 1}) ${meaning}: ${hint}`);
   }
 
   /** A text in quotes, or a word. Single quotes count only in a condition, because texts have them too. */
   #literal(before: string): Literal {
-    const start = this.#at;
+    const start = this.#position;
     const quoted = this.#take(QUOTED)?.[1];
     if (quoted !== undefined) return { text: withoutEscapes(quoted), isQuoted: true };
     if (this.#text[start] === '"') throw new QueryError('this quote has no end', start);
@@ -242,11 +242,11 @@ class Parser {
 
   /** The text that a field is compared with. In a pattern, `*` stands for any text. */
   #value(before: string, isPattern = before.endsWith(':')): Literal {
-    const start = this.#at;
+    const start = this.#position;
     const literal = this.#literal(before);
     if (literal.isQuoted) return literal;
     const operator = isPattern ? ':' : before;
-    this.#warnOf(literal.text, start, 'is compared as text', adviceOnValue(operator, literal.text));
+    this.#warnOf(literal.text, start, 'is compared as text', hintForValue(operator, literal.text));
     if (!before.endsWith(':') && !/^(?:true|false|null)$/.test(literal.text) && !isNumber(literal.text))
       this.#afterValue = this.#nextWord();
     return literal;
@@ -254,9 +254,9 @@ class Parser {
 
   #operator(): string {
     const start = this.#nextWord();
-    const signs = this.#take(OPERATOR)?.[1] ?? '';
-    if (isOperator(signs)) return signs;
-    throw new QueryError(`"${signs}" is no operator; there are =, !=, <, <=, > and >=`, start);
+    const token = this.#take(OPERATOR)?.[1] ?? '';
+    if (isOperator(token)) return token;
+    throw new QueryError(`"${token}" is no operator; there are =, !=, <, <=, > and >=`, start);
   }
 
   #regex(pattern: string, ignoresCase: boolean, at: number): Condition {
@@ -275,117 +275,121 @@ class Parser {
   }
 
   /** A condition on the key or the value, or on a field of their JSON. */
-  #part(part: 'key' | 'value', path: string, at: number): Condition {
-    const operator = this.#text[this.#at - 1] === ':' ? undefined : this.#operator();
+  #keyOrValue(part: 'key' | 'value', path: string, at: number): Condition {
+    const operator = this.#text[this.#position - 1] === ':' ? undefined : this.#operator();
     const literal = this.#value(operator ?? `${part}${path}:`);
     const test = operator === undefined ? patternTest(literal) : comparisonTest(operator, literal);
     if (path === '')
       return onRecord((record) => {
-        const { text, kind } = foundPart(record, part, literal);
-        return operator === undefined ? inEitherSpelling(text, (it) => test({ text: it, kind })) : test({ text, kind });
+        const { text, kind } = keyOrValueOf(record, part, literal);
+        return operator === undefined
+          ? matchesRawOrUnescaped(text, (it) => test({ text: it, kind }))
+          : test({ text, kind });
       });
     const steps = stepsOf(path);
     const protobufPaths = withProtobufNames(steps);
-    const use: PathUse = { name: part + path, at, reached: 'no record' };
-    this.#paths.push(use);
-    const notingTest: Test = (found) => {
+    const usage: PathUsage = { name: part + path, at, reached: 'no record' };
+    this.#paths.push(usage);
+    const trackingTest: FieldPredicate = (found) => {
       const isMatch = test(found);
       const nested = found.kind === 'word' && !isMatch ? NESTED[found.text.charAt(0)] : undefined;
-      if (use.reached !== 'value') use.reached = nested ?? 'value';
+      if (usage.reached !== 'value') usage.reached = nested ?? 'value';
       return isMatch;
     };
     return onRecord((record) => {
-      if (use.reached === 'no record') use.reached = 'nothing';
+      if (usage.reached === 'no record') usage.reached = 'nothing';
       const message = record.protobufJson(part);
-      if (message !== undefined) return protobufPaths.some((path) => testPath(message, path, notingTest));
+      if (message !== undefined) return protobufPaths.some((path) => testPath(message, path, trackingTest));
       const json = part === 'key' ? record.keyText : record.valueText;
-      return json !== null && testPath(json, steps, notingTest);
+      return json !== null && testPath(json, steps, trackingTest);
     });
   }
 
   /** A comparison of the topic, the partition, the offset or the size. */
-  #place(field: string): Condition {
+  #metadataComparison(field: string): Condition {
     const operator = this.#operator();
-    const at = this.#at;
+    const at = this.#position;
     if (field === 'topic') {
       const name = this.#value(operator);
       if (name.text.startsWith('_') && operator.startsWith('=')) this.#hasInternalTopics = true;
       const test = comparisonTest(operator, name);
-      return onPlace(({ topic }) => test({ text: topic, kind: 'text' }));
+      return onPartition(({ topic }) => test({ text: topic, kind: 'text' }));
     }
-    const typed = (field === 'size' ? this.#take(SIZE)?.[0] : undefined) ?? this.#literal(operator).text;
-    const text = field === 'size' ? String(parseSize(typed) ?? typed) : typed;
-    if (!isNumber(text)) throw new QueryError(`"${field}" needs a number, received "${typed}"`, at);
-    if (field === 'size') this.#remarks.push(sizeWarning(typed));
+    const input = (field === 'size' ? this.#take(SIZE)?.[0] : undefined) ?? this.#literal(operator).text;
+    const text = field === 'size' ? String(parseSize(input) ?? input) : input;
+    if (!isNumber(text)) throw new QueryError(`"${field}" needs a number, received "${input}"`, at);
+    if (field === 'size') this.#notes.push(sizeWarning(input));
     const test = comparisonTest(operator, { text, isQuoted: false });
     const passes = (number: number): boolean => test({ text: String(number), kind: 'text' });
-    if (field === 'partition') return onPlace(({ partition }) => passes(partition));
+    if (field === 'partition') return onPartition(({ partition }) => passes(partition));
     return onRecord((record) => passes(field === 'size' ? record.sizeBytes : record.offset));
   }
 
   #header(): Condition {
     const name = this.#take(HEADER_NAME)?.[0];
     if (name !== undefined) return header(name, this.#headerTest());
-    const at = this.#at;
+    const at = this.#position;
     const { text, isQuoted } = this.#literal('header:');
     const equalsAt = text.indexOf('=');
     if (equalsAt < 0) {
-      if (isQuoted && /^\s*(?:[<>=]|!=)/.test(this.#text.slice(this.#at))) return header(text, this.#headerTest());
+      if (isQuoted && /^\s*(?:[<>=]|!=)/.test(this.#text.slice(this.#position)))
+        return header(text, this.#headerTest());
       if (!isQuoted && text.includes(':'))
         this.#warnOf(text, at, 'is the name of a header', 'its value follows after =');
       return header(text, () => true);
     }
     const value = { text: text.slice(equalsAt + 1), isQuoted };
-    if (!isQuoted) this.#warnOf(value.text, at + equalsAt + 1, 'is compared as text', adviceOnValue(':', value.text));
+    if (!isQuoted) this.#warnOf(value.text, at + equalsAt + 1, 'is compared as text', hintForValue(':', value.text));
     if (!isQuoted && value.text === '') this.#afterValue = this.#nextWord();
     return header(text.slice(0, equalsAt), patternTest(value));
   }
 
-  #headerTest(): Test {
+  #headerTest(): FieldPredicate {
     const operator = this.#operator();
     if (/^[<>]/.test(operator)) return comparisonTest(operator, this.#value(operator));
-    const start = this.#at;
+    const start = this.#position;
     const literal = this.#value(operator, true);
     // Spring writes the texts of headers as JSON, so the quotes may be a part of the value.
-    const tests = [literal, { ...literal, text: this.#text.slice(start, this.#at) }].map(patternTest);
-    const isEqual: Test = (found) => tests.some((test) => test(found));
+    const tests = [literal, { ...literal, text: this.#text.slice(start, this.#position) }].map(patternTest);
+    const isEqual: FieldPredicate = (found) => tests.some((test) => test(found));
     return operator === '!=' ? (found) => found.kind !== 'missing' && !isEqual(found) : isEqual;
   }
 
   #field(field: string): Condition {
-    const at = this.#at;
+    const at = this.#position;
     const { text, isQuoted } = field === 'topic' ? this.#value('topic:') : this.#literal(`${field}:`);
     if (field === 'topic') {
       if (text.startsWith('_')) this.#hasInternalTopics = true;
       const isTopic = wildcard(text);
-      return onPlace(({ topic }) => isTopic(topic));
+      return onPartition(({ topic }) => isTopic(topic));
     }
     if (field === 'after' || field === 'before') {
       const timeMs = this.#time(field, text, at);
-      if (!isQuoted && /^\s+(?:\d\d?:\d\d|ago\b)/.test(this.#text.slice(this.#at))) this.#afterValue = this.#nextWord();
+      if (!isQuoted && /^\s+(?:\d\d?:\d\d|ago\b)/.test(this.#text.slice(this.#position)))
+        this.#afterValue = this.#nextWord();
       if (field === 'before') return onRecord(({ timestampMs }) => timestampMs < timeMs);
       return { ...onRecord(({ timestampMs }) => timestampMs >= timeMs), afterMs: timeMs };
     }
     if (!/^\d{1,15}$/.test(text)) throw new QueryError(`"${field}:" needs a number, received "${text}"`, at);
     const number = Number(text);
-    if (field === 'partition') return onPlace(({ partition }) => partition === number);
+    if (field === 'partition') return onPartition(({ partition }) => partition === number);
     return { ...onRecord(({ offset }) => offset === number), offset: number };
   }
 
   #time(field: string, text: string, at: number): number {
-    const moment = readMoment(text, this.#nowMs);
-    if (moment !== undefined) {
-      this.#remarks.push(`${field} ${moment.understood}`, moment.warning);
-      return moment.timeMs;
+    const parsed = parseTimestampInput(text, this.#nowMs);
+    if (parsed !== undefined) {
+      this.#notes.push(`${field} ${parsed.displayText}`, parsed.warning);
+      return parsed.timeMs;
     }
     throw new QueryError(
-      `"${field}:" needs a time such as 10m, 2h, 3d, 2026-12-24 or 2026-12-24T18:30, received "${text}"${momentHint(text)}`,
+      `"${field}:" needs a time such as 10m, 2h, 3d, 2026-12-24 or 2026-12-24T18:30, received "${text}"${timestampHint(text)}`,
       at,
     );
   }
 }
 
-function header(name: string, test: Test): Condition {
+function header(name: string, test: FieldPredicate): Condition {
   const isName = wildcard(name);
   return onRecord(({ headers }) =>
     headers.some(

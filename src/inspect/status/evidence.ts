@@ -1,49 +1,61 @@
 /** Joins what every Kafka reports about groups with the histories that ottla's brokers keep. */
 
-import type { BrokerAccount } from '../../broker/operations.ts';
+import type { BrokerDiagnostics } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { nameOfPartition } from '../../client/types.ts';
-import type { GroupFacts } from '../groups.ts';
+import type { GroupInfo } from '../groups.ts';
 import type { GroupEvidence, MemberEvidence, PartitionEvidence } from './types.ts';
 
-function membersOf({ members }: GroupFacts): MemberEvidence[] {
+function membersOf({ members }: GroupInfo): MemberEvidence[] {
   return members.map(({ memberId, clientId, host, groupInstanceId, subscribedTopics: topics }) => {
     return { memberId, clientId, host: host.replace(/^\//, ''), isStatic: groupInstanceId !== null, topics };
   });
 }
 
 /** @param groups the result of `computeConsumption` */
-export function evidenceOf(groups: readonly GroupFacts[], seen: BrokerAccount, nowMs: number): GroupEvidence[] {
-  const coordinated = new Map(seen.groups.map((group) => [group.groupId, group]));
-  const allReadings = groupBy(seen.readings, nameOfPartition);
-  const ends = new Map(seen.ends.map((entry) => [nameOfPartition(entry), entry.marks]));
+export function evidenceOf(
+  groups: readonly GroupInfo[],
+  diagnostics: BrokerDiagnostics,
+  nowMs: number,
+): GroupEvidence[] {
+  const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+  const fetchHistoriesByPartition = groupBy(diagnostics.readings, nameOfPartition);
+  const ends = new Map(diagnostics.ends.map((entry) => [nameOfPartition(entry), entry.marks]));
   return groups.map((group) => {
     const { groupId, groupType, state } = group;
     const history = coordinated.get(groupId);
-    const { lives = [], rebalancesMs = [], committer = null, reconnections = [], deletedTopics = [] } = history ?? {};
+    const {
+      lives: sessions = [],
+      rebalancesMs = [],
+      committer = null,
+      reconnections = [],
+      deletedTopics = [],
+    } = history ?? {};
     const commits = new Map(history?.commits.map((entry) => [nameOfPartition(entry), entry]));
-    const clientIds = new Set([...lives, ...group.members].map(({ clientId }) => clientId));
+    const clientIds = new Set([...sessions, ...group.members].map(({ clientId }) => clientId));
     const partitions = group.partitions.map((entry): PartitionEvidence => {
-      const { topic, partition, committed, member, log, account } = entry;
-      const { moves = [], isCut = false } = commits.get(nameOfPartition(entry)) ?? {};
-      const readings = (history === undefined ? [] : (allReadings.get(nameOfPartition(entry)) ?? []))
+      const { topic, partition, committed, member, log, account: consumption } = entry;
+      const { moves: commitSamples = [], isCut: isTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
+      const fetchHistories = (
+        history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? [])
+      )
         .filter(({ clientId }) => group.members.length === 0 || clientIds.has(clientId))
-        .map(({ topic: _, partition: __, ...reading }) => reading);
+        .map(({ topic: _, partition: __, ...fetchHistory }) => fetchHistory);
       return {
         topic,
         partition,
         committed,
         memberId: member?.memberId ?? null,
         log: log === undefined ? null : { startOffset: log.startOffset, endOffset: log.endOffset },
-        next: account === undefined ? committed : account.next,
+        next: consumption === undefined ? committed : consumption.next,
         lag: entry.lag ?? null,
         ...(entry.isLagEstimate && { isLagEstimate: true }),
-        ...(account && { account }),
+        ...(consumption && { account: consumption }),
         nextRecordMs: null,
-        moves,
-        isCut,
+        moves: commitSamples,
+        isCut: isTruncated,
         ends: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
-        readings,
+        readings: fetchHistories,
         transaction: null,
       };
     });
@@ -61,7 +73,7 @@ export function evidenceOf(groups: readonly GroupFacts[], seen: BrokerAccount, n
         history === undefined
           ? null
           : {
-              lives,
+              lives: sessions,
               rebalancesMs,
               rebalanceSequences: history.rebalanceSequences,
               committer,
@@ -69,7 +81,7 @@ export function evidenceOf(groups: readonly GroupFacts[], seen: BrokerAccount, n
               deletedTopics,
             },
       watchedSinceMs: null,
-      hasShareMoved: seen.shares.some((share) => share.groupId === groupId && share.hasMoved),
+      hasShareMoved: diagnostics.shares.some((share) => share.groupId === groupId && share.hasMoved),
     };
   });
 }

@@ -1,23 +1,28 @@
 /** Derives the status of a group from its evidence. docs/reference/doctor.md describes the rules. */
 import { nameOfPartition } from '../../client/types.ts';
-import { droppedSentences, leftOutSentences, missedSentences, withCounts } from '../account/messages.ts';
+import {
+  droppedRecordMessages,
+  missedRecordMessages,
+  unconsumedRecordMessages,
+  withCounts,
+} from '../account/messages.ts';
 import { droppedCountOf, missedIn, totalsOf } from '../account/totals.ts';
-import { type CommandPrefix, listed } from '../words.ts';
+import { type CommandPrefix, formatList } from '../words.ts';
 import { blockedOffsets, blockedRecords, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
 import { type Consumer, consumersOf } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
 import { evictedWhileBusy, repeatedEvictions } from './evictions.ts';
-import { healthy, REBALANCING, unknownStatus } from './healthy.ts';
+import { healthyStatus, REBALANCING, unknownStatus } from './healthy.ts';
 import { STATUS_LABELS } from './kinds.ts';
 import { fallingBehind } from './lag-growth.ts';
-import { crashing, deadMemberStatus, rebalanceStorm } from './membership.ts';
+import { crashLoopStatus, deadMemberStatus, rebalanceStorm } from './membership.ts';
 import * as messages from './messages.ts';
-import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './offset-history.ts';
+import { firstArrival, hasLag, type LaggingPartition, lagMsOf, lastCommitMs, maxOf, sumOf } from './offset-history.ts';
 import { explainedByRejection } from './rejections.ts';
 import { deadMembers } from './runs.ts';
-import { stallStatus, WATCH_MS } from './stalls.ts';
-import type { Assessment, GroupEvidence, Status } from './types.ts';
+import { MIN_OBSERVATION_MS, stallStatus } from './stalls.ts';
+import type { Assessment, GroupEvidence, GroupStatus } from './types.ts';
 
 /** A rebalance, or the discovery of a new partition, takes some seconds. */
 const UNASSIGNED_MS = 30_000;
@@ -25,16 +30,16 @@ const SLACK_MS = 5000;
 const CONSOLE_GROUP = /^console-consumer-\d+$/;
 
 /** A pure function of its arguments. */
-export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): Status {
-  const uncommitted = evidence.partitions.filter(isWaiting);
+export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): GroupStatus {
+  const uncommitted = evidence.partitions.filter(hasLag);
   const assessed = explainedByRejection(assess(evidence, uncommitted, prefix), evidence, prefix);
   // An application that consumes without committing has no time lag.
-  const waiting = assessed.rule === 'nothing-committed' && assessed.severity === 'note' ? [] : uncommitted;
-  const { kind, place = null } = assessed;
-  const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
+  const lagging = assessed.rule === 'nothing-committed' && assessed.severity === 'note' ? [] : uncommitted;
+  const { kind, place: position = null } = assessed;
+  const hasPosition = position !== null && (kind === 'standing' || kind === 'crashing');
   return {
     group: evidence.groupId,
-    label: hasPlace ? `${STATUS_LABELS[kind]} at ${messages.placeText(place)}` : STATUS_LABELS[kind],
+    label: hasPosition ? `${STATUS_LABELS[kind]} at ${messages.positionText(position)}` : STATUS_LABELS[kind],
     evidence: [],
     sinceMs: null,
     client: null,
@@ -44,13 +49,13 @@ export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): Status
     command: null,
     ...assessed,
     summary: assessed.sentence,
-    sentence: [assessed.sentence, ...leftOutBy(assessed, evidence)].join(' '),
-    place,
-    lag: sumOf(uncommitted, ({ account, lag }) => account?.counts.waiting ?? lag),
+    sentence: [assessed.sentence, ...unconsumedMessages(assessed, evidence)].join(' '),
+    place: position,
+    lag: sumOf(uncommitted, ({ account: consumption, lag }) => consumption?.counts.waiting ?? lag),
     hasHistory: evidence.account !== null,
     records: totalsOf(evidence.partitions).records,
     missed: missedIn(evidence.partitions),
-    lagMs: waiting.length === 0 ? null : maxOf(waiting, (partition) => lagMsOf(partition, evidence.nowMs)),
+    lagMs: lagging.length === 0 ? null : maxOf(lagging, (partition) => lagMsOf(partition, evidence.nowMs)),
   };
 }
 
@@ -58,61 +63,63 @@ export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): Status
  * The messages about records that a group did not consume. A problem is reported without them, because it is more
  * urgent.
  */
-function leftOutBy({ kind, severity }: Assessment, evidence: GroupEvidence): string[] {
+function unconsumedMessages({ kind, severity }: Assessment, evidence: GroupEvidence): string[] {
   if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
-  if (kind !== 'working' && severity === 'note') return leftOutSentences(evidence);
-  return [...missedSentences('It', evidence), ...droppedSentences(evidence.partitions)];
+  if (kind !== 'working' && severity === 'note') return unconsumedRecordMessages(evidence);
+  return [...missedRecordMessages('It', evidence), ...droppedRecordMessages(evidence.partitions)];
 }
 
 /** Assesses a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */
 function notReady(evidence: GroupEvidence): Assessment {
   const sinceMs = evidence.watchedSinceMs ?? evidence.account?.rebalancesMs.at(-1) ?? null;
-  const sentence = `${messages.groupText(evidence)} is not ready, so its members have no tasks.`;
-  const base = { label: 'not ready', rule: null, sinceMs, sentence };
-  const isLasting = evidence.nowMs - (sinceMs ?? 0) >= WATCH_MS;
+  const message = `${messages.groupText(evidence)} is not ready, so its members have no tasks.`;
+  const base = { label: 'not ready', rule: null, sinceMs, sentence: message };
+  const isLasting = evidence.nowMs - (sinceMs ?? 0) >= MIN_OBSERVATION_MS;
   return isLasting
     ? { ...base, kind: 'standing', severity: 'warning' }
     : { ...base, kind: 'unknown', severity: 'note' };
 }
 
 /** Causes are checked before their effects: a crash also leaves a dead member, which causes lag. */
-function assess(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: CommandPrefix): Assessment {
+function assess(evidence: GroupEvidence, lagging: readonly LaggingPartition[], prefix: CommandPrefix): Assessment {
   const { nowMs, groupType, watchedSinceMs } = evidence;
   if (!evidence.isDescribed) return unknownStatus(evidence, 'its coordinator does not respond');
   if (evidence.state === 'NotReady') return notReady(evidence);
   const consumers = consumersOf(evidence).map((consumer) => {
-    const { life, partitions } = consumer;
+    const { session, partitions } = consumer;
     const firstFetchMs = Math.min(
-      ...partitions.flatMap(({ readings }) => readings.map(({ firstMs }) => firstMs)),
+      ...partitions.flatMap(({ readings: fetchHistories }) => fetchHistories.map(({ firstMs }) => firstMs)),
       nowMs,
     );
     // The first sample of an external cluster is not a commit.
-    const sinceMs = watchedSinceMs === null ? (life?.joinedMs ?? life?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
+    const sinceMs =
+      watchedSinceMs === null ? (session?.joinedMs ?? session?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
     return { consumer, cadence: cadenceOf(consumer, sinceMs, nowMs) };
   });
-  const usualPauseMs = maxOf(consumers, ({ cadence }) => cadence.pauseMs);
+  const commitIntervalMs = maxOf(consumers, ({ cadence }) => cadence.pauseMs);
   const owners = new Map(
     consumers.flatMap(({ consumer }) => consumer.partitions.map((partition) => [partition, consumer])),
   );
-  const held = new Set(waiting.filter((partition) => isBlocked(partition, owners.get(partition), evidence)));
+  const blocked = new Set(lagging.filter((partition) => isBlocked(partition, owners.get(partition), evidence)));
   const transaction =
-    blockedOffsets(usualPauseMs, evidence, prefix) ?? blockedRecords([...held], usualPauseMs, evidence, prefix);
+    blockedOffsets(commitIntervalMs, evidence, prefix) ??
+    blockedRecords([...blocked], commitIntervalMs, evidence, prefix);
   const dead = deadMembers(evidence);
   const problem =
-    repeatedEvictions(evidence, waiting, prefix) ??
-    crashing(evidence, dead, prefix) ??
+    repeatedEvictions(evidence, lagging, prefix) ??
+    crashLoopStatus(evidence, dead, prefix) ??
     rebalanceStorm(evidence, prefix) ??
     deadMemberStatus(evidence, dead, prefix);
   if (problem !== undefined) return problem;
   if (transaction?.kind === 'held') return transaction;
-  const onlyHeld = held.size === waiting.length ? transaction : undefined;
-  if (consumers.length === 0 && onlyHeld !== undefined) return { ...onlyHeld, kind: 'held' };
+  const blockedStatus = blocked.size === lagging.length ? transaction : undefined;
+  if (consumers.length === 0 && blockedStatus !== undefined) return { ...blockedStatus, kind: 'held' };
   if (consumers.length === 0)
-    return evictedWhileBusy(evidence, waiting, prefix) ?? withoutConsumers(evidence, waiting, prefix);
+    return evictedWhileBusy(evidence, lagging, prefix) ?? emptyGroupStatus(evidence, lagging, prefix);
   const found = (groupType === 'share' ? [] : consumers).flatMap(({ consumer, cadence }) => {
-    const own = consumer.partitions.filter(isWaiting).filter((partition) => !held.has(partition));
-    if (own.length === 0) return [];
-    const stall = stallStatus(consumer, own, cadence, evidence, prefix);
+    const unblocked = consumer.partitions.filter(hasLag).filter((partition) => !blocked.has(partition));
+    if (unblocked.length === 0) return [];
+    const stall = stallStatus(consumer, unblocked, cadence, evidence, prefix);
     return [stall, stall?.kind === 'standing' ? undefined : fallingBehind(consumer, cadence, evidence, prefix)].flatMap(
       (assessment) => assessment ?? [],
     );
@@ -121,19 +128,19 @@ function assess(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: Co
     (kind) => found.find((assessment) => assessment.kind === kind) ?? [],
   )[0];
   if (worst?.kind === 'standing') return worst;
-  const unassigned = withoutOwner(
+  const unassigned = unassignedStatus(
     evidence,
-    waiting,
+    lagging,
     consumers.map(({ consumer }) => consumer),
     prefix,
   );
   return (
     unassigned ??
     worst ??
-    onlyHeld ??
-    healthy(
+    blockedStatus ??
+    healthyStatus(
       evidence,
-      waiting.filter((partition) => owners.has(partition) || isWanted(evidence, partition)),
+      lagging.filter((partition) => owners.has(partition) || isSubscribed(evidence, partition)),
       consumers[0]?.consumer,
     )
   );
@@ -143,7 +150,7 @@ function assess(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: Co
  * False for a partition that the group's consumers do not ask for. Commits stay in a topic that no member reads any more, and a consumer with
  * `assign()` may choose a part of a topic. The new protocols do not report the topics of a pattern.
  */
-function isWanted({ members, state }: GroupEvidence, { topic, committed }: Waiting): boolean {
+function isSubscribed({ members, state }: GroupEvidence, { topic, committed }: LaggingPartition): boolean {
   if (members.length === 0) return committed !== null;
   return REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
 }
@@ -151,24 +158,26 @@ function isWanted({ members, state }: GroupEvidence, { topic, committed }: Waiti
 /**
  * Assesses lag in unassigned partitions: a rebalance does not complete, or no member has discovered a new partition.
  */
-function withoutOwner(
+function unassignedStatus(
   evidence: GroupEvidence,
-  waiting: readonly Waiting[],
+  lagging: readonly LaggingPartition[],
   consumers: readonly Consumer[],
   prefix: CommandPrefix,
 ): Assessment | undefined {
-  const { account, nowMs, state, members, groupType } = evidence;
+  const { account: history, nowMs, state, members, groupType } = evidence;
   const preparing = state === 'PreparingRebalance' ? consumers : [];
   // A coordinator that has loaded the group from its log has no history of a member that has not returned.
-  const absent = new Set(preparing.flatMap(({ life, memberId }) => (life === undefined ? memberId : [])));
-  const left = waiting.filter((it) => (it.memberId === null ? isWanted(evidence, it) : absent.has(it.memberId)));
-  const [first] = left;
-  if (account === null || members.length === 0 || first === undefined || groupType === 'share') return undefined;
-  const rebalanceMs = account.rebalancesMs.at(-1) ?? maxOf(consumers, ({ life }) => life?.assignedMs ?? nowMs);
-  const sinceMs = Math.max(rebalanceMs, firstArrival(first, nowMs).toMs, lastMoveMs(first));
+  const absent = new Set(preparing.flatMap(({ session, memberId }) => (session === undefined ? memberId : [])));
+  const unassigned = lagging.filter((it) =>
+    it.memberId === null ? isSubscribed(evidence, it) : absent.has(it.memberId),
+  );
+  const [first] = unassigned;
+  if (history === null || members.length === 0 || first === undefined || groupType === 'share') return undefined;
+  const rebalanceMs = history.rebalancesMs.at(-1) ?? maxOf(consumers, ({ session }) => session?.assignedMs ?? nowMs);
+  const sinceMs = Math.max(rebalanceMs, firstArrival(first, nowMs).toMs, lastCommitMs(first));
   if (nowMs - sinceMs < UNASSIGNED_MS) return undefined;
   const order = eventOrderOf(evidence);
-  const late = preparing.find(({ life }) => life && order.isAwaited(life));
+  const late = preparing.find(({ session }) => session && order.isAwaited(session));
   const cause = (): string => {
     if (late !== undefined)
       return `A rebalance waits for ${messages.clientText(late)}, which is still processing records.`;
@@ -179,31 +188,35 @@ function withoutOwner(
       ? 'The partition is unassigned; clients discover a new one after metadata.max.age.ms.'
       : 'The partition is unassigned, and only some members subscribe to its topic: two applications probably share the group id.';
   };
-  const place = messages.placeOf(first);
+  const position = messages.positionOf(first);
   return {
     kind: 'standing',
     severity: 'warning',
     rule: 'group-stands-still',
     sinceMs,
-    place,
+    place: position,
     client: late?.clientId ?? null,
-    topics: messages.topicsOf(left),
-    sentence: `${messages.stalledText(evidence, place, sinceMs)}. ${cause()}`,
-    evidence: [messages.lagText(left, nowMs), messages.nextText(left)],
+    topics: messages.topicsOf(unassigned),
+    sentence: `${messages.stalledText(evidence, position, sinceMs)}. ${cause()}`,
+    evidence: [messages.lagText(unassigned, nowMs), messages.nextRecordText(unassigned)],
     ...messages.describeCommand(prefix, evidence),
   };
 }
 
 /** True for the random group of a console consumer that has ended. It never commits, and nothing will resume it. */
-export function isFinished({ groupId, members, partitions }: GroupEvidence): boolean {
+export function isFinishedConsoleGroup({ groupId, members, partitions }: GroupEvidence): boolean {
   return CONSOLE_GROUP.test(groupId) && members.length === 0 && partitions.every(({ committed }) => committed === null);
 }
 
 /** Assesses a group that has neither members nor a consumer with `assign()`. */
-function withoutConsumers(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: CommandPrefix): Assessment {
-  const { nowMs, account, groupType, partitions, watchedSinceMs } = evidence;
+function emptyGroupStatus(
+  evidence: GroupEvidence,
+  lagging: readonly LaggingPartition[],
+  prefix: CommandPrefix,
+): Assessment {
+  const { nowMs, account: history, groupType, partitions, watchedSinceMs } = evidence;
   const group = messages.groupText(evidence);
-  const ended = (account?.lives ?? []).filter(({ end }) => end !== null);
+  const ended = (history?.lives ?? []).filter(({ end }) => end !== null);
   const last = ended.at(-1);
   const sinceMs = last === undefined ? null : (last.closedMs ?? last.end?.timeMs ?? null);
   const base = { sinceMs, client: last?.clientId ?? null };
@@ -212,7 +225,7 @@ function withoutConsumers(evidence: GroupEvidence, waiting: readonly Waiting[], 
     last && sinceMs !== null
       ? ` Its last member ${messages.clientText(last)} ${how} ${messages.agoText(nowMs - sinceMs)}.`
       : '';
-  const [first] = waiting;
+  const [first] = lagging;
   const { skipped, deleted } = totalsOf(partitions).records;
   if (first === undefined)
     return {
@@ -223,44 +236,47 @@ function withoutConsumers(evidence: GroupEvidence, waiting: readonly Waiting[], 
       label: withCounts(STATUS_LABELS.stopped, { skipped, deleted, dropped: droppedCountOf(partitions) }),
       sentence: `${group} has no active members.${lastMember}`,
     };
-  const lag = messages.lagText(waiting, nowMs);
+  const lag = messages.lagText(lagging, nowMs);
   // A job joins, commits and leaves at intervals.
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
-  const comesBack = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
+  const isPeriodic = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
   const joinedMs = last?.joinedMs ?? 0;
-  const hasFoundNothing = waiting.every(({ readings, next }) =>
-    readings.some(
-      (reading) => reading.clientId === last?.clientId && reading.firstMs >= joinedMs && reading.sentOffset === next,
+  const hasFoundNothing = lagging.every(({ readings: fetchHistories, next }) =>
+    fetchHistories.some(
+      (fetchHistory) =>
+        fetchHistory.clientId === last?.clientId &&
+        fetchHistory.firstMs >= joinedMs &&
+        fetchHistory.sentOffset === next,
     ),
   );
   const hasReadAll =
-    waiting.every((partition) => firstArrival(partition, nowMs).toMs >= joinedMs) &&
-    (hasFoundNothing || maxOf(partitions, lastMoveMs) >= (ended.at(-2)?.joinedMs ?? 0));
+    lagging.every((partition) => firstArrival(partition, nowMs).toMs >= joinedMs) &&
+    (hasFoundNothing || maxOf(partitions, lastCommitMs) >= (ended.at(-2)?.joinedMs ?? 0));
   if (
-    comesBack &&
+    isPeriodic &&
     hasReadAll &&
     gaps.length >= 2 &&
     nowMs - (sinceMs ?? 0) < 2 * maxOf(gaps.slice(-3), (gapMs) => gapMs) + SLACK_MS
   ) {
-    const sentence = `${group} is working: ${messages.clientText(last)} joins, consumes and leaves at intervals. ${lag}.`;
-    return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence };
+    const message = `${group} is working: ${messages.clientText(last)} joins, consumes and leaves at intervals. ${lag}.`;
+    return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence: message };
   }
-  const movesSeen = partitions.flatMap(({ moves }) =>
-    moves.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
+  const recentCommits = partitions.flatMap(({ moves: commits }) =>
+    commits.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
   );
-  if (movesSeen.length > 0)
+  if (recentCommits.length > 0)
     return unknownStatus(evidence, 'it has no members, but its offsets move. It uses assign(), or a tool sets them');
   // Only a consumer group can be used without joining it, and only ottla sees such a consumer.
-  const mayAssign = account === null && (groupType === 'classic' || groupType === 'consumer');
+  const mayAssign = history === null && (groupType === 'classic' || groupType === 'consumer');
   const cause = mayAssign ? ' Its application is stopped, or it uses assign() and commits later.' : lastMember;
   return {
     ...base,
     kind: 'stopped',
     severity: 'warning',
     rule: 'group-without-members',
-    topics: messages.topicsOf(waiting),
+    topics: messages.topicsOf(lagging),
     sentence: `${group} has no active members. ${lag}.${cause}`,
-    evidence: [`in ${listed(waiting, nameOfPartition)}`],
-    ...messages.showRecordCommand(prefix, messages.placeOf(first)),
+    evidence: [`in ${formatList(lagging, nameOfPartition)}`],
+    ...messages.showRecordCommand(prefix, messages.positionOf(first)),
   };
 }

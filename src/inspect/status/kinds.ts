@@ -29,7 +29,7 @@ export const STATUS_LABELS: Readonly<Record<StatusKind, string>> = {
 };
 
 /** The status of a group, as shown by the test waits, the doctor, `ottla topics` and the web UI. */
-export type Status = StatusFields & OptionalSuggestion;
+export type GroupStatus = StatusFields & OptionalSuggestion;
 
 export interface StatusFields {
   readonly group: string;
@@ -50,7 +50,7 @@ export interface StatusFields {
   /** The client id that the status is about. */
   readonly client: string | null;
   /** The partition and offset at which the group is stuck. */
-  readonly place: Place | null;
+  readonly place: PartitionOffset | null;
   /** The topics that the problem concerns; empty when it concerns the whole group. */
   readonly topics: readonly string[];
   /** The transaction that holds the group back. */
@@ -67,43 +67,43 @@ export interface StatusFields {
   readonly notFetchingSinceMs: number | null;
 }
 
-export interface Place {
+export interface PartitionOffset {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
 }
 
 /**
- * The doctor rules that report statuses. A status with one of the `names` fails the `healthy` check. Some checks need a
+ * The doctor rules that report statuses. A status with one of the `names` fails the `checkName` check. Some checks need a
  * broker's `history`.
  */
 export const STATUS_RULES = [
-  { names: ['group-refused'], needs: ['groups', 'history'], healthy: 'no group gets error responses' },
-  { names: ['held-by-transaction'], needs: ['groups'], healthy: 'no transaction blocks a group' },
-  { names: ['offsets-in-transaction'], needs: ['groups'], healthy: 'no transaction holds offsets of a group' },
+  { names: ['group-refused'], needs: ['groups', 'history'], checkName: 'no group gets error responses' },
+  { names: ['held-by-transaction'], needs: ['groups'], checkName: 'no transaction blocks a group' },
+  { names: ['offsets-in-transaction'], needs: ['groups'], checkName: 'no transaction holds offsets of a group' },
   {
     names: ['group-without-members', 'group-reads-with-assign'],
     needs: ['groups'],
-    healthy: 'groups with lag have members',
+    checkName: 'groups with lag have members',
   },
   {
     names: ['member-crashes', 'member-dead', 'group-rebalances-often'],
     needs: ['groups', 'history'],
-    healthy: 'members are stable',
+    checkName: 'members are stable',
   },
-  { names: ['member-does-not-fetch', 'member-dead'], needs: ['groups', 'history'], healthy: 'members are fetching' },
+  { names: ['member-does-not-fetch', 'member-dead'], needs: ['groups', 'history'], checkName: 'members are fetching' },
   {
     names: ['group-stands-still', 'nothing-committed', 'lag-grows', 'group-unclear', 'member-crashes'],
     needs: ['groups'],
-    healthy: 'groups advance',
+    checkName: 'groups advance',
   },
   {
     names: ['group-rebalancing', 'group-rebalances-often'],
     needs: ['groups'],
-    healthy: 'no group is rebalancing',
+    checkName: 'no group is rebalancing',
   },
-  { names: [], needs: ['groups'], healthy: 'groups are caught up' },
-  { names: ['group-at-the-end', 'group-working'], needs: ['groups'], healthy: null },
+  { names: [], needs: ['groups'], checkName: 'groups are caught up' },
+  { names: ['group-at-the-end', 'group-working'], needs: ['groups'], checkName: null },
 ] as const;
 
 type StatusRule = (typeof STATUS_RULES)[number]['names'][number];

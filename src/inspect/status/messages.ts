@@ -1,12 +1,12 @@
 /** The phrases and commands that several statuses share. */
 
-import { count, counted } from '../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
 import type { Suggestion } from '../suggestion.ts';
-import { type CommandPrefix, consumeLine, listed, nameText, subcommandLine } from '../words.ts';
-import { lagMsOf, maxOf, sumOf, type Waiting } from './offset-history.ts';
-import type { GroupEvidence, Place } from './types.ts';
+import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../words.ts';
+import { type LaggingPartition, lagMsOf, maxOf, sumOf } from './offset-history.ts';
+import type { GroupEvidence, PartitionOffset } from './types.ts';
 
 export function groupText({ groupId }: GroupEvidence): string {
   return `Group ${nameText(groupId)}`;
@@ -16,22 +16,22 @@ export function clientText({ clientId }: { readonly clientId: string }): string 
   return clientId === '' ? 'a client without an id' : nameText(clientId);
 }
 
-export function placeOf({ topic, partition, next }: Waiting): Place {
+export function positionOf({ topic, partition, next }: LaggingPartition): PartitionOffset {
   return { topic, partition, offset: next };
 }
 
-export function placeText(place: Place): string {
-  return `${nameOfPartition(place)} offset ${count(place.offset)}`;
+export function positionText(position: PartitionOffset): string {
+  return `${nameOfPartition(position)} offset ${formatCount(position.offset)}`;
 }
 
-export function stalledText(evidence: GroupEvidence, place: Place, sinceMs: number, bound = ''): string {
-  return `${groupText(evidence)} is stalled at ${placeText(place)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
+export function stalledText(evidence: GroupEvidence, position: PartitionOffset, sinceMs: number, bound = ''): string {
+  return `${groupText(evidence)} is stalled at ${positionText(position)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
 }
 
 /** One application works on all its partitions, so a record in any of them can stop them all. */
-export function elsewhereText(suspects: readonly Waiting[], named: Waiting): string {
-  const others = suspects.filter((partition) => partition !== named).map(placeOf);
-  return others.length === 0 ? '' : ` The record may also be at ${listed(others, placeText)}.`;
+export function otherSuspectsText(suspects: readonly LaggingPartition[], reported: LaggingPartition): string {
+  const others = suspects.filter((partition) => partition !== reported).map(positionOf);
+  return others.length === 0 ? '' : ` The record may also be at ${formatList(others, positionText)}.`;
 }
 
 export function agoText(ms: number): string {
@@ -46,11 +46,11 @@ export function timesText(
   const last = agoText(nowMs - lastMs);
   if (total === 1) return last;
   const period = lastMs - firstMs < 1000 ? '' : ` in ${durationText(lastMs - firstMs)}`;
-  return `${counted(total, 'time')}${period}, the last time ${last}`;
+  return `${pluralize(total, 'time')}${period}, the last time ${last}`;
 }
 
-export function nextText(waiting: readonly Waiting[]): string {
-  return `first uncommitted record: ${listed(waiting.map(placeOf), placeText)}`;
+export function nextRecordText(lagging: readonly LaggingPartition[]): string {
+  return `first uncommitted record: ${formatList(lagging.map(positionOf), positionText)}`;
 }
 
 export function topicsOf(partitions: readonly TopicPartition[]): string[] {
@@ -58,14 +58,18 @@ export function topicsOf(partitions: readonly TopicPartition[]): string[] {
 }
 
 /** `Lag: 12 (oldest 40 s)` */
-export function lagText(waiting: readonly Waiting[], nowMs: number): string {
-  const lag = sumOf(waiting, (partition) => partition.lag);
-  const lagMs = maxOf(waiting, (partition) => lagMsOf(partition, nowMs));
-  const roughly = waiting.some(({ isLagEstimate }) => isLagEstimate) ? '~' : '';
-  return `Lag: ${roughly}${count(lag)}${lagMs < 1000 ? '' : ` (oldest ${durationText(lagMs, 'short')})`}`;
+export function lagText(lagging: readonly LaggingPartition[], nowMs: number): string {
+  const lag = sumOf(lagging, (partition) => partition.lag);
+  const lagMs = maxOf(lagging, (partition) => lagMsOf(partition, nowMs));
+  const estimatePrefix = lagging.some(({ isLagEstimate }) => isLagEstimate) ? '~' : '';
+  return `Lag: ${estimatePrefix}${formatCount(lag)}${lagMs < 1000 ? '' : ` (oldest ${durationText(lagMs, 'short')})`}`;
 }
 
-export function showRecordCommand(prefix: CommandPrefix, { topic, partition, offset }: Place, max = 1): Suggestion {
+export function showRecordCommand(
+  prefix: CommandPrefix,
+  { topic, partition, offset }: PartitionOffset,
+  max = 1,
+): Suggestion {
   const options = ['--partition', String(partition), '--offset', String(offset), '--max', String(max)];
   const commandPurpose =
     max === 1 ? `To see the record at offset ${offset}` : `To see ${max} records from offset ${offset}`;

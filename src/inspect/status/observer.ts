@@ -1,42 +1,42 @@
 /** Observes groups: computes their consumption, gathers the remaining evidence, and derives their statuses. */
-import { timeLimitMs } from '../../client/admin/snapshot.ts';
+import { effectiveTimeoutMs } from '../../client/admin/snapshot.ts';
 import { type KafkaClient, nameOfPartition } from '../../client/index.ts';
-import { ifAnswered } from '../../client/results.ts';
-import { type AccountOptions, accountFor } from '../account/account.ts';
-import type { AccountSource } from '../accounts.ts';
-import type { GroupFacts } from '../groups.ts';
+import { ignoreKafkaError } from '../../client/results.ts';
+import { type ConsumptionOptions, computeConsumption } from '../account/account.ts';
+import type { DiagnosticsSource } from '../accounts.ts';
+import type { GroupInfo } from '../groups.ts';
 import { RecordCounter } from '../record-counter.ts';
 import { recordTimes } from '../record-times.ts';
 import type { CommandPrefix } from '../words.ts';
 import { evidenceOf } from './evidence.ts';
-import { isFinished, statusOf } from './group-status.ts';
-import { firstArrival, isWaiting } from './offset-history.ts';
+import { isFinishedConsoleGroup, statusOf } from './group-status.ts';
+import { firstArrival, hasLag } from './offset-history.ts';
 import { withTransactions } from './open-transactions.ts';
 import { withRejections } from './rejections.ts';
-import { EarlierSamples } from './samples.ts';
-import type { GroupEvidence, PartitionEvidence, Status } from './types.ts';
+import { SampledHistory } from './samples.ts';
+import type { GroupEvidence, GroupStatus, PartitionEvidence } from './types.ts';
 
 /** The maximum number of record timestamps looked up per observation. */
 const MAX_TIMESTAMPS = 50;
-const MAX_KNOWN_TIMESTAMPS = 5000;
-const QUESTION_MS = 2000;
+const MAX_CACHED_TIMESTAMPS = 5000;
+const REQUEST_TIMEOUT_MS = 2000;
 
 export interface Observation<G> {
   /** The groups in input order, with the consumption of each partition. */
   readonly groups: G[];
   /** Groups of other protocols, such as Connect's, have no evidence and no status. */
   readonly evidence: GroupEvidence[];
-  readonly statuses: Map<string, Status>;
+  readonly statuses: Map<string, GroupStatus>;
 }
 
-interface Memory {
+interface SharedState {
   /** An observer whose samples this one continues. */
-  readonly earlier?: GroupObserver | undefined;
+  readonly previous?: GroupObserver | undefined;
   /** The counter of records, if other views share it. */
   readonly counter?: RecordCounter;
 }
 
-function readsTopics({ groupType, protocolType }: GroupFacts): boolean {
+function readsTopics({ groupType, protocolType }: GroupInfo): boolean {
   return groupType !== 'classic' || protocolType === 'consumer' || protocolType === '';
 }
 
@@ -46,67 +46,73 @@ const keyOf = (entry: PartitionEvidence): string =>
 export class GroupObserver {
   readonly counter: RecordCounter;
   /** True when the timeout may have cut short the last lookup of record ages and open transactions. */
-  wasLate = false;
-  readonly #source: AccountSource;
+  hasTimedOut = false;
+  readonly #source: DiagnosticsSource;
   readonly #prefix: CommandPrefix;
-  readonly #samples: EarlierSamples;
+  readonly #samples: SampledHistory;
   readonly #timestamps = new Map<string, number>();
 
-  constructor(source: AccountSource, prefix: CommandPrefix, { earlier, counter }: Memory = {}) {
-    this.counter = counter ?? earlier?.counter ?? new RecordCounter();
-    this.#samples = earlier === undefined ? new EarlierSamples() : earlier.#samples;
+  constructor(source: DiagnosticsSource, prefix: CommandPrefix, { previous, counter }: SharedState = {}) {
+    this.counter = counter ?? previous?.counter ?? new RecordCounter();
+    this.#samples = previous === undefined ? new SampledHistory() : previous.#samples;
     this.#source = source;
     this.#prefix = prefix;
   }
 
   /** The groups with their consumption, for callers that need no status. */
-  async account<G extends GroupFacts>(
+  async withConsumption<G extends GroupInfo>(
     client: KafkaClient,
     groups: readonly G[],
-    options?: AccountOptions,
+    options?: ConsumptionOptions,
   ): Promise<G[]> {
-    return (await this.#accountFor(client, groups, options)).groups;
+    return (await this.#computeConsumption(client, groups, options)).groups;
   }
 
-  async observe<G extends GroupFacts>(
+  async observe<G extends GroupInfo>(
     client: KafkaClient,
     found: readonly G[],
-    options: AccountOptions = {},
+    options: ConsumptionOptions = {},
   ): Promise<Observation<G>> {
-    const { timeoutMs = timeLimitMs(client, QUESTION_MS) } = options;
+    const { timeoutMs = effectiveTimeoutMs(client, REQUEST_TIMEOUT_MS) } = options;
     const { clock } = client.environment;
     // Taken first: the group offsets were read earlier, and a status must not count the time of the requests below.
     const nowMs = clock.nowMs();
-    const { groups, seen } = await this.#accountFor(client, found, { ...options, isForStatus: true });
-    const sampled = evidenceOf(groups.filter(readsTopics), seen, nowMs)
-      .map((group) => withRejections(group, seen))
+    const { groups, diagnostics } = await this.#computeConsumption(client, found, { ...options, isForStatus: true });
+    const sampled = evidenceOf(groups.filter(readsTopics), diagnostics, nowMs)
+      .map((group) => withRejections(group, diagnostics))
       .map((group) => (group.account === null ? this.#samples.add(group) : group));
     const startMs = clock.monotonicMs();
-    const [times, held = sampled] = await Promise.all([
-      ifAnswered(this.#timestampsOf(client, sampled, timeoutMs)),
-      ifAnswered(withTransactions(client, sampled, { timeoutMs })),
+    const [times, withOpenTransactions = sampled] = await Promise.all([
+      ignoreKafkaError(this.#timestampsOf(client, sampled, timeoutMs)),
+      ignoreKafkaError(withTransactions(client, sampled, { timeoutMs })),
     ]);
-    this.wasLate = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
-    const evidence = held.map((group) => ({
+    this.hasTimedOut = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
+    const evidence = withOpenTransactions.map((group) => ({
       ...group,
       partitions: group.partitions.map((entry) => ({ ...entry, nextRecordMs: times?.get(keyOf(entry)) ?? null })),
     }));
-    const finishedIds = new Set(evidence.filter(isFinished).map(({ groupId }) => groupId));
+    const finishedIds = new Set(evidence.filter(isFinishedConsoleGroup).map(({ groupId }) => groupId));
     const statuses = new Map(
       evidence.map((group) => [
         group.groupId,
-        statusOf(isFinished(group) ? { ...group, partitions: [] } : group, this.#prefix),
+        statusOf(isFinishedConsoleGroup(group) ? { ...group, partitions: [] } : group, this.#prefix),
       ]),
     );
-    const shown = groups.map((group) => (finishedIds.has(group.groupId) ? { ...group, partitions: [] } : group));
-    return { groups: shown, evidence, statuses };
+    const visibleGroups = groups.map((group) =>
+      finishedIds.has(group.groupId) ? { ...group, partitions: [] } : group,
+    );
+    return { groups: visibleGroups, evidence, statuses };
   }
 
-  #accountFor<G extends GroupFacts>(client: KafkaClient, groups: readonly G[], options: AccountOptions | undefined) {
+  #computeConsumption<G extends GroupInfo>(
+    client: KafkaClient,
+    groups: readonly G[],
+    options: ConsumptionOptions | undefined,
+  ) {
     const sources = { source: this.#source, counter: this.counter };
-    return accountFor(client, groups, sources, {
+    return computeConsumption(client, groups, sources, {
       ...options,
-      timeoutMs: options?.timeoutMs ?? timeLimitMs(client, QUESTION_MS),
+      timeoutMs: options?.timeoutMs ?? effectiveTimeoutMs(client, REQUEST_TIMEOUT_MS),
     });
   }
 
@@ -116,16 +122,16 @@ export class GroupObserver {
     groups: readonly GroupEvidence[],
     timeoutMs: number,
   ): Promise<ReadonlyMap<string, number>> {
-    const known = this.#timestamps;
-    if (known.size > MAX_KNOWN_TIMESTAMPS) known.clear();
+    const cache = this.#timestamps;
+    if (cache.size > MAX_CACHED_TIMESTAMPS) cache.clear();
     const old = groups.flatMap(({ partitions, nowMs }) =>
-      partitions.filter(isWaiting).filter((entry) => firstArrival(entry, nowMs).fromMs === 0),
+      partitions.filter(hasLag).filter((entry) => firstArrival(entry, nowMs).fromMs === 0),
     );
-    const unknown = old.filter((entry) => !known.has(keyOf(entry))).slice(0, MAX_TIMESTAMPS);
+    const unknown = old.filter((entry) => !cache.has(keyOf(entry))).slice(0, MAX_TIMESTAMPS);
     // Markers may lie before the first record.
-    const places = unknown.map((entry) => ({ ...entry, offset: entry.log.endOffset - entry.lag }));
-    const times = await recordTimes(client, places, timeoutMs);
-    for (const [at, entry] of unknown.entries()) if (times[at] !== undefined) known.set(keyOf(entry), times[at]);
-    return known;
+    const positions = unknown.map((entry) => ({ ...entry, offset: entry.log.endOffset - entry.lag }));
+    const times = await recordTimes(client, positions, timeoutMs);
+    for (const [at, entry] of unknown.entries()) if (times[at] !== undefined) cache.set(keyOf(entry), times[at]);
+    return cache;
   }
 }

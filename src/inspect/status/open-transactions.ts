@@ -5,18 +5,23 @@ import { type ConfigResource, ConfigResourceType, describeConfigs } from '../../
 import { findUnstableOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { type CallOptions, type KafkaClient, nameOfPartition, type TopicPartition } from '../../client/index.ts';
-import { allowedTo } from '../../client/refusals/allowed.ts';
-import { ifAnswered, succeeded } from '../../client/results.ts';
+import { getAuthorizedOperations } from '../../client/refusals/allowed.ts';
+import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import { readTopics } from '../topics.ts';
-import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../transactions.ts';
+import {
+  type OpenTransaction,
+  openTransactions,
+  transactionalProducers,
+  withTransactionalIds,
+} from '../transactions.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
 /** Limits per observation: partitions checked for open transactions, and groups checked for pending offsets. */
-const MAX_HELD_PARTITIONS = 50;
-const MAX_HELD_GROUPS = 50;
+const MAX_CHECKED_PARTITIONS = 50;
+const MAX_CHECKED_GROUPS = 50;
 
 /** The oldest open transaction of each partition, by `topic-partition`. */
-async function readHolders(
+async function readBlockingTransactions(
   client: KafkaClient,
   ends: readonly (TopicPartition & { readonly endOffset: number })[],
   options: CallOptions,
@@ -29,11 +34,11 @@ async function readHolders(
     ...options,
     readCommitted: true,
   });
-  const held = [...succeeded(stable)].flatMap(([name, { offset }]) => {
+  const blocked = [...successfulResults(stable)].flatMap(([name, { offset }]) => {
     const entry = unique.get(name);
     return entry !== undefined && offset < entry.endOffset ? entry : [];
   });
-  const open = await readOpen(client, held.slice(0, MAX_HELD_PARTITIONS), options);
+  const open = await readOpen(client, blocked.slice(0, MAX_CHECKED_PARTITIONS), options);
   return new Map(open.reverse().map((transaction) => [nameOfPartition(transaction), transaction]));
 }
 
@@ -46,10 +51,13 @@ async function readPendingOffsets(
   groups: readonly { readonly groupId: string; readonly partitions: readonly TopicPartition[] }[],
   options: CallOptions,
 ): Promise<Map<string, OpenTransaction[]>> {
-  const asked = new Map(groups.slice(0, MAX_HELD_GROUPS).map(({ groupId, partitions }) => [groupId, partitions]));
-  const answers = await findUnstableOffsets(client, asked, options);
-  const groupIds = [...asked.keys()].filter((groupId) => answers.get(groupId) === true);
-  if (groupIds.length === 0 || !(await allowedTo(client, options)).onTopic('READ', OFFSETS_TOPIC)) return new Map();
+  const requested = new Map(
+    groups.slice(0, MAX_CHECKED_GROUPS).map(({ groupId, partitions }) => [groupId, partitions]),
+  );
+  const results = await findUnstableOffsets(client, requested, options);
+  const groupIds = [...requested.keys()].filter((groupId) => results.get(groupId) === true);
+  if (groupIds.length === 0 || !(await getAuthorizedOperations(client, options)).onTopic('READ', OFFSETS_TOPIC))
+    return new Map();
   const count = (await readTopics(client, [OFFSETS_TOPIC], options)).get(OFFSETS_TOPIC)?.partitions.length;
   if (count === undefined) return new Map();
   const found = await openInPartitionsOf(client, groupIds, count, options);
@@ -69,14 +77,14 @@ async function openInPartitionsOf(
   partitionCount: number,
   options: CallOptions,
 ): Promise<Map<string, OpenTransaction[]>> {
-  const places = groupIds.map((groupId) => ({
+  const coordinatorPartitions = groupIds.map((groupId) => ({
     groupId,
     topic: OFFSETS_TOPIC,
     partition: coordinatorPartition(groupId, partitionCount),
   }));
-  const open = await readOpen(client, places, options);
+  const open = await readOpen(client, coordinatorPartitions, options);
   return new Map(
-    places.map(({ groupId, partition }) => [
+    coordinatorPartitions.map(({ groupId, partition }) => [
       groupId,
       open.filter((transaction) => transaction.partition === partition),
     ]),
@@ -84,7 +92,8 @@ async function openInPartitionsOf(
 }
 
 async function readConfig(client: KafkaClient, resource: ConfigResource, name: string, options: CallOptions) {
-  return (await ifAnswered(describeConfigs(client, [resource], { ...options, names: [name] })))?.[0]?.entries[0]?.value;
+  return (await ignoreKafkaError(describeConfigs(client, [resource], { ...options, names: [name] })))?.[0]?.entries[0]
+    ?.value;
 }
 
 async function readOpen(
@@ -93,9 +102,13 @@ async function readOpen(
   options: CallOptions,
 ): Promise<OpenTransaction[]> {
   if (partitions.length === 0) return [];
-  const allowed = await allowedTo(client, options);
+  const allowed = await getAuthorizedOperations(client, options);
   const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
-  return withOwners(client, openTransactions(await transactionalProducers(client, readable, options)), options);
+  return withTransactionalIds(
+    client,
+    openTransactions(await transactionalProducers(client, readable, options)),
+    options,
+  );
 }
 
 /** Adds the open transactions that hold records or offsets of the groups. */
@@ -110,8 +123,8 @@ export async function withTransactions(
   const ends = behind.flatMap(({ partitions }) =>
     partitions.filter(hasRecords).map((partition) => ({ ...partition, endOffset: partition.log?.endOffset ?? 0 })),
   );
-  const [holders, pending] = await Promise.all([
-    readHolders(client, ends, options),
+  const [blockers, pending] = await Promise.all([
+    readBlockingTransactions(client, ends, options),
     readPendingOffsets(
       client,
       behind.filter(({ groupType }) => groupType !== 'share'),
@@ -121,12 +134,12 @@ export async function withTransactions(
   return Promise.all(
     groups.map(async (group) => {
       const { groupId, groupType } = group;
-      const isBlocked = group.partitions.some((partition) => holders.has(nameOfPartition(partition)));
+      const isBlocked = group.partitions.some((partition) => blockers.has(nameOfPartition(partition)));
       const isolationLevel = () =>
         readConfig(client, { type: ConfigResourceType.GROUP, name: groupId }, 'share.isolation.level', options);
       const waits = isBlocked && (groupType !== 'share' || (await isolationLevel()) === 'read_committed');
       const partitions = group.partitions.map((partition) =>
-        withHolder(partition, waits ? holders.get(nameOfPartition(partition)) : undefined),
+        withBlocker(partition, waits ? blockers.get(nameOfPartition(partition)) : undefined),
       );
       return { ...group, partitions, pendingOffsets: pending.get(groupId) ?? [] };
     }),
@@ -134,7 +147,7 @@ export async function withTransactions(
 }
 
 /** A member without a known position cannot get past an open transaction either, wherever it has begun. */
-function withHolder(partition: PartitionEvidence, transaction: OpenTransaction | undefined): PartitionEvidence {
+function withBlocker(partition: PartitionEvidence, transaction: OpenTransaction | undefined): PartitionEvidence {
   const { next, memberId, log } = partition;
   if (transaction === undefined || log === null) return partition;
   if (next !== null || memberId === null) return { ...partition, transaction };

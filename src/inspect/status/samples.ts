@@ -2,23 +2,23 @@
  * An external cluster keeps no group history. This file builds a short one from the offsets of earlier observations.
  */
 
-import type { Mark } from '../../broker/operations.ts';
+import type { OffsetSample } from '../../broker/operations.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
 const MAX_GROUPS = 1000;
-const MAX_MARKS = 60;
-const MIN_MARK_DISTANCE_MS = 2500;
+const MAX_SAMPLES = 60;
+const MIN_SAMPLE_INTERVAL_MS = 2500;
 /** After a longer break, the time of a commit is not known. */
-const MAX_BREAK_MS = 30_000;
+const MAX_GAP_MS = 30_000;
 
 /** Appends a sample. Samples in quick succession replace each other. */
-function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
-  const isQuick = mark[0] - (marks.at(-2)?.[0] ?? 0) < MIN_MARK_DISTANCE_MS;
-  return [...marks.slice(1 - MAX_MARKS, isQuick ? -1 : undefined), mark];
+function withSample(samples: readonly OffsetSample[], sample: OffsetSample): OffsetSample[] {
+  const isQuick = sample[0] - (samples.at(-2)?.[0] ?? 0) < MIN_SAMPLE_INTERVAL_MS;
+  return [...samples.slice(1 - MAX_SAMPLES, isQuick ? -1 : undefined), sample];
 }
 
-export class EarlierSamples {
+export class SampledHistory {
   readonly #last = new Map<string, GroupEvidence>();
 
   /** Stores a sample, and returns it with the history of its offsets. The history restarts when the members change. */
@@ -30,14 +30,20 @@ export class EarlierSamples {
         .sort()
         .join();
     const found = this.#last.get(groupId);
-    const last = found && nowMs - found.nowMs < MAX_BREAK_MS && idsOf(found) === idsOf(sample) ? found : undefined;
+    const last = found && nowMs - found.nowMs < MAX_GAP_MS && idsOf(found) === idsOf(sample) ? found : undefined;
     const before = new Map(last?.partitions.map((partition) => [nameOfPartition(partition), partition]));
-    const partitions = sample.partitions.map((now): PartitionEvidence => {
-      const { moves = [], ends = [], committed = null } = before.get(nameOfPartition(now)) ?? {};
-      const moved =
-        now.committed === null || now.committed === committed ? moves : withMark(moves, [nowMs, now.committed]);
-      const grown = now.log === null ? ends : withMark(ends, [nowMs, now.log.endOffset]);
-      return { ...now, moves: moved, isCut: moved.length === MAX_MARKS, ends: grown };
+    const partitions = sample.partitions.map((current): PartitionEvidence => {
+      const {
+        moves: commits = [],
+        ends: endOffsets = [],
+        committed = null,
+      } = before.get(nameOfPartition(current)) ?? {};
+      const newCommits =
+        current.committed === null || current.committed === committed
+          ? commits
+          : withSample(commits, [nowMs, current.committed]);
+      const newEndOffsets = current.log === null ? endOffsets : withSample(endOffsets, [nowMs, current.log.endOffset]);
+      return { ...current, moves: newCommits, isCut: newCommits.length === MAX_SAMPLES, ends: newEndOffsets };
     });
     const evidence = { ...sample, partitions, watchedSinceMs: last?.watchedSinceMs ?? nowMs };
     this.#last.delete(groupId);

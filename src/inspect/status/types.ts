@@ -1,12 +1,12 @@
 /** The input from which a group's status is derived. It is serialized as JSON; all times are wall-clock times. */
-import type { CoordinatedGroup, Mark, RejectionSummary, SeenReading } from '../../broker/operations.ts';
+import type { CoordinatedGroup, FetchHistoryView, OffsetSample, RejectionSummary } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
-import type { PartitionAccount } from '../account/kinds.ts';
+import type { PartitionConsumption } from '../account/kinds.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { StatusFields } from './kinds.ts';
 
-export type { Place, Status } from './kinds.ts';
+export type { GroupStatus, PartitionOffset } from './kinds.ts';
 
 /** The part of a status that differs from case to case. */
 export type Assessment = Pick<StatusFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
@@ -36,17 +36,17 @@ export interface PartitionEvidence extends TopicPartition {
   readonly lag: number | null;
   readonly isLagEstimate?: true;
   /** The group's consumption of the partition; undefined without `log`. */
-  readonly account?: PartitionAccount;
+  readonly account?: PartitionConsumption;
   /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
   readonly nextRecordMs: number | null;
   /** The recent changes of the committed offset, oldest first. */
-  readonly moves: readonly Mark[];
+  readonly moves: readonly OffsetSample[];
   /** True when that commit history is truncated. */
   readonly isCut: boolean;
   /** Samples of the end offset, oldest first. */
-  readonly ends: readonly Mark[];
+  readonly ends: readonly OffsetSample[];
   /** The fetch histories of all clients that may consume for the group. */
-  readonly readings: readonly SeenReading[];
+  readonly readings: readonly FetchHistoryView[];
   /** The oldest open transaction. */
   readonly transaction: OpenTransaction | null;
 }

@@ -2,30 +2,30 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
-import { offeredCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/offered-command.ts';
 import { isFree } from '../../cluster/spec/ports.ts';
-import { directoriesAt, logDirsText, metaPropertiesIn } from '../../configs/log-dirs.ts';
+import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../configs/log-dirs.ts';
 import { listOf } from '../../configs/properties.ts';
 import type { LifecycleContext } from '../context.ts';
-import { InstanceError, rejection } from '../error.ts';
+import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
-import { DEFAULT_BROKER, isAlive, isEphemeral, isGone, withMembers } from '../instance.ts';
-import { checkDirectory, checkKindIn, checkNewName } from '../instance-names.ts';
-import { damagedRecords, digestOf, readRecords, recordedSpelling, recordPath } from '../instance-records.ts';
+import { DEFAULT_BROKER, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../instance.ts';
+import { checkDirectory, checkDirectoryKind, checkNewName } from '../instance-names.ts';
+import { canonicalDirectory, damagedRecords, digestOf, readInstanceRecords, recordPath } from '../instance-records.ts';
 import { nameOfDirectory } from '../instances.ts';
-import { portIn } from '../nodes.ts';
+import { portOfAddress } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { brokerProperties, DEFAULT_PORT, firstDataDir, withFileProperties } from '../options/broker-options.ts';
 import {
-  isRepetition,
   lacksVariables,
   lostSecretError,
   optionsNotice,
-  repeated,
-  repeatedVariables,
+  reusesLastOptions,
+  withLastOptions,
+  withLastVariables,
 } from '../options/last-start.ts';
-import { portsOfOthers } from '../ports.ts';
-import { followMove, logOf, syncInstances } from '../registry.ts';
+import { portsOfOtherInstances } from '../ports.ts';
+import { brokerLogPath, relocateInstance, syncInstances } from '../registry.ts';
 import { checkParentExists } from './missing-data.ts';
 
 /** Named brokers leave 9092 to the default broker. With 20000 more, for containers, these ports are still not ephemeral ones. */
@@ -37,7 +37,7 @@ export interface BrokerPlan {
   /** With the working directory and the variables of the node. */
   readonly context: LifecycleContext;
   /** The broker as `ottla ps` lists it, and its only node. */
-  readonly known: LocalInstance | undefined;
+  readonly existing: LocalInstance | undefined;
   readonly node: InstanceNode | undefined;
   /** The reason why it cannot be started. That does not matter while it runs. */
   readonly problem: InstanceError | undefined;
@@ -51,21 +51,21 @@ export interface BrokerPlan {
   readonly lockNames: readonly string[];
 }
 
-function ownLogDirsOf(
+function instanceLogDirsOf(
   name: string,
-  known: LocalInstance | undefined,
+  existing: LocalInstance | undefined,
   { env, cwd }: LifecycleContext,
 ): string | undefined {
-  if (known !== undefined && !isEphemeral(known)) return logDirsText(known.dataDirs);
+  if (existing !== undefined && !isEphemeral(existing)) return logDirsText(existing.dataDirs);
   if (name === DEFAULT_BROKER) return undefined;
   const parent = defaultDirectory('brokers', env);
   if (parent === undefined) throw new InstanceError('FILE_ERROR', NO_HOME_TEXT);
   // The first part of a split path is the same for all names.
-  return logDirsText(directoriesAt(join(parent, name), cwd, (parts) => parts.every(metaPropertiesIn)));
+  return logDirsText(resolveLogDirs(join(parent, name), cwd, (parts) => parts.every(metaPropertiesIn)));
 }
 
 /** True when the command line specifies the data directory, as a script does that cleans up and starts again. */
-function namesDirectory({ name, dataDir, ephemeral, config, fileProperties }: ServeOptions): boolean {
+function specifiesDirectory({ name, dataDir, ephemeral, config, fileProperties }: ServeOptions): boolean {
   const properties = { ...fileProperties, ...config };
   return name === undefined || (dataDir ?? ephemeral ?? properties['log.dirs'] ?? properties['log.dir']) !== undefined;
 }
@@ -78,7 +78,7 @@ function lostOptionsOf(name: string, node: InstanceNode | undefined, { env }: Li
     return lacksVariables(node.lastStart, env)
       ? `the KAFKA_* variables of broker "${name}" were not recorded`
       : undefined;
-  const hasLog = existsSync(logOf(name, undefined, env) ?? '');
+  const hasLog = existsSync(brokerLogPath(name, undefined, env) ?? '');
   const isLost = node
     ? node.entry || hasLog || existsSync(recordPath(node.directory, env) ?? '')
     : hasLog && damagedRecords(env).length > 0;
@@ -86,77 +86,88 @@ function lostOptionsOf(name: string, node: InstanceNode | undefined, { env }: Li
 }
 
 function lostOptionsError(message: string, name: string, node: InstanceNode | undefined): InstanceError {
-  const place = node?.entry?.isEphemeral ? ['--ephemeral'] : ['--data-dir', node?.dataDirs.join(',') || 'DIR'];
-  const line = offeredCommand('ottla serve -d', ['--name', name, ...place]);
+  const dataArgs = node?.entry?.isEphemeral ? ['--ephemeral'] : ['--data-dir', node?.dataDirs.join(',') || 'DIR'];
+  const command = suggestedCommand('ottla serve -d', ['--name', name, ...dataArgs]);
   const stop =
     node && isAlive(node) ? `Run ottla stop ${name}${node.entry?.isEphemeral ? ', which deletes its data' : ''}. ` : '';
-  return rejection(message, `${stop}Add the options and variables that it had, if any, to: ${line}`);
+  return rejectionError(message, `${stop}Add the options and variables that it had, if any, to: ${command}`);
 }
 
 /** Throws InstanceError for a name or directory that cannot be used, and TextError for a file that cannot be read. */
-export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerPlan {
-  const { env } = outer;
-  const given = { ...line, ...(line.dataDir !== undefined && { dataDir: resolve(outer.cwd, line.dataDir) }) };
-  if (given.name !== undefined && given.dataDir !== undefined) followMove(given.name, given.dataDir, env);
-  const all = withMembers(syncInstances(env));
+export function planBroker(cliOptions: ServeOptions, callerContext: LifecycleContext): BrokerPlan {
+  const { env } = callerContext;
+  const requested = {
+    ...cliOptions,
+    ...(cliOptions.dataDir !== undefined && { dataDir: resolve(callerContext.cwd, cliOptions.dataDir) }),
+  };
+  if (requested.name !== undefined && requested.dataDir !== undefined)
+    relocateInstance(requested.name, requested.dataDir, env);
+  const all = withNamedNodes(syncInstances(env));
   const brokers = all.filter(({ kind }) => kind === 'broker');
-  const former = brokers.find(({ name }) => name === given.name);
-  if (given.name !== undefined && former === undefined)
-    checkNewName(given.name, 'broker', all, namesDirectory(given), env);
-  if (former !== undefined && !namesDirectory(given)) checkParentExists(former, outer);
-  const directoryOf = (path: string | undefined) => path && recordedSpelling(path, readRecords(env));
+  const former = brokers.find(({ name }) => name === requested.name);
+  if (requested.name !== undefined && former === undefined)
+    checkNewName(requested.name, 'broker', all, specifiesDirectory(requested), env);
+  if (former !== undefined && !specifiesDirectory(requested)) checkParentExists(former, callerContext);
+  const directoryOf = (path: string | undefined) => path && canonicalDirectory(path, readInstanceRecords(env));
   // New data under the name of a missing broker is a new broker.
   const isElsewhere =
-    given.ephemeral || (given.dataDir !== undefined && directoryOf(given.dataDir) !== former?.directory);
-  const named = former && isGone(former) && isElsewhere && !given.addsToLast ? undefined : former;
-  const last = isRepetition(given) ? named?.nodes[0]?.lastStart : undefined;
+    requested.ephemeral || (requested.dataDir !== undefined && directoryOf(requested.dataDir) !== former?.directory);
+  const named = former && isStaleInstance(former) && isElsewhere && !requested.extendsLastOptions ? undefined : former;
+  const last = reusesLastOptions(requested) ? named?.nodes[0]?.lastStart : undefined;
   const context = last
-    ? { ...outer, cwd: existsSync(last.cwd) ? last.cwd : outer.cwd, env: repeatedVariables(last, env) }
-    : outer;
+    ? { ...callerContext, cwd: existsSync(last.cwd) ? last.cwd : callerContext.cwd, env: withLastVariables(last, env) }
+    : callerContext;
   const options = {
-    ...withFileProperties(last ? repeated(given, last, outer) : given, outer),
-    isRepeated: last !== undefined,
-    ownLogDirs: given.name === undefined || given.ephemeral ? undefined : ownLogDirsOf(given.name, named, outer),
+    ...withFileProperties(last ? withLastOptions(requested, last, callerContext) : requested, callerContext),
+    isReused: last !== undefined,
+    instanceLogDirs:
+      requested.name === undefined || requested.ephemeral
+        ? undefined
+        : instanceLogDirsOf(requested.name, named, callerContext),
   };
   const { properties, hasListeners } = brokerProperties(options, context);
   const directory = options.ephemeral ? undefined : directoryOf(firstDataDir(properties, context));
-  checkKindIn(directory, 'broker', all);
-  if (given.name !== undefined) checkDirectory(given.name, directory, brokers, env);
+  checkDirectoryKind(directory, 'broker', all);
+  if (requested.name !== undefined) checkDirectory(requested.name, directory, brokers, env);
   // An ephemeral broker without a name is known by its port.
-  const port = given.name === undefined && !directory ? portIn(listOf(properties.get('listeners'))[0]) : undefined;
-  const known =
+  const port =
+    requested.name === undefined && !directory ? portOfAddress(listOf(properties.get('listeners'))[0]) : undefined;
+  const existing =
     named ??
     brokers.find((each) =>
-      port ? isEphemeral(each) && portIn(each.bootstrapServers) === port : each.directory === directory,
+      port ? isEphemeral(each) && portOfAddress(each.bootstrapServers) === port : each.directory === directory,
     );
-  const node = known?.nodes[0];
-  const madeUp = directory ? nameOfDirectory(directory, env) : `ephemeral-${outer.random.bytes(3).toString('hex')}`;
-  const name = given.name ?? known?.name ?? madeUp;
-  const lost = given.name !== undefined && isRepetition(given) ? lostOptionsOf(name, node, outer) : undefined;
-  const previous = (known ?? former)?.nodes[0]?.lastStart;
+  const node = existing?.nodes[0];
+  const generatedName = directory
+    ? nameOfDirectory(directory, env)
+    : `ephemeral-${callerContext.random.bytes(3).toString('hex')}`;
+  const name = requested.name ?? existing?.name ?? generatedName;
+  const lostOptionsMessage =
+    requested.name !== undefined && reusesLastOptions(requested) ? lostOptionsOf(name, node, callerContext) : undefined;
+  const previous = (existing ?? former)?.nodes[0]?.lastStart;
   return {
     name,
     options,
     context,
-    known,
+    existing,
     node,
     problem:
-      lost && !namesDirectory(given)
-        ? lostOptionsError(lost, name, node)
+      lostOptionsMessage && !specifiesDirectory(requested)
+        ? lostOptionsError(lostOptionsMessage, name, node)
         : last && lostSecretError(options, last, context.env),
-    notice: lost ?? (previous && optionsNotice(given, name, previous, last !== undefined, context)),
-    ports: hasListeners ? listOf(properties.get('listeners')).flatMap((listener) => portIn(listener) ?? []) : [],
+    notice: lostOptionsMessage ?? (previous && optionsNotice(requested, name, previous, last !== undefined, context)),
+    ports: hasListeners ? listOf(properties.get('listeners')).flatMap((listener) => portOfAddress(listener) ?? []) : [],
     hasListeners,
     lockNames: [
-      given.name === undefined ? [] : `name ${name.toLowerCase()}`,
-      directory ?? `broker ${given.name ?? port ?? madeUp}`,
+      requested.name === undefined ? [] : `name ${name.toLowerCase()}`,
+      directory ?? `broker ${requested.name ?? port ?? generatedName}`,
     ].flat(),
   };
 }
 
 /** The first port of a name. It depends only on the name, so a team has the same address on all its machines. */
 async function firstPortOf(name: string, { env }: LifecycleContext): Promise<number> {
-  const taken = portsOfOthers(name, env);
+  const taken = portsOfOtherInstances(name, env);
   const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);
   for (let i = 0; i < NAMED_PORTS.count; i++) {
     const port = NAMED_PORTS.first + ((offset + i) % NAMED_PORTS.count);
@@ -166,10 +177,13 @@ async function firstPortOf(name: string, { env }: LifecycleContext): Promise<num
 }
 
 /** Chooses the port of a named broker whose options name none, or ask for any. It keeps its last one. */
-export async function withOwnPort({ options, node, hasListeners, context }: BrokerPlan): Promise<ServeOptions> {
+export async function withAssignedPort({ options, node, hasListeners, context }: BrokerPlan): Promise<ServeOptions> {
   const { name, port } = options;
   if (name === undefined || port || (port === undefined && hasListeners)) return options;
-  const last = portIn(node?.entry?.bootstrapServers);
-  if (port === 0) return { ...options, ownPort: last !== undefined && (await isFree(last)) ? last : 0 };
-  return { ...options, ownPort: last ?? (name === DEFAULT_BROKER ? DEFAULT_PORT : await firstPortOf(name, context)) };
+  const last = portOfAddress(node?.entry?.bootstrapServers);
+  if (port === 0) return { ...options, assignedPort: last !== undefined && (await isFree(last)) ? last : 0 };
+  return {
+    ...options,
+    assignedPort: last ?? (name === DEFAULT_BROKER ? DEFAULT_PORT : await firstPortOf(name, context)),
+  };
 }

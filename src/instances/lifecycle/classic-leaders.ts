@@ -10,7 +10,7 @@ import { brokerProperties } from '../options/broker-options.ts';
  * Elects the preferred leaders of a ZooKeeper-style cluster, unless its properties disable that or require credentials
  * that ottla lacks.
  */
-export async function spreadClassicLeaders(directory: string, context: LifecycleContext): Promise<void> {
+export async function rebalanceClassicLeaders(directory: string, context: LifecycleContext): Promise<void> {
   const { nodes = [] } = localInstances(context.env).find((instance) => instance.directory === directory) ?? {};
   const brokers = nodes.filter(({ address }) => address);
   const isOff = ({ lastStart }: InstanceNode): boolean =>

@@ -3,11 +3,11 @@ import { settleAll } from '../../base/waiting/settle-all.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterSpec, NodeSpec } from '../../cluster/layout.ts';
 import { portsOf } from '../../cluster/layout.ts';
-import { isWorking } from '../../cluster/readiness.ts';
+import { isNodeResponsive } from '../../cluster/readiness.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import type { LocalCluster, LocalInstance } from '../instance.ts';
-import { throwWithHolder } from '../ports.ts';
+import { rethrowWithPortOwner } from '../ports.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { dryRun } from './detached-broker.ts';
 import type { PreparedStart } from './start.ts';
@@ -21,13 +21,16 @@ export async function checkNodes(
   ids: readonly number[],
   context: LifecycleContext,
 ): Promise<void> {
-  const { layout, weakeningFlags: flags } = cluster;
+  const { layout, securityDowngradeFlags: flags } = cluster;
   // A start writes several files, so it fails on a full disk.
   layout.writeSpec(cluster.spec);
   const env = { ...spec.variables, ...context.env };
   const ownPorts = cluster.runningIds().flatMap((id) => portsOf(cluster.node(id)));
-  const weakening = { noUsers: flags.includes('--no-users'), ...(flags.includes('--no-acls') && { acls: false }) };
-  const shared = { ...weakening, clusterDir: layout.directory, clusterId: spec.clusterId, controllersAt: [] };
+  const securityOptOuts = {
+    noUsers: flags.includes('--no-users'),
+    ...(flags.includes('--no-acls') && { acls: false }),
+  };
+  const shared = { ...securityOptOuts, clusterDir: layout.directory, clusterId: spec.clusterId, controllersAt: [] };
   const check = async (node: NodeSpec): Promise<void> => {
     clusterEnvironment(context).checkPorts?.(portsOf(node), layout.directory);
     const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
@@ -53,11 +56,11 @@ export function prepareCluster(
     async run() {
       await killLostNodes(instance, context);
       // This rejects a paused node, as Docker does. Only the start of a whole cluster leaves it paused.
-      const working = await Promise.all(ids || isCompose ? selected.map((id) => isWorking(open(), id)) : []);
+      const responsive = await Promise.all(ids || isCompose ? selected.map((id) => isNodeResponsive(open(), id)) : []);
       if (ids === undefined) return startCluster({ directory: path }, {}, context);
       const [cluster, startedMs] = [open(), context.clock.nowMs()];
-      const starts = ids.filter((_, i) => !working[i]).map((id) => cluster.startNode(id));
-      await settleAll(starts).catch((error: unknown) => throwWithHolder(error, true, context.env));
+      const starts = ids.filter((_, i) => !responsive[i]).map((id) => cluster.startNode(id));
+      await settleAll(starts).catch((error: unknown) => rethrowWithPortOwner(error, true, context.env));
       return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
     },
   };

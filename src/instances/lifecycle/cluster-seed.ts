@@ -2,24 +2,24 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ClusterNodes } from '../../cluster/node-control.ts';
 import { launcherProperties, launcherServers } from '../../cluster/security/access.ts';
-import { clusterTarget } from '../../control/cluster-target.ts';
-import { hasPending, readPending, unfinishedText } from '../../control/seeds/keeping/pending.ts';
+import { launchedTestCluster } from '../../control/cluster-target.ts';
+import { hasPendingMarker, interruptedMessage, readPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type StartSeed, writeStartSeed } from './start-seed.ts';
 
 /** Throws KafkaError. */
 export async function writeClusterSeed(cluster: Cluster, start: StartSeed, context: LifecycleContext): Promise<void> {
-  if (start.seed === undefined && !hasPending(cluster.layout.directory)) return;
+  if (start.seed === undefined && !hasPendingMarker(cluster.layout.directory)) return;
   const target = {
-    ...clusterTarget(cluster, new ClusterNodes(cluster, false)),
+    ...launchedTestCluster(cluster, new ClusterNodes(cluster, false)),
     // The launcher has its own credentials, so a start needs no password of a user.
     clientProperties: () => [
       ['bootstrap.servers', launcherServers(cluster.spec)] as const,
       ...launcherProperties(cluster),
     ],
   };
-  const pending = readPending(target);
-  const isWhole = target.nodes?.nodes.every(({ state }) => state === 'running');
-  if (start.seed !== undefined || isWhole) await writeStartSeed(target, start, context);
-  else if (pending !== undefined) context.report(unfinishedText(pending, 'not all nodes run'));
+  const pending = readPendingMarker(target);
+  const allNodesRunning = target.nodes?.nodes.every(({ state }) => state === 'running');
+  if (start.seed !== undefined || allNodesRunning) await writeStartSeed(target, start, context);
+  else if (pending !== undefined) context.report(interruptedMessage(pending, 'not all nodes run'));
 }

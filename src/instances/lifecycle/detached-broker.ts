@@ -8,22 +8,22 @@ import { logDate } from '../../base/java/log-date.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { openLog } from '../../base/system/files/log-file.ts';
 import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
-import { askToStop } from '../../base/system/processes/signals.ts';
+import { requestStop } from '../../base/system/processes/signals.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { Launch } from '../../cluster/processes/launch.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
-import type { Announcement } from '../announcement.ts';
+import type { StartupInfo } from '../announcement.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError } from '../error.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
-import { logOf } from '../registry.ts';
+import { brokerLogPath } from '../registry.ts';
 import { startedNodes } from '../running-nodes.ts';
 import { isSeeding } from '../seeding.ts';
 import type { BrokerPlan } from './broker-plan.ts';
 
 const POLL_MS = 10;
 /** Reading the registry entries of all nodes may spawn a process, so it is done less often. */
-const NOTES_POLL_MS = 250;
+const REGISTRY_POLL_MS = 250;
 /** The time for an election. A node that needs longer waits for other nodes. */
 const QUORUM_MS = 3000;
 
@@ -59,7 +59,7 @@ export async function dryRun(
 }
 
 /** The launch of a broker with the options of a command line. */
-export class DetachedBroker extends Launch<Announcement> {
+export class DetachedBroker extends Launch<StartupInfo> {
   readonly #context: LifecycleContext;
 
   /** @param options the complete options of `readInputs`. They go to stdin, because they may hold passwords. */
@@ -74,14 +74,14 @@ export class DetachedBroker extends Launch<Announcement> {
     const input = JSON.stringify(options);
     // The caller's directory may have been deleted.
     const cwd = existsSync(context.cwd) ? context.cwd : undefined;
-    const log = options.dryRun ? openSync(logPath, 'w') : beginLog(logPath, context.clock);
-    super({ command: ottlaCommand(), args, env: context.env, cwd, logPath, log, input });
+    const logFd = options.dryRun ? openSync(logPath, 'w') : beginLog(logPath, context.clock);
+    super({ command: ottlaCommand(), args, env: context.env, cwd, logPath, logFd, input });
     this.#context = context;
   }
 
   static of(
     { name, options, node, context }: BrokerPlan,
-    logPath = logOf(name, node?.logPath, context.env),
+    logPath = brokerLogPath(name, node?.logPath, context.env),
   ): DetachedBroker {
     if (logPath !== undefined) return new DetachedBroker({ ...options, name }, logPath, context);
     throw new InstanceError('FILE_ERROR', 'no home directory for the log', {
@@ -108,17 +108,17 @@ export class DetachedBroker extends Launch<Announcement> {
   /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
   async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'ended' | 'waiting' | 'starting'> {
     const { clock, env } = this.#context;
-    let lookAtMs = clock.monotonicMs() + NOTES_POLL_MS;
-    let openAtMs: number | undefined;
+    let nextCheckMs = clock.monotonicMs() + REGISTRY_POLL_MS;
+    let registeredAtMs: number | undefined;
     const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
-      if (this.ending !== undefined) return 'ended';
+      if (this.exitDescription !== undefined) return 'ended';
       if (this.announcement !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
-      if (openAtMs !== undefined && nowMs > openAtMs + QUORUM_MS) return 'waiting';
-      if (openAtMs === undefined && nowMs > lookAtMs) {
-        lookAtMs = nowMs + NOTES_POLL_MS;
-        const note = startedNodes(env).find(({ pid }) => pid === this.pid);
-        if (note?.isStarting && !isSeeding(note.clusterId, env)) openAtMs = nowMs;
+      if (registeredAtMs !== undefined && nowMs > registeredAtMs + QUORUM_MS) return 'waiting';
+      if (registeredAtMs === undefined && nowMs > nextCheckMs) {
+        nextCheckMs = nowMs + REGISTRY_POLL_MS;
+        const entry = startedNodes(env).find(({ pid }) => pid === this.pid);
+        if (entry?.isStarting && !isSeeding(entry.clusterId, env)) registeredAtMs = nowMs;
       }
       return undefined;
     });
@@ -126,6 +126,6 @@ export class DetachedBroker extends Launch<Announcement> {
   }
 
   stop(): void {
-    if (this.ending === undefined && this.identity !== undefined) askToStop(this.identity);
+    if (this.exitDescription === undefined && this.identity !== undefined) requestStop(this.identity);
   }
 }

@@ -5,9 +5,9 @@ import { dataHome } from '../../base/system/files/runtime-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { isZooKeeperNode } from '../../instances/classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
-import { rejection } from '../error.ts';
+import { rejectionError } from '../error.ts';
 import type { LocalInstance } from '../instance.ts';
-import { isEphemeral, titleOf } from '../instance.ts';
+import { instanceLabel, isEphemeral } from '../instance.ts';
 
 /**
  * Throws InstanceError when the parent of a missing directory is gone too. Its disk is probably not mounted, and an empty instance
@@ -20,14 +20,14 @@ export function checkParentExists(instance: LocalInstance, { env }: LifecycleCon
   const isInDataDir = isZooKeeperNode(instance.nodes[0]?.entry);
   const parent = dirname(isInDataDir ? dirname(directory) : directory);
   if (!isMissing || isEphemeral(instance) || existsSync(parent) || (home && directory.startsWith(home + sep))) return;
-  const message = `the data directory of ${titleOf(instance)} is missing: ${directory}`;
+  const message = `the data directory of ${instanceLabel(instance)} is missing: ${directory}`;
   const hint = `Mount or restore ${parent}, or give its new place with --data-dir. If the data is gone for good, run: ottla purge ${name}`;
-  throw rejection(message, hint);
+  throw rejectionError(message, hint);
 }
 
 /** Tells the user that a start creates new data for a known instance. Another tool may have formatted the directory meanwhile. */
 export function reportFreshStart(instance: LocalInstance | undefined, context: LifecycleContext): void {
   if (!instance?.isMissing || isEphemeral(instance) || existsSync(join(instance.directory, 'meta.properties'))) return;
   const { directory } = instance;
-  context.report(`the data of ${titleOf(instance)} in ${safeLine(directory)} is gone, so it starts empty`);
+  context.report(`the data of ${instanceLabel(instance)} in ${safeLine(directory)} is gone, so it starts empty`);
 }

@@ -9,27 +9,27 @@ import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { clustersOf } from '../instance.ts';
-import { clusterIdIn, entriesOf, holdsCluster, removeRecord } from '../instance-records.ts';
-import { forget, forgetMissing } from '../registry.ts';
-import { endNode, stopInstance } from './stop.ts';
+import { containsClusterData, listDirectory, readClusterId, removeInstanceRecord } from '../instance-records.ts';
+import { unregisterInstance, unregisterMissing } from '../registry.ts';
+import { stopInstance, terminateNode } from './stop.ts';
 
 /** False when another cluster has taken a directory over, or when it is an empty mount point. */
 function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
-  if (clusterId === undefined || holdsCluster(dataDir, clusterId)) return true;
+  if (clusterId === undefined || containsClusterData(dataDir, clusterId)) return true;
   return (
-    clusterIdIn(dataDir) === undefined &&
-    entriesOf(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$/.test(path))
+    readClusterId(dataDir) === undefined &&
+    listDirectory(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$/.test(path))
   );
 }
 
 /**
  * True when a cluster without data has left files, such as its credentials, and no other cluster uses the directory.
  */
-function hasLeftovers(layout: ClusterLayout): boolean {
+function hasStaleFiles(layout: ClusterLayout): boolean {
   const ids = layout.nodeIds();
   return (
     [layout.permissionPath, ...ids.map((id) => layout.logPath(id))].some(existsSync) &&
-    !ids.some((id) => holdsCluster(layout.dataDir(id), undefined))
+    !ids.some((id) => containsClusterData(layout.dataDir(id), undefined))
   );
 }
 
@@ -42,15 +42,15 @@ export async function purgeInstance(
   const clusters = clustersOf(instance);
   // A node with its own options may run in a terminal, or belong to a cluster that stays.
   if (clusters.length === 0) await stopInstance(instance, context);
-  else await settleAll(nodes.map((node) => endNode(node, 'kill', context)));
-  const kept = new Map<string, string[]>();
+  else await settleAll(nodes.map((node) => terminateNode(node, 'kill', context)));
+  const remainingFiles = new Map<string, string[]>();
   try {
     for (const node of nodes.filter(({ cluster }) => cluster === undefined).reverse()) {
       const topics = knownTopics(nodeFileSystem, node.dataDirs);
       // The first directory goes last, so that an interrupted removal can be repeated.
       for (const dataDir of node.dataDirs.filter((each) => hasOwnFiles(each, node)).reverse())
-        kept.set(dataDir, removeDataDir(nodeFileSystem, dataDir, topics));
-      forget({ name: node.name ?? name, directory: node.directory, node: node.entry }, context.env);
+        remainingFiles.set(dataDir, removeDataDir(nodeFileSystem, dataDir, topics));
+      unregisterInstance({ name: node.name ?? name, directory: node.directory, node: node.entry }, context.env);
     }
   } catch (error) {
     throw error instanceof FileInUseError
@@ -58,9 +58,10 @@ export async function purgeInstance(
       : error;
   }
   for (const { path, layout } of clusters) {
-    if (!instance.isMissing || hasLeftovers(layout)) kept.set(path, new ClusterLayout(path, nodeFileSystem).purge());
-    removeRecord(layout.directory, context.env);
+    if (!instance.isMissing || hasStaleFiles(layout))
+      remainingFiles.set(path, new ClusterLayout(path, nodeFileSystem).purge());
+    removeInstanceRecord(layout.directory, context.env);
   }
-  forgetMissing(name, context.env);
-  return kept;
+  unregisterMissing(name, context.env);
+  return remainingFiles;
 }

@@ -4,25 +4,25 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { attempt, messageOf } from '../../base/errors.ts';
-import { limitLog, removeLog } from '../../base/system/files/log-file.ts';
+import { removeLog, rotateLogIfFull } from '../../base/system/files/log-file.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../base/system/files/temporary-directory.ts';
 import { findProcess } from '../../base/system/processes/process-identity.ts';
 import { commandName } from '../../cluster/processes/command-name.ts';
 import { takeLauncherLock } from '../../cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../cluster/processes/liveness.ts';
-import type { Announcement } from '../announcement.ts';
+import type { StartupInfo } from '../announcement.ts';
 import type { LifecycleContext } from '../context.ts';
-import { InstanceError, rejection } from '../error.ts';
+import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode } from '../instance.ts';
 import { isAlive } from '../instance.ts';
 import { localInstances } from '../instances.ts';
-import { portIn } from '../nodes.ts';
+import { portOfAddress } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { checkConflicts, DEFAULT_PORT, readInputs, withFileProperties, withUsers } from '../options/broker-options.ts';
-import { differences, userNameIn } from '../options/last-start.ts';
-import { logOf } from '../registry.ts';
+import { changedOptions, userNameIn } from '../options/last-start.ts';
+import { brokerLogPath } from '../registry.ts';
 import type { BrokerPlan } from './broker-plan.ts';
-import { planBroker, withOwnPort } from './broker-plan.ts';
+import { planBroker, withAssignedPort } from './broker-plan.ts';
 import { DetachedBroker, dryRun } from './detached-broker.ts';
 import { reportFreshStart } from './missing-data.ts';
 import type { PreparedStart } from './start.ts';
@@ -33,26 +33,26 @@ const POLL_MS = 100;
 export interface StartedBroker {
   readonly name: string;
   /** Its ready event has `wasRunning` when nothing was started. */
-  readonly announcement: Announcement;
+  readonly announcement: StartupInfo;
   readonly isZooKeeper?: boolean | undefined;
 }
 
-async function otherOptions(plan: BrokerPlan): Promise<string[]> {
+async function differingOptions(plan: BrokerPlan): Promise<string[]> {
   const { options, name, node, hasListeners, context } = plan;
   const { port, users, noUsers, ephemeral } = options;
-  const wantedPort = port ?? (options.name === undefined && !hasListeners ? DEFAULT_PORT : 0);
+  const requestedPort = port ?? (options.name === undefined && !hasListeners ? DEFAULT_PORT : 0);
   // The users of OTTLA_USERS count, too. A password is not asked for.
-  const ofVariable = users === undefined && !noUsers ? await context.readValues({}) : {};
+  const fromEnv = users === undefined && !noUsers ? await context.readValues({}) : {};
   return [
     ...(name === node?.name ? [] : ['--name']),
-    ...(wantedPort === 0 || wantedPort === portIn(node?.entry?.bootstrapServers) ? [] : ['--port']),
+    ...(requestedPort === 0 || requestedPort === portOfAddress(node?.entry?.bootstrapServers) ? [] : ['--port']),
     ...(node?.entry?.isEphemeral && !ephemeral && options.dataDir !== undefined ? ['--data-dir'] : []),
-    ...(node?.lastStart ? differences(withUsers(options, ofVariable), node.lastStart, context) : []),
+    ...(node?.lastStart ? changedOptions(withUsers(options, fromEnv), node.lastStart, context) : []),
   ];
 }
 
 /** The plan's broker, if it is running and responsive. Throws InstanceError when its process is paused or hung. */
-async function workingBroker(plan: BrokerPlan): Promise<StartedBroker | undefined> {
+async function findRunningBroker(plan: BrokerPlan): Promise<StartedBroker | undefined> {
   const { node, context } = plan;
   if (node?.entry === undefined || !isAlive(node) || node.state === 'starting' || hasLostData(node)) return undefined;
   const { entry, lastStart, name = plan.name } = node;
@@ -61,42 +61,47 @@ async function workingBroker(plan: BrokerPlan): Promise<StartedBroker | undefine
   const liveness = node.state === 'paused' ? 'hung' : await livenessOf(bootstrapServers, exists, context.clock);
   if (liveness === 'ended') return undefined;
   if (liveness === 'hung')
-    throw rejection(
+    throw rejectionError(
       `broker "${name}" (process ${pid}) does not respond on ${bootstrapServers}`,
       `It is paused or hung. Run: ottla restart ${name}`,
     );
-  const ofEntry = { ready: { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, pid, name } } as const;
-  const announcement = lastStart?.announcement ?? ofEntry;
-  const others = await otherOptions(plan);
+  const fromEntry = {
+    ready: { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, pid, name },
+  } as const;
+  const startupInfo = lastStart?.announcement ?? fromEntry;
+  const differing = await differingOptions(plan);
   const hint = `for them to take effect, first run: ${commandName(context.env, context.cwd)} stop ${name}`;
-  if (others.length > 0) context.report(`it runs with other options (${others.join(', ')}); ${hint}`);
+  if (differing.length > 0) context.report(`it runs with other options (${differing.join(', ')}); ${hint}`);
   return {
     name,
-    announcement: { ...announcement, ready: { ...announcement.ready, wasRunning: true, otherOptions: others } },
+    announcement: { ...startupInfo, ready: { ...startupInfo.ready, wasRunning: true, otherOptions: differing } },
   };
 }
 
 /** Reads passwords and the seed. Throws InstanceError when the start would lose options. */
-async function inputsOf(given: ServeOptions, plan: BrokerPlan): Promise<ServeOptions> {
+async function inputsOf(requested: ServeOptions, plan: BrokerPlan): Promise<ServeOptions> {
   if (plan.problem !== undefined) throw plan.problem;
   const { users, seedSource } = (await readInputs(plan.options, plan.context)).complete;
   // `serve` takes OTTLA_USERS like --user. For a plain restart it is just left over in the shell.
-  const isGiven = given.users !== undefined || (!given.addsToLast && plan.context.env['OTTLA_USERS']);
-  const same = users?.filter((user) => !isGiven && plan.node?.lastStart?.options.users?.includes(user)).map(userNameIn);
-  return { ...(users && { users }), repeatedUsers: given.repeatedUsers ?? same, seedSource };
+  const isExplicit =
+    requested.users !== undefined || (!requested.extendsLastOptions && plan.context.env['OTTLA_USERS']);
+  const reusedUsers = users
+    ?.filter((user) => !isExplicit && plan.node?.lastStart?.options.users?.includes(user))
+    .map(userNameIn);
+  return { ...(users && { users }), repeatedUsers: requested.repeatedUsers ?? reusedUsers, seedSource };
 }
 
 /** Reports the changes of a start that is about to launch its node, and completes the options. */
 async function finalPlan(plan: BrokerPlan, inputs: ServeOptions): Promise<BrokerPlan> {
-  await killLostNodes(plan.known, plan.context);
-  reportFreshStart(plan.known, plan.context);
+  await killLostNodes(plan.existing, plan.context);
+  reportFreshStart(plan.existing, plan.context);
   if (plan.notice !== undefined) plan.context.report(plan.notice);
-  return { ...plan, options: { ...(await withOwnPort(plan)), ...inputs } };
+  return { ...plan, options: { ...(await withAssignedPort(plan)), ...inputs } };
 }
 
 function throwLockError(cause: unknown): never {
   const hint = `Set ${TEMPORARY_DIRECTORY_VARIABLE} to a writable directory.`;
-  throw rejection(`cannot write to the temporary directory: ${messageOf(cause)}`, hint, 'FILE_ERROR');
+  throw rejectionError(`cannot write to the temporary directory: ${messageOf(cause)}`, hint, 'FILE_ERROR');
 }
 
 /**
@@ -104,17 +109,17 @@ function throwLockError(cause: unknown): never {
  * `release`.
  */
 export async function unlessRunning<T>(
-  line: ServeOptions,
+  cliOptions: ServeOptions,
   context: LifecycleContext,
   launch: (plan: BrokerPlan, release: () => void, replan: () => BrokerPlan) => Promise<T>,
 ): Promise<StartedBroker | T> {
-  checkConflicts(line);
-  const given = withFileProperties(line, context);
-  const replan = (): BrokerPlan => planBroker(given, context);
+  checkConflicts(cliOptions);
+  const requested = withFileProperties(cliOptions, context);
+  const replan = (): BrokerPlan => planBroker(requested, context);
   let plan = replan();
-  const running = await workingBroker(plan);
+  const running = await findRunningBroker(plan);
   if (running !== undefined) return running;
-  const inputs = await inputsOf(given, plan);
+  const inputs = await inputsOf(requested, plan);
   const releases: (() => void)[] = [];
   const release = (): void => {
     for (const each of releases) each();
@@ -124,7 +129,7 @@ export async function unlessRunning<T>(
       releases.push(await takeLauncherLock(name, context.clock, () => false).catch(throwLockError));
     for (plan = replan(); plan.node?.state === 'starting' && !hasLostData(plan.node); plan = replan())
       await sleep(context.clock, POLL_MS);
-    return (await workingBroker(plan)) ?? (await launch(await finalPlan(plan, inputs), release, replan));
+    return (await findRunningBroker(plan)) ?? (await launch(await finalPlan(plan, inputs), release, replan));
   } finally {
     release();
   }
@@ -141,9 +146,9 @@ function waitingText({ name, node, context }: BrokerPlan): string {
 }
 
 /** Starts a broker in the background, and creates it if needed. Resolves when it serves clients. */
-export function startBroker(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
-  return unlessRunning({ ...line, detach: true }, context, async (plan, _release, replan) => {
-    const hadLog = existsSync(logOf(plan.name, plan.node?.logPath, context.env) ?? '');
+export function startBroker(cliOptions: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
+  return unlessRunning({ ...cliOptions, detach: true }, context, async (plan, _release, replan) => {
+    const hadLog = existsSync(brokerLogPath(plan.name, plan.node?.logPath, context.env) ?? '');
     const launch = DetachedBroker.of(plan);
     let interrupt: NodeJS.Signals | undefined;
     const unhook = context.onInterrupt((signal) => {
@@ -156,17 +161,17 @@ export function startBroker(line: ServeOptions, context: LifecycleContext): Prom
       await sleep(context.clock, POLL_MS);
     unhook();
     launch.disconnect();
-    const { announcement, messages } = launch;
-    if (state === 'ready' && announcement !== undefined) {
+    const { announcement: startupInfo, messages } = launch;
+    if (state === 'ready' && startupInfo !== undefined) {
       for (const message of messages) context.report(message);
-      return { name: plan.name, announcement, isZooKeeper: plan.options.isZooKeeper };
+      return { name: plan.name, announcement: startupInfo, isZooKeeper: plan.options.isZooKeeper };
     }
     // A start without the lock, such as a plain `ottla serve`, may have been faster.
-    const now = replan();
-    const winner = interrupt === undefined ? await workingBroker(now) : undefined;
+    const currentPlan = replan();
+    const winner = interrupt === undefined ? await findRunningBroker(currentPlan) : undefined;
     if (winner !== undefined) return winner;
     const error = launch.error();
-    if (!hadLog && now.node?.entry === undefined) removeLog(launch.logPath);
+    if (!hadLog && currentPlan.node?.entry === undefined) removeLog(launch.logPath);
     if (interrupt !== undefined)
       throw new InstanceError('CANCELLED', 'interrupted; the broker is stopped again', {
         exitCode: 128 + constants.signals[interrupt],
@@ -177,22 +182,22 @@ export function startBroker(line: ServeOptions, context: LifecycleContext): Prom
 }
 
 /** Like {@link startBroker}, for a caller that does not print the startup info. Reports only its address warning. */
-export async function startQuietly(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
-  const started = await startBroker(line, context);
+export async function startQuietly(cliOptions: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
+  const started = await startBroker(cliOptions, context);
   if (started.announcement.wrongAddress !== undefined) context.report(started.announcement.wrongAddress);
   return started;
 }
 
 /** Launches a node as Kafka's scripts do: without waiting, and also when it is running, which makes it fail. */
 export async function launchDaemon(
-  line: ServeOptions,
+  cliOptions: ServeOptions,
   logPath: string | undefined,
   context: LifecycleContext,
 ): Promise<{ name: string; launch: DetachedBroker }> {
-  checkConflicts(line);
-  const plan = await finalPlan(planBroker((await readInputs(line, context)).complete, context), {});
+  checkConflicts(cliOptions);
+  const plan = await finalPlan(planBroker((await readInputs(cliOptions, context)).complete, context), {});
   // Kafka's script empties this file, so a script that waits for a line never finds that of an earlier start.
-  if (logPath !== undefined && !plan.known?.isRunning) limitLog(logPath, 0);
+  if (logPath !== undefined && !plan.existing?.isRunning) rotateLogIfFull(logPath, 0);
   return { name: plan.name, launch: DetachedBroker.of(plan, logPath) };
 }
 
@@ -201,7 +206,7 @@ function checkFreeSpace({ directory, entry }: InstanceNode): void {
   const { blocks = 0, bfree = 1 } = attempt(() => statfsSync(directory)) ?? {};
   if (blocks === 0 || bfree > 0 || entry?.isEphemeral || attempt(() => statSync(join(directory, '.reserve')).size))
     return;
-  throw rejection(`the disk of ${directory} is full`, 'No node was stopped. Free some space first.', 'FILE_ERROR');
+  throw rejectionError(`the disk of ${directory} is full`, 'No node was stopped. Free some space first.', 'FILE_ERROR');
 }
 
 export async function prepareBroker(
@@ -210,20 +215,20 @@ export async function prepareBroker(
   isRestart: boolean,
   context: LifecycleContext,
 ): Promise<PreparedStart> {
-  const given = withFileProperties({ ...flags, name: node.name, addsToLast: true }, context);
-  const plan = planBroker(given, context);
-  const inputs = isRestart || !isAlive(node) ? await inputsOf(given, plan) : {};
+  const requested = withFileProperties({ ...flags, name: node.name, extendsLastOptions: true }, context);
+  const plan = planBroker(requested, context);
+  const inputs = isRestart || !isAlive(node) ? await inputsOf(requested, plan) : {};
   // A 0.5.0 node does not record all its ports.
   const ownPorts = isAlive(node) ? (node.entry?.ports ?? 'all') : [];
   const check = async (): Promise<void> => {
     checkFreeSpace(node);
-    await dryRun({ ...(await withOwnPort(plan)), ...inputs }, ownPorts, plan.context);
+    await dryRun({ ...(await withAssignedPort(plan)), ...inputs }, ownPorts, plan.context);
   };
   if (!node.entry?.isEphemeral)
-    return { check, ports: plan.ports, run: () => startQuietly({ ...given, ...inputs }, context) };
+    return { check, ports: plan.ports, run: () => startQuietly({ ...requested, ...inputs }, context) };
   // The stop removes the record of an ephemeral broker with its data. So the options are complete here, and include the first topics.
   const { topics, seed } = node.lastStart?.options ?? {};
-  const port = flags.port || portIn(node.address) || 0;
+  const port = flags.port || portOfAddress(node.address) || 0;
   const options = {
     ...(topics && { topics }),
     ...(seed && { seed }),

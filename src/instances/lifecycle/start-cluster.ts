@@ -5,7 +5,7 @@ import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { recoveryAdvice } from '../../cluster/faults/unavailable-nodes.ts';
+import { recoveryHint } from '../../cluster/faults/unavailable-nodes.ts';
 import type { ClusterSpec } from '../../cluster/layout.ts';
 import { ClusterError, ClusterLayout, isBroker } from '../../cluster/layout.ts';
 import { withLauncherLock } from '../../cluster/processes/launcher-lock.ts';
@@ -14,24 +14,24 @@ import { containerPortsOf } from '../../cluster/spec/container-ports.ts';
 import type { ClusterPlan } from '../../cluster/spec/plan.ts';
 import { DEFAULT_BROKERS, planCluster } from '../../cluster/spec/plan.ts';
 import { isFree } from '../../cluster/spec/ports.ts';
-import { hasPending } from '../../control/seeds/keeping/pending.ts';
+import { hasPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import { planOf } from '../../node/options/cluster-plan.ts';
 import type { OptionName, StartOptions } from '../../node/options/table.ts';
-import { optionsTakenBy } from '../../node/options/table.ts';
+import { optionsAcceptedBy } from '../../node/options/table.ts';
 import { passwordResetText } from '../../security/setup/choice.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
-import { type InstanceError, rejection } from '../error.ts';
+import { type InstanceError, rejectionError } from '../error.ts';
 import type { ClusterOptions, LocalInstance } from '../instance.ts';
-import { clustersOf, DEFAULT_CLUSTER, isGone, titleOf } from '../instance.ts';
-import { checkKindIn } from '../instance-names.ts';
-import { removeRecord, writeRecord } from '../instance-records.ts';
+import { clustersOf, DEFAULT_CLUSTER, instanceLabel, isStaleInstance } from '../instance.ts';
+import { checkDirectoryKind } from '../instance-names.ts';
+import { removeInstanceRecord, writeInstanceRecord } from '../instance-records.ts';
 import { localInstances } from '../instances.ts';
-import { portIn } from '../nodes.ts';
+import { portOfAddress } from '../nodes.ts';
 import { DEFAULT_PORT } from '../options/broker-options.ts';
-import { portsOfOthers, throwWithHolder } from '../ports.ts';
-import { findInstanceIn, forgetMissing, syncInstances } from '../registry.ts';
+import { portsOfOtherInstances, rethrowWithPortOwner } from '../ports.ts';
+import { findInstanceIn, syncInstances, unregisterMissing } from '../registry.ts';
 import { markSeeding } from '../seeding.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { checkParentExists, reportFreshStart } from './missing-data.ts';
@@ -45,7 +45,7 @@ export interface ClusterLocation {
   /** The name that the user has given. */
   readonly name?: string | undefined;
   /** True for `ottla start`, which reuses the last options even with `--data-dir`. */
-  readonly addsToLast?: boolean;
+  readonly extendsLastOptions?: boolean;
 }
 
 export interface StartedCluster {
@@ -55,29 +55,29 @@ export interface StartedCluster {
   readonly runningBefore: number;
 }
 
-const LASTING: readonly OptionName[] = optionsTakenBy('cluster').flatMap(([name]) =>
+const PERSISTENT_OPTIONS: readonly OptionName[] = optionsAcceptedBy('cluster').flatMap(([name]) =>
   ['port', 'seed', 'faults'].includes(name) ? [] : name,
 );
 
 export function lostClusterError(instance: LocalInstance): InstanceError {
   const { name, kind, isMissing, directory } = instance;
   if (!isMissing)
-    return rejection(
-      `the options of ${titleOf(instance)} are lost with its cluster.json`,
+    return rejectionError(
+      `the options of ${instanceLabel(instance)} are lost with its cluster.json`,
       `Restore that file in ${directory}, or run: ottla purge ${name}`,
     );
   const hint =
     kind === 'compose'
       ? 'To create it again, run this in the directory of its compose file: ottla compose up -d'
       : `To create it again, add its options to: ottla cluster up -d --name ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}`;
-  return rejection(`the data of ${titleOf(instance)} is missing, and its options with it`, hint);
+  return rejectionError(`the data of ${instanceLabel(instance)} is missing, and its options with it`, hint);
 }
 
 /** A new named cluster gets its last ports or the default ones, unless another process or instance has one of them. */
 async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
   const last = localInstances(env).find((each) => each.name === name);
-  const first = portIn(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
-  const taken = portsOfOthers(name, env);
+  const first = portOfAddress(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
+  const taken = portsOfOtherInstances(name, env);
   for (let port = first; port < first + brokers; port++) if (taken.includes(port) || !(await isFree(port))) return 0;
   return first;
 }
@@ -86,22 +86,24 @@ async function firstPortFor(name: string, brokers: number, { env }: LifecycleCon
  * The options to reuse for a cluster whose directory is gone. A command line with `--data-dir` describes a new cluster,
  * as in a script that cleans up after itself, unless it has a name and no other options.
  */
-function optionsToRepeat(
-  known: LocalInstance,
-  { name, directory, addsToLast }: ClusterLocation,
+function optionsToReuse(
+  existing: LocalInstance,
+  { name, directory, extendsLastOptions }: ClusterLocation,
   options: StartOptions,
   { report }: LifecycleContext,
 ): ClusterOptions {
-  const [last = {}]: ClusterOptions[] = clustersOf(known);
-  const isByName = name !== undefined && LASTING.every((option) => options[option] === undefined);
-  const isRepeated =
-    addsToLast || options.dataDir === undefined || (isByName && known.directory === realDirectory(directory));
-  if (!known.isMissing || (isByName && isRepeated && last.spec === undefined)) throw lostClusterError(known);
-  if (last.spec && !last.composeNotes && isRepeated) {
-    report(`${known.name} starts with the options of its last start; "ottla purge ${known.name}" forgets them`);
+  const [last = {}]: ClusterOptions[] = clustersOf(existing);
+  const isByName = name !== undefined && PERSISTENT_OPTIONS.every((option) => options[option] === undefined);
+  const isReused =
+    extendsLastOptions ||
+    options.dataDir === undefined ||
+    (isByName && existing.directory === realDirectory(directory));
+  if (!existing.isMissing || (isByName && isReused && last.spec === undefined)) throw lostClusterError(existing);
+  if (last.spec && !last.composeNotes && isReused) {
+    report(`${existing.name} starts with the options of its last start; "ottla purge ${existing.name}" forgets them`);
     return last;
   }
-  report(`${known.name} starts without the options of its last start${options.users ? '' : ', and without SASL'}`);
+  report(`${existing.name} starts without the options of its last start${options.users ? '' : ', and without SASL'}`);
   return {};
 }
 
@@ -151,7 +153,7 @@ export async function launchNodes(
   const { seed } = start;
   const [wasStopped, startedMs] = [cluster.runningIds().length === 0, context.clock.nowMs()];
   const endSeeding =
-    seed || hasPending(cluster.layout.directory) ? markSeeding(cluster.spec.clusterId, context.env) : undefined;
+    seed || hasPendingMarker(cluster.layout.directory) ? markSeeding(cluster.spec.clusterId, context.env) : undefined;
   try {
     for (const user of await cluster.start(start.isCancelled, start.users)) context.report(passwordResetText(user));
     await writeClusterSeed(cluster, { seed, startedMs }, context);
@@ -173,40 +175,43 @@ async function findOrCreate(
   const { directory, name } = location;
   const { env, report } = context;
   const [plan, environment] = [planOf(options), clusterEnvironment(context)];
-  const known = findInstanceIn(directory, env);
+  const existing = findInstanceIn(directory, env);
   const found = Cluster.find(directory, environment);
-  const real = known?.directory ?? realDirectory(directory);
+  const realDir = existing?.directory ?? realDirectory(directory);
   const all = found ? [] : localInstances(env);
-  checkKindIn(real, 'cluster', all);
-  const former = known ?? all.find((each) => each.name === name && isGone(each));
+  checkDirectoryKind(realDir, 'cluster', all);
+  const former = existing ?? all.find((each) => each.name === name && isStaleInstance(each));
   if (former && options.dataDir === undefined) checkParentExists(former, context);
-  const last = former && (found ? clustersOf(former)[0] : optionsToRepeat(former, location, options, context));
-  await killLostNodes(known, context);
+  const last = former && (found ? clustersOf(former)[0] : optionsToReuse(former, location, options, context));
+  await killLostNodes(existing, context);
   reportFreshStart(former, context);
   const specBefore = found?.spec;
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
   const cluster = found ?? (await createCluster(location, plan, last?.spec, context));
   const runningBefore = cluster.runningIds().length;
-  cluster.allowsControl = options.allowControl ?? last?.allowControl === true;
+  cluster.allowsTestApi = options.allowControl ?? last?.allowControl === true;
   if (options.allowControl === false && last?.allowControl && runningBefore > 0)
     context.warn('--no-allow-control has no effect while the cluster is running');
-  cluster.firstRules.push(...(options.faults ?? []));
+  cluster.initialFaults.push(...(options.faults ?? []));
   // The name is recorded first, because the nodes outlive a launcher that is killed.
-  if (name !== undefined && name !== known?.name) writeRecord({ name, directory: real, path: directory }, env);
+  if (name !== undefined && name !== existing?.name)
+    writeInstanceRecord({ name, directory: realDir, path: directory }, env);
   await launchNodes(cluster, { isNew: !found, seed: options.seed, isCancelled }, context).catch((error: unknown) => {
-    if (known === undefined) removeRecord(real, env);
+    if (existing === undefined) removeInstanceRecord(realDir, env);
     // Options with which no node has become ready must not make later starts fail.
     const hasNoEffect =
       runningBefore === 0 && [...cluster.launches.values()].every(({ announcement }) => !announcement);
     if (specBefore && hasNoEffect) attempt(() => cluster.layout.writeSpec(specBefore));
     throw error;
   });
-  if (name !== undefined && known === undefined) forgetMissing(name, env);
-  const instance = syncInstances(env, [directory]).find(({ nodes }) => nodes.some((node) => node.directory === real));
+  if (name !== undefined && existing === undefined) unregisterMissing(name, env);
+  const instance = syncInstances(env, [directory]).find(({ nodes }) =>
+    nodes.some((node) => node.directory === realDir),
+  );
   if (instance === undefined) throw new ClusterError(`${directory} was removed during the start`);
   if (runningBefore < cluster.nodes.length) for (const warning of cluster.startWarnings()) context.warn(warning);
-  const advice = recoveryAdvice(cluster);
-  if (advice !== undefined) report(advice);
+  const hint = recoveryHint(cluster);
+  if (hint !== undefined) report(hint);
   return { cluster, instance, runningBefore };
 }
 
@@ -223,7 +228,7 @@ export function startCluster(
   const start = (): Promise<StartedCluster> => findOrCreate(location, options, () => isCancelled, context);
   return withLauncherLock(location.directory, context.clock, () => isCancelled, start)
     .catch((error: unknown) =>
-      throwWithHolder(error, new ClusterLayout(location.directory, nodeFileSystem).hasComposeNotes(), context.env),
+      rethrowWithPortOwner(error, new ClusterLayout(location.directory, nodeFileSystem).hasComposeState(), context.env),
     )
     .finally(unhook);
 }

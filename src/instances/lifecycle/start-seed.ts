@@ -1,8 +1,8 @@
 /** The option `--seed` of the commands that start brokers. */
 import { safeLine } from '../../base/text/escape.ts';
-import { hasPending } from '../../control/seeds/keeping/pending.ts';
+import { hasPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import type { SeedSource } from '../../control/seeds/source.ts';
-import type { Target } from '../../control/target.ts';
+import type { TestCluster } from '../../control/target.ts';
 import type { LifecycleContext } from '../context.ts';
 
 export interface StartSeed {
@@ -17,21 +17,21 @@ export interface StartSeed {
  * `stopped` abort it; the next start resumes. Throws KafkaError.
  */
 export async function writeStartSeed(
-  target: Target,
+  target: TestCluster,
   { seed, startedMs, stopped }: StartSeed,
   { report, onInterrupt }: LifecycleContext,
 ): Promise<void> {
   const { Session } = await import('../../control/session.ts');
   const session = new Session(target);
-  const say = (sentences: readonly string[]): void => {
-    for (const sentence of sentences) report(safeLine(sentence));
+  const reportAll = (messages: readonly string[]): void => {
+    for (const message of messages) report(safeLine(message));
   };
   const unhook = onInterrupt(session.end);
   void stopped?.then(session.end);
   try {
-    if (hasPending(target.folder?.()))
-      say(await (await import('../../control/seeds/finish.ts')).finishAtStart(session, startedMs));
-    if (seed !== undefined) say(await (await import('../../control/seeds/seed.ts')).seedAtStart(session, seed));
+    if (hasPendingMarker(target.directory?.()))
+      reportAll(await (await import('../../control/seeds/finish.ts')).resumeAtStartup(session, startedMs));
+    if (seed !== undefined) reportAll(await (await import('../../control/seeds/seed.ts')).seedAtStart(session, seed));
   } finally {
     unhook();
   }

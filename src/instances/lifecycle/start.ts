@@ -3,9 +3,9 @@ import { settleAll } from '../../base/waiting/settle-all.ts';
 import { hasMetadataRecords } from '../../configs/log-dirs.ts';
 import { isZooKeeperNode } from '../classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
-import { rejection } from '../error.ts';
+import { rejectionError } from '../error.ts';
 import type { LocalInstance } from '../instance.ts';
-import { clustersOf, isAlive, isEphemeral, nodesWith, titleOf } from '../instance.ts';
+import { clustersOf, instanceLabel, isAlive, isEphemeral, selectNodes } from '../instance.ts';
 import { localInstances } from '../instances.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { checkParentExists } from './missing-data.ts';
@@ -37,8 +37,8 @@ async function prepare(
   const [first, ...others] = instance.nodes;
   if (first?.isMissing && isZooKeeperNode(first.entry) && !instance.isMissing) {
     const logDirs = others.flatMap(({ dataDirs }) => dataDirs).join(' ');
-    throw rejection(
-      `the data of the controller of ${titleOf(instance)} is gone: ${first.directory}`,
+    throw rejectionError(
+      `the data of the controller of ${instanceLabel(instance)} is gone: ${first.directory}`,
       `Restore it. Or, to start without topics, delete the brokers' log.dirs: ${logDirs}`,
     );
   }
@@ -49,12 +49,12 @@ async function prepare(
   for (const node of instance.nodes.filter(({ cluster }) => cluster === undefined))
     starts.push(await (await import('./start-broker.ts')).prepareBroker(node, flags, isRestart, context));
   const ports = starts.flatMap((start) => [...new Set(start.ports)]);
-  const shared = ports.find(
+  const duplicatePort = ports.find(
     (port, i) => ports.indexOf(port) < i && instance.nodes.filter((node) => node.ports.includes(port)).length < 2,
   );
-  if (shared !== undefined)
-    throw rejection(
-      `two nodes of ${titleOf(instance)} have port ${shared}`,
+  if (duplicatePort !== undefined)
+    throw rejectionError(
+      `two nodes of ${instanceLabel(instance)} have port ${duplicatePort}`,
       'Change listeners in one of their files.',
       'PORT_IN_USE',
     );
@@ -68,7 +68,7 @@ async function run(
 ): Promise<void> {
   for (const start of starts) await start.run();
   if (nodes.filter(({ lastStart, address }) => lastStart && address).length > 1)
-    await (await import('./classic-leaders.ts')).spreadClassicLeaders(directory, context);
+    await (await import('./classic-leaders.ts')).rebalanceClassicLeaders(directory, context);
 }
 
 /** Starts the stopped nodes, and resolves when they serve clients. */
@@ -80,11 +80,11 @@ export async function startInstance(
   const starts = await prepare(instance, context, selection, false);
   await run(starts, instance, context).catch(async (error: unknown) => {
     // A stopped instance is not left half started.
-    const now =
+    const current =
       starts.length > 1 &&
       !instance.isRunning &&
       localInstances(context.env).find(({ name }) => name === instance.name);
-    if (now) await stopInstance(now, context);
+    if (current) await stopInstance(current, context);
     throw error;
   });
 }
@@ -95,18 +95,18 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
     .flatMap(({ nodes }) => nodes)
     .filter(({ clusterId, roles }) => clusterId === instance.clusterId && roles.includes('controller'));
   const [first] = controllers;
-  const problem = `${titleOf(instance)} would not start again, because`;
+  const problem = `${instanceLabel(instance)} would not start again, because`;
   if (
     first &&
     !isEphemeral(instance) &&
     controllers.every((node) => node.state !== 'starting' && !node.dataDirs.some(hasMetadataRecords))
   )
-    throw rejection(
+    throw rejectionError(
       `${problem} the metadata log in ${first.directory} is gone`,
       `Restore it, or run: ottla purge ${instance.name}`,
     );
   if (first && isZooKeeperNode(first.entry) && !isAlive(first) && first.directory !== instance.directory)
-    throw rejection(`${problem} its controller is stopped`, `First run: ottla start ${first.name}`);
+    throw rejectionError(`${problem} its controller is stopped`, `First run: ottla start ${first.name}`);
 }
 
 /** Stops no working node before the start is validated. */
@@ -116,11 +116,11 @@ export async function restartInstance(
   ids?: readonly number[],
 ): Promise<void> {
   const starts = await prepare(instance, context, { ids }, true);
-  if (nodesWith(ids, instance).some((node) => isAlive(node) && !hasLostData(node))) {
+  if (selectNodes(ids, instance).some((node) => isAlive(node) && !hasLostData(node))) {
     checkControllers(instance, context);
     await settleAll(starts.map((start) => start.check()));
   }
   if (!(await stopInstance(instance, context, ids)))
-    context.warn(`${titleOf(instance)} did not stop in time and was killed`);
+    context.warn(`${instanceLabel(instance)} did not stop in time and was killed`);
   await run(starts, instance, context);
 }

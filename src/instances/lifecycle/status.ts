@@ -65,9 +65,9 @@ export function logFilesOf({ nodes }: LocalInstance): NodeLog[] {
   const logging = nodes.filter(
     ({ cluster, logPath = '' }) => existsSync(cluster ? dirname(logPath) : logPath) && logPath,
   );
-  return [...groupBy(logging, ({ logPath = '' }) => realDirectory(logPath))].map(([path, own]) => ({
+  return [...groupBy(logging, ({ logPath = '' }) => realDirectory(logPath))].map(([path, logNodes]) => ({
     path,
-    nodeId: own[0]?.id ?? -1,
-    label: own.map(({ name, id }) => name ?? `node ${id}`).join(','),
+    nodeId: logNodes[0]?.id ?? -1,
+    label: logNodes.map(({ name, id }) => name ?? `node ${id}`).join(','),
   }));
 }

@@ -6,17 +6,17 @@ import { safeLine } from '../../base/text/escape.ts';
 import { settleAll } from '../../base/waiting/settle-all.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { NodeProcess } from '../../cluster/processes/node-process.ts';
-import type { ProvenNode } from '../../cluster/processes/termination.ts';
+import type { VerifiedNode } from '../../cluster/processes/termination.ts';
 import { killNode, stopNode } from '../../cluster/processes/termination.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
-import { clustersOf, isAlive, nodesWith } from '../instance.ts';
-import { holdsCluster } from '../instance-records.ts';
+import { clustersOf, isAlive, selectNodes } from '../instance.ts';
+import { containsClusterData } from '../instance-records.ts';
 import type { RunningNode } from '../running-nodes.ts';
 import { isBrokerProcess } from '../running-nodes.ts';
 
 /** The process of a running node's entry. Throws ClusterError when the pid belongs to an unrelated process. */
-export function provenNode(node: RunningNode): ProvenNode {
+export function verifiedNode(node: RunningNode): VerifiedNode {
   const { pid, nodeId, dataDir } = node;
   const isStillNode = (): boolean => isBrokerProcess(node);
   if (!isStillNode() && findProcess(node) !== undefined)
@@ -27,33 +27,33 @@ export function provenNode(node: RunningNode): ProvenNode {
 /** True for a node that runs without its data. It holds its ports until its next write, which may go to its successor's directory. */
 export function hasLostData(node: InstanceNode): boolean {
   const { dataDir, clusterId = '' } = node.entry ?? {};
-  return isAlive(node) && dataDir !== undefined && !holdsCluster(dataDir, clusterId);
+  return isAlive(node) && dataDir !== undefined && !containsClusterData(dataDir, clusterId);
 }
 
 /** Kills a node that has lost its data, because a controlled shutdown would write files. Returns false after a timeout. */
-export async function endNode(
+export async function terminateNode(
   node: InstanceNode,
-  how: 'stop' | 'kill',
+  mode: 'stop' | 'kill',
   { clock, report }: LifecycleContext,
 ): Promise<boolean> {
   const { id = 0, cluster, entry } = node;
   const isLost = hasLostData(node);
   const process = cluster && new NodeProcess(id, cluster.layout, nodeFileSystem, clock);
-  if (!isLost && process !== undefined && process.state() !== 'stopped') return process[how]().then(() => true);
+  if (!isLost && process !== undefined && process.state() !== 'stopped') return process[mode]().then(() => true);
   if (!isAlive(node) || entry === undefined || findProcess(entry) === undefined) {
     // This removes the file of a crashed process.
     await process?.stop();
     return true;
   }
-  if (!isLost && how === 'stop') return stopNode(provenNode(entry), clock);
-  await killNode(provenNode(entry), clock);
+  if (!isLost && mode === 'stop') return stopNode(verifiedNode(entry), clock);
+  await killNode(verifiedNode(entry), clock);
   if (isLost)
     report(safeLine(`killed node ${id} (process ${entry.pid}), whose data directory is gone: ${entry.dataDir}`));
   return true;
 }
 
 export async function killLostNodes(instance: LocalInstance | undefined, context: LifecycleContext): Promise<void> {
-  await settleAll(instance?.nodes.filter(hasLostData).map((node) => endNode(node, 'kill', context)) ?? []);
+  await settleAll(instance?.nodes.filter(hasLostData).map((node) => terminateNode(node, 'kill', context)) ?? []);
 }
 
 /** Stops all nodes, or those with these ids. Returns false when a broker did not react and was killed. */
@@ -65,8 +65,8 @@ export async function stopInstance(
   const results: boolean[] = [];
   // The brokers need the controllers to hand over their partitions.
   for (const isController of [false, true]) {
-    const nodes = nodesWith(ids, instance).filter(({ roles }) => roles.includes('controller') === isController);
-    results.push(...(await settleAll(nodes.map((node) => endNode(node, 'stop', context)))));
+    const nodes = selectNodes(ids, instance).filter(({ roles }) => roles.includes('controller') === isController);
+    results.push(...(await settleAll(nodes.map((node) => terminateNode(node, 'stop', context)))));
   }
   if (ids === undefined && !instance.isMissing) for (const { layout } of clustersOf(instance)) layout.removeFaults();
   return results.every(Boolean);

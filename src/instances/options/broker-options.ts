@@ -4,13 +4,13 @@ import { withOrigins } from '../../base/setting-origins.ts';
 import { isPipeOrDevice } from '../../base/system/files/bounded-read.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
 import { overrideOrigins } from '../../cluster/spec/server-properties.ts';
-import { dataDirsOf, directoriesAt, directoriesOfOption, logDirsText } from '../../configs/log-dirs.ts';
+import { dataDirsOf, logDirsText, resolveLogDirs, resolveLogDirsOption } from '../../configs/log-dirs.ts';
 import { listOf, readPropertiesFile } from '../../configs/properties.ts';
 import { propertiesFromEnvironment, variablesOfProperties } from '../../configs/variables.ts';
 import type { SeedSource } from '../../control/seeds/source.ts';
 import type { StartFlags, StartOptions } from '../../node/options/table.ts';
 import type { LifecycleContext } from '../context.ts';
-import { InstanceError, rejection } from '../error.ts';
+import { InstanceError, rejectionError } from '../error.ts';
 import { controllerProperties } from './zookeeper-files.ts';
 
 /** The command line of `ottla serve`, with all that was read for it. It is plain data, so a launcher can hand it over. */
@@ -29,17 +29,17 @@ export interface ServeOptions extends StartFlags {
   readonly fileProperties?: Readonly<Record<string, string>> | undefined;
   readonly seedSource?: SeedSource | undefined;
   /** The `log.dirs` of a named broker, unless its options name others. */
-  readonly ownLogDirs?: string | undefined;
+  readonly instanceLogDirs?: string | undefined;
   /** The port that ottla has chosen for a named broker. */
-  readonly ownPort?: number | undefined;
+  readonly assignedPort?: number | undefined;
   /** True when the options are those saved from a named broker's last start. */
-  readonly isRepeated?: boolean | undefined;
+  readonly isReused?: boolean | undefined;
   /** The users that come from the last start. They may have been changed or deleted since, and are not stored again. */
   readonly repeatedUsers?: readonly string[] | undefined;
   /** Set to validate the start instead of running it. The ports are those that will be free by then. */
   readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
   /** True for `ottla start`, whose options add to those of the last start instead of replacing them. */
-  readonly addsToLast?: boolean | undefined;
+  readonly extendsLastOptions?: boolean | undefined;
   /** True when `--config` is no file that can be read again. */
   readonly isFilePiped?: boolean | undefined;
 }
@@ -63,10 +63,14 @@ export function withUsers(options: ServeOptions, { users }: StartOptions): Serve
 
 export function checkConflicts({ ephemeral, dataDir, detach, exitWithParent, untilStdinEnds }: ServeOptions): void {
   if (ephemeral === true && dataDir !== undefined)
-    throw rejection('--ephemeral keeps no data, so it cannot be used with --data-dir', undefined, 'USAGE_ERROR');
-  const tie = exitWithParent ? '--exit-with-parent' : untilStdinEnds ? '--until-stdin-ends' : undefined;
-  if (detach === true && tie !== undefined)
-    throw rejection(`--detach leaves the broker running, so it cannot be used with ${tie}`, undefined, 'USAGE_ERROR');
+    throw rejectionError('--ephemeral keeps no data, so it cannot be used with --data-dir', undefined, 'USAGE_ERROR');
+  const conflictingFlag = exitWithParent ? '--exit-with-parent' : untilStdinEnds ? '--until-stdin-ends' : undefined;
+  if (detach === true && conflictingFlag !== undefined)
+    throw rejectionError(
+      `--detach leaves the broker running, so it cannot be used with ${conflictingFlag}`,
+      undefined,
+      'USAGE_ERROR',
+    );
 }
 
 /** The first data directory that the properties name; undefined for a temporary one. */
@@ -79,8 +83,8 @@ export function firstDataDir(properties: ReadonlyMap<string, string>, context: L
  * Reads all that only the user's process can get: passwords from the terminal, and files, which may be pipes. With the `complete`
  * options, a second call reads none of them again.
  */
-export async function readInputs(given: ServeOptions, context: LifecycleContext) {
-  const options = withFileProperties(given, context);
+export async function readInputs(cliOptions: ServeOptions, context: LifecycleContext) {
+  const options = withFileProperties(cliOptions, context);
   const { seed: _, ...withoutSeed } = options;
   const seedDirectory = () => firstDataDir(brokerProperties(options, context).properties, context);
   const read = await context.readValues(options.seedSource === undefined ? options : withoutSeed, seedDirectory);
@@ -88,7 +92,10 @@ export async function readInputs(given: ServeOptions, context: LifecycleContext)
   return { values, complete: { ...withUsers(options, values), seedSource: values.seed } };
 }
 
-type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownLogDirs' | 'ownPort' | 'isRepeated' | 'isZooKeeper'> &
+type BrokerOptions = Pick<
+  ServeOptions,
+  'fileProperties' | 'instanceLogDirs' | 'assignedPort' | 'isReused' | 'isZooKeeper'
+> &
   Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host' | 'clusterDir'>;
 
 type Shell = Pick<LifecycleContext, 'env' | 'cwd'>;
@@ -116,10 +123,10 @@ export function brokerProperties(
     ? [controllerProperties(inFile, overrides, configFile ?? '', context.cwd)]
     : [inFile, propertiesFromEnvironment(context.env), overrides];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
-  const given = new Map(properties);
-  const origins = () => originsOf([...inFile.keys()], options, given, context);
+  const configured = new Map(properties);
+  const origins = () => originsOf([...inFile.keys()], options, configured, context);
   const splits: string[] = [];
-  const setLogDirs = (path: string, directoriesOf: typeof directoriesOfOption): void => {
+  const setLogDirs = (path: string, directoriesOf: typeof resolveLogDirsOption): void => {
     const directories = directoriesOf(path, context.cwd);
     if (directories.length > 1)
       splits.push(`the comma in ${path} splits it into several directories: ${directories.join(' and ')}`);
@@ -129,20 +136,20 @@ export function brokerProperties(
   if (options.ephemeral === true || options.dataDir !== undefined) {
     // The node makes the temporary directory itself.
     if (options.dataDir === undefined) properties.delete('log.dirs');
-    else setLogDirs(resolve(context.cwd, options.dataDir), directoriesOfOption);
+    else setLogDirs(resolve(context.cwd, options.dataDir), resolveLogDirsOption);
     properties.delete('metadata.log.dir');
   } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
-    const folder = options.ownLogDirs ?? defaultDirectory('broker', context.env);
-    if (folder === undefined) throw new InstanceError('FILE_ERROR', NO_HOME_TEXT);
-    if (options.ownLogDirs === undefined) setLogDirs(folder, directoriesAt);
-    else properties.set('log.dirs', folder);
+    const dir = options.instanceLogDirs ?? defaultDirectory('broker', context.env);
+    if (dir === undefined) throw new InstanceError('FILE_ERROR', NO_HOME_TEXT);
+    if (options.instanceLogDirs === undefined) setLogDirs(dir, resolveLogDirs);
+    else properties.set('log.dirs', dir);
   }
-  const hasLostLogDir =
-    given.has('log.dir') && inFile.has('log.dirs') && given.get('log.dir') !== given.get('log.dirs');
+  const isLogDirIgnored =
+    configured.has('log.dir') && inFile.has('log.dirs') && configured.get('log.dir') !== configured.get('log.dirs');
   const hasListeners = properties.has('listeners');
   if (options.port !== undefined || options.host !== undefined || !hasListeners) {
     const host = options.host ?? DEFAULT_HOST;
-    const address = `${host.includes(':') ? `[${host}]` : host}:${options.ownPort ?? options.port ?? DEFAULT_PORT}`;
+    const address = `${host.includes(':') ? `[${host}]` : host}:${options.assignedPort ?? options.port ?? DEFAULT_PORT}`;
     properties.set('listeners', withBrokerAddress(properties, address));
   }
   return {
@@ -150,12 +157,14 @@ export function brokerProperties(
     hasListeners,
     warnings: [
       ...splits,
-      ...(hasLostLogDir ? ['log.dir has no effect, because log.dirs is set; change that instead'] : []),
-      ...lostDirectories(properties, options, context),
-      ...lostListeners(given, properties, options).map((text) => withOrigins(text, ['listeners'], origins)),
+      ...(isLogDirIgnored ? ['log.dir has no effect, because log.dirs is set; change that instead'] : []),
+      ...ignoredDirWarnings(properties, options, context),
+      ...replacedListenerWarnings(configured, properties, options).map((text) =>
+        withOrigins(text, ['listeners'], origins),
+      ),
     ],
     // A value that --port, --host or --data-dir has replaced no longer comes from its source.
-    origins: () => new Map([...origins()].filter(([name]) => given.get(name) === properties.get(name))),
+    origins: () => new Map([...origins()].filter(([name]) => configured.get(name) === properties.get(name))),
   };
 }
 
@@ -163,28 +172,28 @@ export function brokerProperties(
 function originsOf(
   inFile: readonly string[],
   options: BrokerOptions,
-  given: ReadonlyMap<string, string>,
+  configured: ReadonlyMap<string, string>,
   context: Shell,
 ): Map<string, string> {
-  const { configFile, config = {}, clusterDir, isRepeated } = options;
-  const remembered = isRepeated === true ? ', remembered from the last start' : '';
+  const { configFile, config = {}, clusterDir, isReused } = options;
+  const originSuffix = isReused === true ? ', remembered from the last start' : '';
   return new Map([
     ...(clusterDir === undefined
-      ? inFile.map((name) => [name, configFile + remembered] as const)
-      : overrideOrigins(clusterDir, Number(given.get('node.id')))),
+      ? inFile.map((name) => [name, configFile + originSuffix] as const)
+      : overrideOrigins(clusterDir, Number(configured.get('node.id')))),
     ...[...variablesOfProperties(context.env)].map(([name, variable]) => [name, `the variable ${variable}`] as const),
-    ...Object.keys(config).map((name) => [name, `--override${remembered}`] as const),
+    ...Object.keys(config).map((name) => [name, `--override${originSuffix}`] as const),
   ]);
 }
 
 /** `--data-dir` and `--ephemeral` are meant to replace the directories of a file. A directory on the same command line contradicts them. */
-function lostDirectories(properties: ReadonlyMap<string, string>, options: BrokerOptions, context: Shell): string[] {
+function ignoredDirWarnings(properties: ReadonlyMap<string, string>, options: BrokerOptions, context: Shell): string[] {
   if (options.ephemeral !== true && options.dataDir === undefined) return [];
-  const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
+  const overridingFlag = options.ephemeral === true ? '--ephemeral' : '--data-dir';
   return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
-    const folder = options.config?.[name];
-    if (folder === undefined || logDirsText([resolve(context.cwd, folder)]) === properties.get('log.dirs')) return [];
-    return `--override ${name} has no effect, because ${winner} chooses the directory`;
+    const dir = options.config?.[name];
+    if (dir === undefined || logDirsText([resolve(context.cwd, dir)]) === properties.get('log.dirs')) return [];
+    return `--override ${name} has no effect, because ${overridingFlag} chooses the directory`;
   });
 }
 
@@ -192,19 +201,19 @@ function lostDirectories(properties: ReadonlyMap<string, string>, options: Broke
  * `--port` is meant to move the single listener of a file. Warns when more listeners are replaced, or when `--host`
  * also changes the port.
  */
-function lostListeners(
-  given: ReadonlyMap<string, string>,
+function replacedListenerWarnings(
+  configured: ReadonlyMap<string, string>,
   properties: ReadonlyMap<string, string>,
   { port, config = {} }: BrokerOptions,
 ): string[] {
-  const kept = listOf(properties.get('listeners'));
-  const lost = listOf(given.get('listeners')).filter((listener) => !kept.includes(listener));
-  const [first] = lost;
+  const effective = listOf(properties.get('listeners'));
+  const replaced = listOf(configured.get('listeners')).filter((listener) => !effective.includes(listener));
+  const [first] = replaced;
   if (first === undefined) return [];
-  const isMeant = lost.length === 1 && (port !== undefined || first.endsWith(`:${DEFAULT_PORT}`));
-  if (isMeant && config['listeners'] === undefined) return [];
+  const isIntended = replaced.length === 1 && (port !== undefined || first.endsWith(`:${DEFAULT_PORT}`));
+  if (isIntended && config['listeners'] === undefined) return [];
   return [
-    `${port === undefined ? '--host' : '--port'} replaces ${lost.join(',')} of the property listeners by ${kept[0]}`,
+    `${port === undefined ? '--host' : '--port'} replaces ${replaced.join(',')} of the property listeners by ${effective[0]}`,
   ];
 }
 

@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../base/text/secret-names.ts';
 import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
 import type { OptionName } from '../../node/options/table.ts';
-import { flagOf, optionsTakenBy } from '../../node/options/table.ts';
-import type { Announcement } from '../announcement.ts';
+import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
+import type { StartupInfo } from '../announcement.ts';
 import type { LifecycleContext } from '../context.ts';
-import { type InstanceError, rejection } from '../error.ts';
+import { type InstanceError, rejectionError } from '../error.ts';
 import { digestOf } from '../instance-records.ts';
 import type { ServeOptions } from './broker-options.ts';
 
@@ -25,19 +25,21 @@ export interface LastStart {
   /** The KAFKA_* variables themselves, which a start by name reuses. 0.5.0 stored none. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The startup output; undefined until the node has been ready. */
-  readonly announcement?: Announcement | undefined;
+  readonly announcement?: StartupInfo | undefined;
 }
 
 /** A start by name does not reuse these options. */
-const ONCE: readonly OptionName[] = [
+const ONE_TIME_OPTIONS: readonly OptionName[] = [
   ...(['topics', 'seed', 'faults', 'verbose', 'exitWithParent', 'untilStdinEnds', 'logTimes'] as const),
   ...(['clusterId', 'directoryId', 'initialControllers'] as const),
 ];
 /** A named broker keeps its directory and its port in any case. */
-const PLACE: readonly OptionName[] = ['dataDir', 'ephemeral', 'port'];
+const LOCATION_OPTIONS: readonly OptionName[] = ['dataDir', 'ephemeral', 'port'];
 
-const OPTIONS = optionsTakenBy('serve');
-const LASTING = OPTIONS.map(([name]) => name).filter((name) => !ONCE.includes(name) && !PLACE.includes(name));
+const OPTIONS = optionsAcceptedBy('serve');
+const PERSISTENT_OPTIONS = OPTIONS.map(([name]) => name).filter(
+  (name) => !ONE_TIME_OPTIONS.includes(name) && !LOCATION_OPTIONS.includes(name),
+);
 
 function pick(options: Options, names: readonly (keyof ServeOptions)[]): Options {
   return Object.fromEntries(names.flatMap((name) => (options[name] === undefined ? [] : [[name, options[name]]])));
@@ -49,67 +51,69 @@ function flagsOf(names: readonly OptionName[]): string[] {
 
 export const userNameIn = (user: string): string => user.replace(/:.*/s, '');
 
-const HIDDEN = '*';
+const REDACTED = '*';
 const isSecret = ([name, value]: [string, string]): boolean =>
-  maskSecrets(`${name}=${value}`, HIDDEN) !== `${name}=${value}`;
+  maskSecrets(`${name}=${value}`, REDACTED) !== `${name}=${value}`;
 const digestOfProperties = (properties: Iterable<[string, string]>): string =>
   digestOf(JSON.stringify([...properties].filter((entry) => !isSecret(entry)).sort()));
 
-function hidden(properties: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(properties).map((entry) => (isSecret(entry) ? [entry[0], HIDDEN] : entry)));
+function redact(properties: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(properties).map((entry) => (isSecret(entry) ? [entry[0], REDACTED] : entry)),
+  );
 }
 
-function keptOptions(options: ServeOptions, hasSecrets: boolean, context: LifecycleContext): Options {
+function optionsToStore(options: ServeOptions, hasSecrets: boolean, context: LifecycleContext): Options {
   const { configFile, seed, users, config, fileProperties, isFilePiped } = options;
   const piped = isFilePiped === true ? fileProperties : undefined;
   return {
-    ...pick(options, [...LASTING, ...ONCE, 'port', 'ephemeral', 'isZooKeeper']),
+    ...pick(options, [...PERSISTENT_OPTIONS, ...ONE_TIME_OPTIONS, 'port', 'ephemeral', 'isZooKeeper']),
     ...(configFile !== undefined && { configFile: piped ? '/dev/stdin' : resolve(context.cwd, configFile) }),
     ...(seed !== undefined && { seed: resolve(context.cwd, seed) }),
-    ...(piped && { fileProperties: hasSecrets ? piped : hidden(piped), isFilePiped }),
+    ...(piped && { fileProperties: hasSecrets ? piped : redact(piped), isFilePiped }),
     ...(!hasSecrets && users && { users: users.map(userNameIn) }),
-    ...(!hasSecrets && config && { config: hidden(config) }),
+    ...(!hasSecrets && config && { config: redact(config) }),
   };
 }
 
-export function keptVariables(
+export function variablesToStore(
   variables: Readonly<Record<string, string>>,
   hasSecrets: boolean,
 ): Record<string, string> {
-  return hasSecrets ? variables : hidden(variables);
+  return hasSecrets ? variables : redact(variables);
 }
 
 export function lastStartOf(
   options: ServeOptions,
-  announcement: Announcement | undefined,
+  startupInfo: StartupInfo | undefined,
   context: LifecycleContext,
 ): LastStart {
   const hasSecrets = options.name !== undefined || options.launched === true;
   return {
-    options: keptOptions(options, hasSecrets, context),
+    options: optionsToStore(options, hasSecrets, context),
     cwd: context.cwd,
     hasSecrets,
     file: digestOfProperties(Object.entries(options.fileProperties ?? {})),
     variables: digestOfProperties(propertiesFromEnvironment(context.env)),
-    environment: keptVariables(brokerVariablesIn(context.env), hasSecrets),
-    announcement,
+    environment: variablesToStore(brokerVariablesIn(context.env), hasSecrets),
+    announcement: startupInfo,
   };
 }
 
 /** The options that enable something, and that a start by name would reuse. OTTLA_USERS replaces the last users. */
-function lastingIn(options: Options, { env }: LifecycleContext): OptionName[] {
-  return LASTING.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
+function activePersistentOptions(options: Options, { env }: LifecycleContext): OptionName[] {
+  return PERSISTENT_OPTIONS.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
     (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),
   );
 }
 
 /** True for `ottla start`, and for a command line that only names its broker, and perhaps its port, topics or seed. */
-export function isRepetition(options: ServeOptions): boolean {
-  return options.addsToLast === true || LASTING.every((name) => options[name] === undefined);
+export function reusesLastOptions(options: ServeOptions): boolean {
+  return options.extendsLastOptions === true || PERSISTENT_OPTIONS.every((name) => options[name] === undefined);
 }
 
 /** The variables of the last start, unless the shell sets them. */
-export function repeatedVariables({ environment = {} }: LastStart, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function withLastVariables({ environment = {} }: LastStart, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return { ...env, ...Object.fromEntries(Object.entries(environment).filter(([name]) => env[name] === undefined)) };
 }
 
@@ -126,17 +130,21 @@ export function lostSecretError(
 ): InstanceError | undefined {
   const recorded = { ...last.options.fileProperties, ...last.options.config, ...last.environment };
   const isLost = ([name, value]: [string, string]): boolean =>
-    !last.hasSecrets && value === HIDDEN && recorded[name] === HIDDEN;
+    !last.hasSecrets && value === REDACTED && recorded[name] === REDACTED;
   const [lost] =
     Object.entries({ ...options.fileProperties, ...options.config, ...brokerVariablesIn(env) }).find(isLost) ?? [];
   if (lost === undefined) return undefined;
   const hint = lost in env ? 'Set it again.' : 'Give all options again.';
-  return rejection(`${lost} of the last start was not kept, because it is secret`, hint, 'USAGE_ERROR');
+  return rejectionError(`${lost} of the last start was not kept, because it is secret`, hint, 'USAGE_ERROR');
 }
 
 /** Adds the options of the last start to a command line, whose own options win. */
-export function repeated(options: ServeOptions, { options: last }: LastStart, context: LifecycleContext): ServeOptions {
-  const names = lastingIn(last, context).filter((name) => name !== 'users' || options.noUsers !== true);
+export function withLastOptions(
+  options: ServeOptions,
+  { options: last }: LastStart,
+  context: LifecycleContext,
+): ServeOptions {
+  const names = activePersistentOptions(last, context).filter((name) => name !== 'users' || options.noUsers !== true);
   return {
     ...pick(last, [...names, 'fileProperties', 'isFilePiped', 'port', 'isZooKeeper']),
     ...options,
@@ -146,51 +154,53 @@ export function repeated(options: ServeOptions, { options: last }: LastStart, co
 
 /** Tells the user what a start takes over from the last one of its broker, or what it leaves out. */
 export function optionsNotice(
-  given: ServeOptions,
+  requested: ServeOptions,
   name: string,
   start: LastStart,
-  isRepeated: boolean,
+  isReused: boolean,
   context: LifecycleContext,
 ): string | undefined {
   const { options: last, environment = {} } = start;
-  const missing = lastingIn(last, context).filter(
-    (option) => given[option] === undefined && !(option === 'users' && given.noUsers),
+  const missing = activePersistentOptions(last, context).filter(
+    (option) => requested[option] === undefined && !(option === 'users' && requested.noUsers),
   );
   const flags = flagsOf(missing).map((flag) => (flag === '--page' && last.page === false ? '--no-page' : flag));
   const variables = Object.keys(environment).filter((variable) => context.env[variable] === undefined);
   const dropped = [
-    ...(isRepeated ? [] : flags),
+    ...(isReused ? [] : flags),
     ...(lacksVariables(start, context.env) ? ['KAFKA_* variables'] : variables),
   ];
   const values = Object.entries(
-    hidden({ ...(missing.includes('config') && !isRepeated && last.config), ...clusterVariablesIn(environment) }),
+    redact({ ...(missing.includes('config') && !isReused && last.config), ...clusterVariablesIn(environment) }),
   )
     .filter(([key]) => key !== 'KAFKA_OPTS' && context.env[key] === undefined)
     .map((entry) => entry.join('='));
   const before = values.length > 0 ? ` (it had ${values.join(', ')})` : '';
-  const hint = given.name === undefined ? `. To keep its options in future, use "ottla start ${name}"` : '';
+  const hint = requested.name === undefined ? `. To keep its options in future, use "ottla start ${name}"` : '';
   if (dropped.length > 0)
     return `${name} starts without these options of its last start: ${dropped.join(', ')}${before}${hint}`;
-  return flags.length === 0 || given.addsToLast
+  return flags.length === 0 || requested.extendsLastOptions
     ? undefined
     : `${name} starts with the options of its last start: ${flags.join(', ')}`;
 }
 
 /** The options in which a command line differs from that of the running broker. The port is not among them. */
-export function differences(options: ServeOptions, start: LastStart, context: LifecycleContext): string[] {
-  const now = lastStartOf(options, start.announcement, context);
-  const wanted = keptOptions(options, start.hasSecrets, context);
-  const had = start.options;
+export function changedOptions(options: ServeOptions, start: LastStart, context: LifecycleContext): string[] {
+  const current = lastStartOf(options, start.announcement, context);
+  const requested = optionsToStore(options, start.hasSecrets, context);
+  const previous = start.options;
   const isSameUser = (user: string, i: number): boolean =>
-    [had.users?.[i], userNameIn(had.users?.[i] ?? '')].includes(user);
+    [previous.users?.[i], userNameIn(previous.users?.[i] ?? '')].includes(user);
   const differs = (name: OptionName): boolean => {
-    if (name === 'configFile') return now.file !== start.file;
+    if (name === 'configFile') return current.file !== start.file;
     if (name === 'noUsers') return false;
     if (name === 'users')
-      return wanted.users?.length !== had.users?.length || wanted.users?.every(isSameUser) === false;
+      return requested.users?.length !== previous.users?.length || requested.users?.every(isSameUser) === false;
     const valueIn = (of: Options): unknown => (name === 'page' ? of[name] : of[name] || undefined);
-    return !isDeepStrictEqual(valueIn(wanted), valueIn(had));
+    return !isDeepStrictEqual(valueIn(requested), valueIn(previous));
   };
-  const names = [...LASTING, ...ONCE.filter((name) => wanted[name] !== undefined)].filter(differs);
-  return [...flagsOf(names), ...(now.variables === start.variables ? [] : ['KAFKA_* variables'])];
+  const names = [...PERSISTENT_OPTIONS, ...ONE_TIME_OPTIONS.filter((name) => requested[name] !== undefined)].filter(
+    differs,
+  );
+  return [...flagsOf(names), ...(current.variables === start.variables ? [] : ['KAFKA_* variables'])];
 }

@@ -24,7 +24,7 @@ const SUBDIRECTORY = 'ottla';
 export const ZOOKEEPER_ERA_PROPERTY =
   /^(?:zookeeper\..*|(?:advertised\.)?(?:host\.name|port)|broker\.id\.generation\.enable|reserved\.broker\.max\.id|inter\.broker\.protocol\.version|log\.message\.format\.version|control\.plane\.listener\.name)$/;
 
-export function configProblem(message: string, hint: string): InstanceError {
+export function invalidConfigError(message: string, hint: string): InstanceError {
   return new InstanceError('INVALID_CONFIG', safeLine(message), { hint });
 }
 
@@ -50,20 +50,20 @@ export function brokerListenersOf(properties: Properties, name = 'listeners'): s
 export function withoutKraft(properties: Properties): Map<string, string> {
   const isKraft = (name: string): boolean =>
     /^(?:process\.roles|node\.id|controller\.(?:quorum|listener)\..*)$/.test(name);
-  const kept = new Map([...properties].filter(([name]) => !isKraft(name)));
+  const result = new Map([...properties].filter(([name]) => !isKraft(name)));
   const id = properties.get(OPTIONAL_ZOOKEEPER)?.trim() ?? '0';
-  if (id !== '0' && !kept.has('broker.id')) kept.set('broker.id', id);
+  if (id !== '0' && !result.has('broker.id')) result.set('broker.id', id);
   // Kafka's own file had no listeners, so older tutorials set only `port` in a copy.
   const port = properties.get('port')?.trim() || '9092';
   for (const name of ['listeners', 'advertised.listeners'])
-    if (kept.has(name))
-      kept.set(
+    if (result.has(name))
+      result.set(
         name,
         brokerListenersOf(properties, name)
           .join()
           .replace(/:9092$/, `:${port}`),
       );
-  return kept;
+  return result;
 }
 
 /** True for a broker that has a file with `zookeeper.connect`, which KRaft's settings do not overrule, and that keeps its data. */
@@ -92,7 +92,7 @@ export function controllerProperties(
   const settings = new Map([...file, ...overrides].map(([name, value]) => [name, value.trim()]));
   const servers = [...settings.keys()].filter((name) => /^server\.\d+$/.test(name));
   if (servers.length > 1) {
-    throw configProblem(
+    throw invalidConfigError(
       `${fileName} describes an ensemble of ${servers.length} servers, but one controller replaces the whole ensemble`,
       'Remove the server.N lines from one file, and start only that one. The brokers can keep their zookeeper.connect.',
     );
@@ -104,10 +104,10 @@ export function controllerProperties(
       settings.has('zookeeper.connect') || settings.has('listeners')
         ? "This is a broker's file. Start it with kafka-server-start."
         : 'The file needs two lines such as dataDir=/tmp/zookeeper and clientPort=2181.';
-    throw configProblem(`${dataDir ? 'clientPort' : 'dataDir'} is not set in ${fileName}`, hint);
+    throw invalidConfigError(`${dataDir ? 'clientPort' : 'dataDir'} is not set in ${fileName}`, hint);
   }
   if (!/^\d+$/.test(port) || Number(port) < 1 || Number(port) > 65_535)
-    throw configProblem(`invalid clientPort "${port}" in ${fileName}`, 'Use a port from 1 to 65535.');
+    throw invalidConfigError(`invalid clientPort "${port}" in ${fileName}`, 'Use a port from 1 to 65535.');
   // The controller has no authentication, and only brokers of this machine can join it.
   const host = settings.get('clientPortAddress')?.replace(/^\[(.*)\]$/, '$1') || '127.0.0.1';
   const voter = hostAndPort(['0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host, port);

@@ -37,11 +37,11 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   const discards = isControl ? canDiscard && horizonMs !== undefined && horizonMs <= rules.nowMs : canDiscard;
   const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
   if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const kept = selectRecords(bytes, at, rules, isControl, horizonMs);
-  if (kept.deltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const needsHorizon = horizonMs === undefined && (kept.hasTombstones || (canDiscard && isControl));
-  if (kept.isWhole && !needsHorizon) return copyOf(bytes, at);
-  return rebuild(bytes, at, kept.deltas, needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs);
+  const selection = selectRecords(bytes, at, rules, isControl, horizonMs);
+  if (selection.deltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
+  const needsHorizon = horizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
+  if (selection.keepsAll && !needsHorizon) return copyOf(bytes, at);
+  return rebuild(bytes, at, selection.deltas, needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs);
 }
 
 function copyOf(bytes: Buffer, at: number): Buffer {
@@ -58,7 +58,7 @@ function isLastOfProducer(bytes: Buffer, at: number, rules: FilterRules): boolea
 
 interface Selection {
   readonly deltas: ReadonlySet<number>;
-  readonly isWhole: boolean;
+  readonly keepsAll: boolean;
   readonly hasTombstones: boolean;
 }
 
@@ -71,17 +71,17 @@ function selectRecords(
 ): Selection {
   const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs || rules.hasDamage;
   const deltas = new Set<number>();
-  let isWhole = true;
+  let keepsAll = true;
   let hasTombstones = false;
   cursor.open(bytes, at);
   while (cursor.next()) {
     if (isControl || isNewest(rules.offsets, keepsTombstones)) {
       deltas.add(cursor.offsetDelta);
       if (cursor.valueLength < 0) hasTombstones = true;
-    } else isWhole = false;
+    } else keepsAll = false;
   }
   cursor.release();
-  return { deltas, isWhole, hasTombstones };
+  return { deltas, keepsAll, hasTombstones };
 }
 
 // True when the cursor's record is the newest of its key, and not an expired tombstone.
@@ -105,7 +105,7 @@ function commonFields(bytes: Buffer, at: number) {
 
 function rebuild(bytes: Buffer, at: number, deltas: ReadonlySet<number>, horizonMs: number | undefined): Buffer {
   const builder = new BatchBuilder(batch.batchSizeBytes(bytes, at));
-  if (horizonMs !== undefined) builder.startAt(horizonMs);
+  if (horizonMs !== undefined) builder.setBaseTimestamp(horizonMs);
   cursor.open(bytes, at);
   while (cursor.next()) if (deltas.has(cursor.offsetDelta)) builder.appendRecord(cursor, cursor.offsetDelta);
   cursor.release();

@@ -2,7 +2,7 @@ import * as batch from '../../records/record-batch.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import { CLEANED_SUFFIX } from '../segments/log-files.ts';
 import { LogSegment } from '../segments/log-segment.ts';
-import type { DamagedStretch } from '../segments/segment-health.ts';
+import type { DamagedRange } from '../segments/segment-health.ts';
 
 const WRITE_CHUNK_BYTES = 1024 * 1024;
 
@@ -20,7 +20,7 @@ export function createCleanedSegment(environment: LogEnvironment, directory: str
 export function discardUnused(environment: LogEnvironment, cleaned: LogSegment): void {
   if (!cleaned.path.endsWith(CLEANED_SUFFIX)) return;
   try {
-    for (const path of cleaned.retire()) environment.fileSystem.remove(path);
+    for (const path of cleaned.renameForDeletion()) environment.fileSystem.remove(path);
   } catch (error) {
     environment.logger.warn(`${cleaned.path} could not be removed; the next start removes it: ${String(error)}`);
   }
@@ -46,7 +46,7 @@ export class CleanedWriter {
   }
 
   /** Copies damaged bytes, which cannot be read as batches. */
-  addDamage(from: LogSegment, damage: DamagedStretch, nextBaseOffset: number): void {
+  addDamage(from: LogSegment, damage: DamagedRange, nextBaseOffset: number): void {
     this.flush();
     const position = this.#segment.sizeBytes;
     for (let at = damage.position; at < damage.endPosition; ) {

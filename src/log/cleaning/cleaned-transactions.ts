@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import * as batch from '../../records/record-batch.ts';
-import type { DoubtfulRange } from '../recovery/log-damage.ts';
+import type { InDoubtRange } from '../recovery/log-damage.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 
 /**
@@ -16,24 +16,22 @@ export class CleanedTransactions {
   /** The aborted transactions that were not passed yet, by producer id, the next one last. */
   readonly #aborted = new Map<number, AbortedTransactionEntry[]>();
   /** The ranges in which damage hides whether a transaction was committed. */
-  readonly #doubtfulRanges: readonly DoubtfulRange[];
+  readonly #inDoubtRanges: readonly InDoubtRange[];
   /** The producers that had a batch since their last marker. */
   readonly #withBatches = new Set<number>();
   readonly #lastMarkerOffsets = new Map<number, number>();
   readonly #emptied = new Set<AbortedTransactionEntry>();
 
   /** @param aborted all aborted transactions, in the order of their markers */
-  constructor(aborted: readonly AbortedTransactionEntry[], doubtfulRanges: readonly DoubtfulRange[]) {
+  constructor(aborted: readonly AbortedTransactionEntry[], inDoubtRanges: readonly InDoubtRange[]) {
     for (const entry of [...aborted].reverse()) getOrInsert(this.#aborted, entry.producerId, () => []).push(entry);
-    this.#doubtfulRanges = doubtfulRanges;
+    this.#inDoubtRanges = inDoubtRanges;
   }
 
   /** True when the records of the next batch replace older records with the same keys. */
   isCommittedData(bytes: Buffer, at: number): boolean {
     if (batch.isControl(bytes, at)) return false;
-    return (
-      !batch.isTransactional(bytes, at) || (this.#abortOf(bytes, at) === undefined && !this.#isDoubtful(bytes, at))
-    );
+    return !batch.isTransactional(bytes, at) || (this.#abortOf(bytes, at) === undefined && !this.#isInDoubt(bytes, at));
   }
 
   /** Processes the next batch; true when it may be discarded. */
@@ -41,7 +39,7 @@ export class CleanedTransactions {
     if (!batch.isTransactional(bytes, at)) return false;
     if (batch.isControl(bytes, at)) return this.#onMarker(bytes, at);
     this.#withBatches.add(batch.producerId(bytes, at));
-    return this.#abortOf(bytes, at) !== undefined && !this.#isDoubtful(bytes, at);
+    return this.#abortOf(bytes, at) !== undefined && !this.#isInDoubt(bytes, at);
   }
 
   /** False for an index entry whose transaction had no batches left. */
@@ -56,7 +54,7 @@ export class CleanedTransactions {
     this.#lastMarkerOffsets.set(producerId, offset);
     if (this.#withBatches.delete(producerId)) return false;
     // A repair may bring back batches of this transaction.
-    if (this.#doubtfulRanges.some(({ endOffset }) => previousOffset < endOffset && endOffset < offset)) return false;
+    if (this.#inDoubtRanges.some(({ endOffset }) => previousOffset < endOffset && endOffset < offset)) return false;
     const entry = this.#abortOf(bytes, at);
     if (entry !== undefined) this.#emptied.add(entry);
     return true;
@@ -70,8 +68,8 @@ export class CleanedTransactions {
     return entry !== undefined && entry.firstOffset <= offset ? entry : undefined;
   }
 
-  #isDoubtful(bytes: Buffer, at: number): boolean {
+  #isInDoubt(bytes: Buffer, at: number): boolean {
     const offset = batch.baseOffset(bytes, at);
-    return this.#doubtfulRanges.some(({ firstOffset, endOffset }) => firstOffset <= offset && offset < endOffset);
+    return this.#inDoubtRanges.some(({ firstOffset, endOffset }) => firstOffset <= offset && offset < endOffset);
   }
 }

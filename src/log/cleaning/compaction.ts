@@ -4,9 +4,9 @@ import { RecordCursor } from '../../records/record-cursor.ts';
 import type { LogCore } from '../log-core.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { LastRecord } from '../producers/producer-state.ts';
-import type { DoubtfulRange } from '../recovery/log-damage.ts';
+import type { InDoubtRange } from '../recovery/log-damage.ts';
 import type { LogRepairer } from '../recovery/log-repairer.ts';
-import { noteLostEnd } from '../recovery/lost-end.ts';
+import { markTailMissing } from '../recovery/lost-end.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import { type FilterRules, filterBatch } from './batch-filter.ts';
@@ -27,19 +27,19 @@ export interface CleanableLog {
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
   /** The ranges in which damage hides whether a transaction was committed. */
-  readonly doubtfulRanges: readonly DoubtfulRange[];
+  readonly inDoubtRanges: readonly InDoubtRange[];
   /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;
   /** Checks the outcomes of some transactions from `offset` on. Returns the offset at which to continue. */
   checkOutcomes(offset: number): number;
   /** Completes a replacement that a disk error has interrupted. */
   finishRenames(): void;
-  replace(former: readonly LogSegment[], cleaned: LogSegment): void;
+  replace(oldSegments: readonly LogSegment[], cleaned: LogSegment): void;
 }
 
 export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog {
   const { generation } = core;
-  const { doubtfulRanges } = repairer;
+  const { inDoubtRanges } = repairer;
   return {
     topicPartition: core.topicPartition,
     environment: core.environment,
@@ -49,19 +49,19 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     logStartOffset: core.logStartOffset,
     firstUncleanableOffset: Math.min(settledOffset(core), core.segments.active.baseOffset),
     lastRecords: core.producers.lastRecords(core.highWatermark),
-    doubtfulRanges,
+    inDoubtRanges,
     isValid: () =>
-      !core.isClosed && generation === core.generation && repairer.doubtfulRanges.length <= doubtfulRanges.length,
+      !core.isClosed && generation === core.generation && repairer.inDoubtRanges.length <= inDoubtRanges.length,
     checkOutcomes: (offset) => repairer.outcomes.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
-    finishRenames: () => core.guarded('replacing compacted segments', () => core.segments.finishRenames()),
-    replace: (former, cleaned) => {
-      core.guarded('replacing compacted segments', () => {
+    finishRenames: () => core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames()),
+    replace: (oldSegments, cleaned) => {
+      core.withStorageErrors('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
-        if (core.hasTransactions) core.retireSnapshots(former.slice(0, 1));
-        core.segments.replace(former, cleaned, core.config.fileDeleteDelayMs);
-        core.retireSnapshots(former.slice(1));
+        if (core.hasTransactions) core.deleteProducerSnapshots(oldSegments.slice(0, 1));
+        core.segments.replace(oldSegments, cleaned, core.config.fileDeleteDelayMs);
+        core.deleteProducerSnapshots(oldSegments.slice(1));
       });
-      core.flusher.filesChanged();
+      core.flusher.markDirectoryDirty();
       core.reader.reset();
       core.reportChange();
     },
@@ -138,14 +138,14 @@ export type CompactionPause = 'turn' | 'disk';
  * @param maxMapBytes the memory limit for the keys of one pass
  * @param waitsForDisk a compacted segment must be on the disk before the old ones are removed: true yields until it is,
  *   false blocks the event loop
- * @param passedMs tombstones and markers expire as if this time had passed
+ * @param elapsedMs tombstones and markers expire as if this time had passed
  */
 export function* compact(
   log: CleanableLog,
   range: DirtyRange,
   maxMapBytes: number,
   waitsForDisk = false,
-  passedMs = 0,
+  elapsedMs = 0,
 ): Generator<CompactionPause, number | undefined, undefined> {
   // A start removes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
@@ -165,11 +165,11 @@ export function* compact(
     // A transaction can begin in one group and end in another.
     transactions: transactionsOf(log),
     lastRecords: log.lastRecords,
-    nowMs: log.environment.clock.nowMs() + passedMs,
+    nowMs: log.environment.clock.nowMs() + elapsedMs,
     // New horizons are stored, so they count from the real time.
-    deleteRetentionMs: log.config.deleteRetentionMs - passedMs,
+    deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
-    hasDamage: log.doubtfulRanges.length > 0,
+    hasDamage: log.inDoubtRanges.length > 0,
   };
   for (const group of groupSegments(segments, log)) {
     const isDone = yield* cleanGroup(log, group, rules, waitsForDisk);
@@ -216,8 +216,8 @@ function putKeys(buffer: Buffer, at: number, range: DirtyRange, offsets: OffsetM
   cursor.release();
 }
 
-function transactionsOf({ segments, doubtfulRanges }: CleanableLog): CleanedTransactions {
-  return new CleanedTransactions(abortedIn(segments), doubtfulRanges);
+function transactionsOf({ segments, inDoubtRanges }: CleanableLog): CleanedTransactions {
+  return new CleanedTransactions(abortedIn(segments), inDoubtRanges);
 }
 
 function abortedIn(segments: readonly LogSegment[]): AbortedTransactionEntry[] {
@@ -256,7 +256,7 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
 
 /** The first offset of the records that are lost after a segment. Such a hole stays at the end of a segment. */
 function holeAfter(segment: LogSegment | undefined): number | undefined {
-  const last = segment?.health.stretches.at(-1);
+  const last = segment?.health.damagedRanges.at(-1);
   return last?.position === last?.endPosition && last?.mayBeCompacted !== true ? last?.firstOffset : undefined;
 }
 
@@ -293,10 +293,10 @@ function* cleanGroup(
     }
     writer.flush();
     const lostOffset = holeAfter(group.at(-1));
-    if (lostOffset !== undefined) noteLostEnd(cleaned, lostOffset);
+    if (lostOffset !== undefined) markTailMissing(cleaned, lostOffset);
     cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => rules.transactions.isNeeded(entry)));
     cleaned.seal();
-    if (waitsForDisk) yield* background((done) => cleaned.syncInBackground(true, done));
+    if (waitsForDisk) yield* awaitCallback((done) => cleaned.syncInBackground(true, done));
     else cleaned.sync(true);
     if (!log.isValid()) return false;
     log.replace(group, cleaned);
@@ -307,7 +307,7 @@ function* cleanGroup(
 }
 
 /** Calls `start` and yields until it has called its callback. Throws the error that the callback got. */
-export function* background(
+export function* awaitCallback(
   start: (done: (error: Error | undefined) => void) => void,
 ): Generator<CompactionPause, void, undefined> {
   let outcome: { readonly error: Error | undefined } | undefined;

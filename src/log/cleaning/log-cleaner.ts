@@ -3,11 +3,11 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
-import { DueLogs } from '../upkeep/due-logs.ts';
+import { DueLogQueue } from '../upkeep/due-logs.ts';
 import { SLICE_MS } from '../upkeep/sliced-work.ts';
 import {
+  awaitCallback,
   BYTES_PER_STEP,
-  background,
   type CompactionPause,
   compact,
   type DirtyRange,
@@ -20,7 +20,7 @@ import { firstOffsetSince } from './record-limits.ts';
 export interface LogCleanerOptions {
   readonly environment: LogEnvironment;
   /** True while a log must not be compacted. */
-  readonly isHeld: (log: PartitionLog) => boolean;
+  readonly isPaused: (log: PartitionLog) => boolean;
   /** `backoff.ms`, default 15 s: the pause when there is nothing to do. */
   readonly backoffMs?: number;
   /** `dedupe.buffer.size`, default 128 MiB: the memory limit for the keys of one pass. */
@@ -60,21 +60,21 @@ export class LogCleaner {
   readonly #checkpoints = new Map<string, number>();
   /** The time until which a log is skipped, in monotonic ms. */
   readonly #skippedUntilMs = new Map<string, number>();
-  readonly #due = new DueLogs<PartitionLog>();
+  readonly #due = new DueLogQueue<PartitionLog>();
   /** The due logs that the current round has not examined yet, the next one last. */
   #unexamined: PartitionLog[] = [];
   /** The logs that need a compaction, with their dirty ratios. */
   readonly #dirty = new Map<PartitionLog, number>();
   #timer: Timer | undefined;
   #isStopped = true;
-  #underWay: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
+  #inProgress: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
 
   constructor(options: LogCleanerOptions) {
     this.#options = options;
   }
 
   /** Sets the checkpoints of earlier compactions, by `topic-partition`. */
-  adopt(checkpoints: Iterable<readonly [string, number]>): void {
+  loadCheckpoints(checkpoints: Iterable<readonly [string, number]>): void {
     for (const [topicPartition, offset] of checkpoints) this.#checkpoints.set(topicPartition, offset);
   }
 
@@ -95,7 +95,7 @@ export class LogCleaner {
     return true;
   }
 
-  forget(log: PartitionLog): void {
+  remove(log: PartitionLog): void {
     this.#checkpoints.delete(log.topicPartition);
     this.#skippedUntilMs.delete(log.topicPartition);
     this.#due.remove(log);
@@ -103,8 +103,8 @@ export class LogCleaner {
   }
 
   /** Cancels the compaction of a log that is about to be removed. */
-  giveUp(log: PartitionLog): void {
-    if (this.#underWay?.log === log) this.#underWay.steps.return();
+  abortCleaning(log: PartitionLog): void {
+    if (this.#inProgress?.log === log) this.#inProgress.steps.return();
   }
 
   start(): void {
@@ -115,8 +115,8 @@ export class LogCleaner {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#underWay?.steps.return();
-    this.#underWay = undefined;
+    this.#inProgress?.steps.return();
+    this.#inProgress = undefined;
   }
 
   #schedule(delayMs: number, run: () => void): void {
@@ -139,17 +139,17 @@ export class LogCleaner {
    * Gives a log the content that it would have after some time without new records, with a cleaner that runs all the time. It
    * rolls the active segment, and does not pause.
    */
-  cleanAfter(log: PartitionLog, passedMs: number): void {
-    this.giveUp(log);
+  cleanAfter(log: PartitionLog, elapsedMs: number): void {
+    this.abortCleaning(log);
     log.roll();
     const { deleteRetentionMs } = log.config;
     // One pass gives tombstones their horizon, and only a later one removes them (KIP-534).
-    if (passedMs >= deleteRetentionMs) this.#cleanAll(log, passedMs - deleteRetentionMs, 0);
-    this.#cleanAll(log, passedMs, passedMs);
+    if (elapsedMs >= deleteRetentionMs) this.#cleanAll(log, elapsedMs - deleteRetentionMs, 0);
+    this.#cleanAll(log, elapsedMs, elapsedMs);
   }
 
-  /** Compacts from the log start on. `agedMs` counts for min.compaction.lag.ms, and `passedMs` for tombstones. */
-  #cleanAll(log: PartitionLog, agedMs: number, passedMs: number): void {
+  /** Compacts from the log start on. `agedMs` counts for min.compaction.lag.ms, and `elapsedMs` for tombstones. */
+  #cleanAll(log: PartitionLog, agedMs: number, elapsedMs: number): void {
     const cleanable = log.cleanable();
     const lagMs = log.config.minCompactionLagMs;
     const tooYoung = lagMs > 0 ? firstOffsetSince(cleanable, this.#nowMs + agedMs - lagMs + 1) : Infinity;
@@ -158,7 +158,7 @@ export class LogCleaner {
     // A pass ends early when its keys fill the buffer.
     for (let firstDirtyOffset = log.logStartOffset; firstDirtyOffset < endOffset; firstDirtyOffset = checkpoint()) {
       const range = { firstDirtyOffset, endOffset, dirtyRatio: 1, isOverdue: true };
-      const steps = this.#compact({ log, range }, false, passedMs);
+      const steps = this.#compact({ log, range }, false, elapsedMs);
       while (steps.next().done !== true);
       if (checkpoint() <= firstDirtyOffset) return;
     }
@@ -209,7 +209,7 @@ export class LogCleaner {
     if (!log.hasSealedSegments || !log.config.cleanupPolicy.includes('compact')) return undefined;
     const nowMs = this.#nowMs;
     const skippedUntilMs = this.#skippedUntilMs.get(log.topicPartition) ?? 0;
-    if (skippedUntilMs > this.#options.environment.clock.monotonicMs() || this.#options.isHeld(log)) {
+    if (skippedUntilMs > this.#options.environment.clock.monotonicMs() || this.#options.isPaused(log)) {
       if (skippedUntilMs < Number.POSITIVE_INFINITY) this.#due.add(log);
       return undefined;
     }
@@ -242,7 +242,7 @@ export class LogCleaner {
   *#compact(
     { log, range }: Candidate,
     waitsForDisk: boolean,
-    passedMs = 0,
+    elapsedMs = 0,
   ): Generator<CompactionPause, void, undefined> {
     const checkpoint = this.#checkpoints.get(log.topicPartition);
     yield* this.#moveRecoveryPoint(log, waitsForDisk);
@@ -251,7 +251,7 @@ export class LogCleaner {
     if (this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
     if (range.endOffset > cleanable.firstUncleanableOffset) return;
     const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
-    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, passedMs);
+    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, elapsedMs);
     // Nothing was compacted, and an immediate second attempt would have the same result.
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;
@@ -264,11 +264,11 @@ export class LogCleaner {
   *#moveRecoveryPoint(log: PartitionLog, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
     const endOffset = log.segmentBaseOffsets.at(-1) ?? 0;
     if (log.recoveryPoint < endOffset) {
-      if (waitsForDisk) yield* background((done) => log.flushInBackground(done, endOffset));
+      if (waitsForDisk) yield* awaitCallback((done) => log.flushInBackground(done, endOffset));
       else log.flush();
     }
     this.#options.syncRecoveryPoint(log);
-    log.keepEpochsOnDisk();
+    log.enableEpochFsync();
   }
 
   #skip(topicPartition: string, forMs = this.#options.backoffMs ?? DEFAULT_BACKOFF_MS): void {
@@ -277,7 +277,7 @@ export class LogCleaner {
 
   #run(candidate: Candidate, steps: Generator<CompactionPause, void, undefined>): void {
     const { clock } = this.#options.environment;
-    this.#underWay = { log: candidate.log, steps };
+    this.#inProgress = { log: candidate.log, steps };
     const end = clock.monotonicMs() + SLICE_MS;
     const pauseMs = Math.round(
       (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
@@ -293,7 +293,7 @@ export class LogCleaner {
     } catch (error) {
       this.#failed(candidate.log.topicPartition, error);
     }
-    this.#underWay = undefined;
+    this.#inProgress = undefined;
     this.#schedule(0, () => this.#next());
   }
 }

@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import type { PartitionLog } from '../partition-log.ts';
-import { parseLines, replaceFile } from './text-file.ts';
+import { parseCheckpointRows, replaceFile } from './text-file.ts';
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint';
 export const LOG_START_OFFSET_CHECKPOINT = 'log-start-offset-checkpoint';
@@ -19,7 +19,7 @@ export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logge
   const offsets: OffsetsByPartition = new Map();
   if (!fileSystem.exists(path)) return offsets;
   const text = fileSystem.readFile(path).toString();
-  const rows = parseLines(text, 3);
+  const rows = parseCheckpointRows(text, 3);
   let zeroCount = 0;
   for (const [topic, partition, offset] of rows ?? []) {
     const value = Number(offset);
@@ -62,7 +62,7 @@ export class OffsetCheckpoint {
   readonly #stale = new Set<LogBlock>();
   #lastLine = '';
   /** True when an offset may differ from that in the file. A missing line, and a missing file, mean offset 0. */
-  #hasNews: boolean;
+  #isDirty: boolean;
   /** True when the file matches the cached lines. */
   #isWritten = false;
 
@@ -71,18 +71,18 @@ export class OffsetCheckpoint {
     this.#fileSystem = fileSystem;
     this.#path = path;
     this.#isSynced = isSynced;
-    this.#hasNews = fileSystem.exists(path);
+    this.#isDirty = fileSystem.exists(path);
   }
 
   /** @param needsWrite false for a change that does not justify a write by itself */
-  changed(block: LogBlock, isNews = true): void {
+  changed(block: LogBlock, needsWrite = true): void {
     this.#stale.add(block);
-    this.#hasNews ||= isNews;
+    this.#isDirty ||= needsWrite;
   }
 
   /** Makes the next write happen even if nothing has changed. */
-  forget(): void {
-    this.#hasNews = true;
+  invalidate(): void {
+    this.#isDirty = true;
     this.#isWritten = false;
   }
 
@@ -91,10 +91,10 @@ export class OffsetCheckpoint {
    * @param isSynced replaces the constructor's `isSynced` for this write
    */
   write(offsetOf: OffsetOf, lastLine = '', isSynced = this.#isSynced): void {
-    if (lastLine !== this.#lastLine) this.forget();
-    if (!this.#hasNews) return;
+    if (lastLine !== this.#lastLine) this.invalidate();
+    if (!this.#isDirty) return;
     this.#lastLine = lastLine;
-    for (const block of this.#stale) this.#renew(block, offsetOf);
+    for (const block of this.#stale) this.#rebuildLines(block, offsetOf);
     this.#stale.clear();
     if (!this.#isWritten) {
       const blocks = [...this.#lines.values()];
@@ -104,10 +104,10 @@ export class OffsetCheckpoint {
       else replaceFile(this.#fileSystem, this.#path, text);
       this.#isWritten = true;
     }
-    this.#hasNews = false;
+    this.#isDirty = false;
   }
 
-  #renew(block: LogBlock, offsetOf: OffsetOf): void {
+  #rebuildLines(block: LogBlock, offsetOf: OffsetOf): void {
     const lines: string[] = [];
     for (const log of block) {
       log.watchChanges();

@@ -14,7 +14,7 @@ import { directoryProblem, newDirectoryProblem } from './partition-directories.t
 type DirectoriesOptions = Pick<LogManagerOptions, 'environment' | 'offlineDirectories' | 'isFirstForMetadataOnly'>;
 
 /** The minimum time between two write probes of a data directory. */
-const TRUSTED_MS = 5000;
+const PROBE_INTERVAL_MS = 5000;
 
 /**
  * The data directories of a broker (`log.dirs`), and which of them work. A directory whose disk fails is offline until the
@@ -33,7 +33,7 @@ export class DataDirectories {
   readonly #onFailed: (directory: DataDirectory, error: SystemError) => void;
   readonly #online: DataDirectory[] = [];
   readonly #offline: Set<string>;
-  readonly #trusted = new Set<DataDirectory>();
+  readonly #recentlyProbed = new Set<DataDirectory>();
   readonly #isFirstForMetadataOnly: boolean;
   #first: DataDirectory | undefined;
   #ids: ReadonlyMap<string, Uuid> | undefined;
@@ -43,7 +43,7 @@ export class DataDirectories {
     { environment, offlineDirectories = [], isFirstForMetadataOnly = false }: DirectoriesOptions,
     onFailed: (directory: DataDirectory, error: SystemError) => void,
   ) {
-    const fileSystem = watchedFileSystem(environment.fileSystem, (...refusal) => this.#onDiskError(...refusal));
+    const fileSystem = watchedFileSystem(environment.fileSystem, (...args) => this.#onDiskError(...args));
     const filePool = new FilePool(fileSystem, environment.filePool);
     this.environment = { ...environment, fileSystem, filePool };
     this.renames = new DirectoryRenames(this.environment);
@@ -84,7 +84,7 @@ export class DataDirectories {
   }
 
   /** The path of a directory on a case-insensitive file system, if any. */
-  caseIgnoringPath(): string | undefined {
+  caseInsensitivePath(): string | undefined {
     return this.forPartitions.find(({ limits }) => limits.ignoresCase)?.path;
   }
 
@@ -94,10 +94,10 @@ export class DataDirectories {
   }
 
   /** The candidates in which a partition can get a directory of its own. Throws KAFKA_STORAGE_ERROR when there is none. */
-  withRoomFor(topic: string, partition: number, candidates: readonly DataDirectory[]): DataDirectory[] {
+  eligibleFor(topic: string, partition: number, candidates: readonly DataDirectory[]): DataDirectory[] {
     const problems = candidates.map(({ limits }) => newDirectoryProblem(limits, topic, partition));
-    const fitting = candidates.filter((_, i) => problems[i] === undefined);
-    if (fitting.length > 0) return fitting;
+    const eligible = candidates.filter((_, i) => problems[i] === undefined);
+    if (eligible.length > 0) return eligible;
     throw new KafkaError('KAFKA_STORAGE_ERROR', `${topic}-${partition} cannot be stored: ${problems[0]}`);
   }
 
@@ -129,30 +129,30 @@ export class DataDirectories {
     this.environment.logger.error(`${path} has failed; its partitions are offline until the next start`, error);
   }
 
-  #onDiskError(path: string, error: SystemError, isCertain: boolean): void {
+  #onDiskError(path: string, error: SystemError, isFatal: boolean): void {
     const { clock } = this.environment;
     const directory = this.#directoryOf(path);
     if (directory === undefined || directory.hasFailed) return;
-    if (isCertain) {
+    if (isFatal) {
       directory.hasFailed = true;
       clock.schedule(0, () => this.#onFailed(directory, error));
-    } else if (!this.#trusted.has(directory)) {
-      this.#trusted.add(directory);
-      clock.schedule(TRUSTED_MS, () => this.#trusted.delete(directory), true);
-      clock.schedule(0, () => this.#testDisk(directory, path, error));
+    } else if (!this.#recentlyProbed.has(directory)) {
+      this.#recentlyProbed.add(directory);
+      clock.schedule(PROBE_INTERVAL_MS, () => this.#recentlyProbed.delete(directory), true);
+      clock.schedule(0, () => this.#probeDisk(directory, path, error));
     }
   }
 
   #directoryOf(path: string): DataDirectory | undefined {
-    const holders = this.#online.filter((directory) => `${path}/`.startsWith(`${directory.path}/`));
-    return holders.sort((a, b) => b.path.length - a.path.length)[0];
+    const parents = this.#online.filter((directory) => `${path}/`.startsWith(`${directory.path}/`));
+    return parents.sort((a, b) => b.path.length - a.path.length)[0];
   }
 
   // The error may concern only one file, so the disk is tested.
-  #testDisk(directory: DataDirectory, path: string, found: SystemError): void {
+  #probeDisk(directory: DataDirectory, path: string, originalError: SystemError): void {
     if (directory.hasFailed || !this.#online.includes(directory)) return;
     try {
-      directory.tryOut();
+      directory.probeWrite();
     } catch (thrown) {
       const error = systemErrorOf(thrown);
       // The probe's own write has already reported a fatal error.
@@ -164,8 +164,8 @@ export class DataDirectories {
       }
     }
     // A log was still in use when its directory was renamed for deletion.
-    const [folder = '', file] = path.slice(directory.path.length + 1).split('/');
-    if (found.code === 'ENOENT' && file !== undefined && !directory.logs.has(folder)) return;
-    this.environment.logger.error(`${path} cannot be used, though the disk of ${directory.path} works`, found);
+    const [logDirName = '', file] = path.slice(directory.path.length + 1).split('/');
+    if (originalError.code === 'ENOENT' && file !== undefined && !directory.logs.has(logDirName)) return;
+    this.environment.logger.error(`${path} cannot be used, though the disk of ${directory.path} works`, originalError);
   }
 }

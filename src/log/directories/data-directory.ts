@@ -23,7 +23,7 @@ const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
 const LOGS_PER_BLOCK = 64;
 
 /** The contents of a data directory's checkpoint files at startup. */
-export interface FoundOffsets {
+export interface CheckpointedOffsets {
   readonly recoveryPoints: OffsetsByPartition;
   readonly logStartOffsets: OffsetsByPartition;
   readonly highWatermarks: OffsetsByPartition;
@@ -32,7 +32,7 @@ export interface FoundOffsets {
 
 const recoveryPointOf: OffsetOf = (log) => log.recoveryPoint;
 const highWatermarkOf: OffsetOf = (log) => log.highWatermark;
-const movedStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
+const advancedLogStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
   logStartOffset > (segmentBaseOffsets[0] ?? 0) ? logStartOffset : undefined;
 
 /** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and clean shutdown file. */
@@ -43,7 +43,7 @@ export class DataDirectory {
   readonly hadCleanShutdown: boolean;
   /** The broker epoch in the clean shutdown file; -1 after an unclean shutdown. */
   readonly cleanShutdownEpoch: number;
-  readonly found: FoundOffsets;
+  readonly initialOffsets: CheckpointedOffsets;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
   hasFailed = false;
   /** The names of the logs whose directories were found renamed for deletion. */
@@ -76,7 +76,7 @@ export class DataDirectory {
       this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
       // A crash during log loading must count as an unclean shutdown.
       fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
-      this.found = {
+      this.initialOffsets = {
         recoveryPoints: readOffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, logger),
         logStartOffsets: readOffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, logger),
         highWatermarks: readOffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, logger),
@@ -86,15 +86,15 @@ export class DataDirectory {
       this.#lock.release();
       throw error;
     }
-    const found = this.found.recoveryPoints.get(`${METADATA_TOPIC}-0`) ?? 0;
-    this.metadataRecoveryPoint = () => found;
+    const initialRecoveryPoint = this.initialOffsets.recoveryPoints.get(`${METADATA_TOPIC}-0`) ?? 0;
+    this.metadataRecoveryPoint = () => initialRecoveryPoint;
     this.#recoveryPoints = new OffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, true);
     this.#logStartOffsets = new OffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
     this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
     this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
     this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
     // Kafka also creates this file at once. A damaged file is emptied, so that it is not reported at each start.
-    if (this.found.cleanerOffsets.size === 0) {
+    if (this.initialOffsets.cleanerOffsets.size === 0) {
       const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
       file.truncate(0);
       file.close();
@@ -129,28 +129,28 @@ export class DataDirectory {
    * The high watermark of a log that was just opened. A power failure can keep the checkpoint and tear records below it. The high
    * watermark then ends before them, so that a follower fetches them again before it joins the ISR.
    */
-  foundHighWatermark({ topicPartition, damage }: PartitionLog): number {
-    const highWatermark = this.found.highWatermarks.get(topicPartition) ?? 0;
+  initialHighWatermark({ topicPartition, damage }: PartitionLog): number {
+    const highWatermark = this.initialOffsets.highWatermarks.get(topicPartition) ?? 0;
     if (this.hadCleanShutdown) return highWatermark;
-    const recoveryPoint = this.found.recoveryPoints.get(topicPartition) ?? 0;
+    const recoveryPoint = this.initialOffsets.recoveryPoints.get(topicPartition) ?? 0;
     const torn = damage.find(({ nextOffset }) => nextOffset > recoveryPoint);
     return Math.min(highWatermark, torn?.firstOffset ?? highWatermark);
   }
 
   /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
   hadRecords(name: string): boolean {
-    return Object.values(this.found).some((offsets: OffsetsByPartition) => offsets.has(name));
+    return Object.values(this.initialOffsets).some((offsets: OffsetsByPartition) => offsets.has(name));
   }
 
   /** The end offset of the log `name` according to the checkpoints. `log` is undefined if it is missing on disk. */
-  formerEndOffset(name: string, log: PartitionLog | undefined): number {
+  checkpointedEndOffset(name: string, log: PartitionLog | undefined): number {
     if (name === `${METADATA_TOPIC}-0`) return 0;
     // A kill can come between the deletion of a log and the next checkpoint.
     const isEmpty = (log?.sizeBytes ?? 0) === 0;
     if (isEmpty && !this.hadCleanShutdown && this.deletedLogs.has(name)) return 0;
     // It can also come after a truncation, which may go below the recovery point, but not below the high watermark.
-    const recoveryPoint = isEmpty ? (this.found.recoveryPoints.get(name) ?? 0) : 0;
-    return Math.max(recoveryPoint, this.found.highWatermarks.get(name) ?? 0);
+    const recoveryPoint = isEmpty ? (this.initialOffsets.recoveryPoints.get(name) ?? 0) : 0;
+    return Math.max(recoveryPoint, this.initialOffsets.highWatermarks.get(name) ?? 0);
   }
 
   /** The logs in this directory by `topic-partition`. */
@@ -167,14 +167,14 @@ export class DataDirectory {
   }
 
   remove(log: PartitionLog): void {
-    this.changed(log);
+    this.markDirty(log);
     this.#blocks.get(log)?.delete(log);
     this.#blocks.delete(log);
     this.#logs.delete(log.topicPartition);
   }
 
   /** Must be called when an offset of a log may have changed. Checkpoints do not look at other logs. */
-  changed(log: PartitionLog): void {
+  markDirty(log: PartitionLog): void {
     const block = this.#blocks.get(log);
     if (block !== undefined) for (const checkpoint of this.#checkpoints) checkpoint.changed(block);
   }
@@ -182,7 +182,7 @@ export class DataDirectory {
   /** Writes the recovery-point and log-start checkpoints. */
   checkpointOffsets(): void {
     this.checkpointRecoveryPoints();
-    this.#logStartOffsets.write(movedStartOf);
+    this.#logStartOffsets.write(advancedLogStartOf);
   }
 
   /** Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. */
@@ -196,8 +196,8 @@ export class DataDirectory {
   }
 
   /** Tests the disk with a write; throws when it fails. */
-  tryOut(): void {
-    this.#highWatermarks.forget();
+  probeWrite(): void {
+    this.#highWatermarks.invalidate();
     this.#highWatermarks.write(highWatermarkOf, '', true);
   }
 
@@ -213,11 +213,11 @@ export class DataDirectory {
    */
   closeCleanly(brokerEpoch: number): void {
     // Kafka leaves these files with a line for every log, even if all offsets are 0.
-    for (const checkpoint of this.#checkpoints) checkpoint.forget();
+    for (const checkpoint of this.#checkpoints) checkpoint.invalidate();
     this.checkpointHighWatermarks();
     this.checkpointOffsets();
-    const mark = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
-    this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, mark);
+    const content = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
+    this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, content);
     this.#unlock();
   }
 
@@ -230,7 +230,7 @@ export class DataDirectory {
     try {
       this.#lock.release();
       // The directory may be removed next, which Windows rejects while a file is open.
-      this.#environment.filePool.closeBelow(this.path);
+      this.#environment.filePool.closeAllUnder(this.path);
     } catch {
       // The lock file stays on a failed disk, but the lock itself has ended.
     }

@@ -8,26 +8,26 @@ import { FileInUseError, type FileLock } from '../../base/system/files/file-lock
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 
 const LOCK_FILE = '.lock';
-const IDENTITY_FILE = 'meta.properties';
+const META_PROPERTIES_FILE = 'meta.properties';
 
 /** Locks a data directory with the lock that Apache Kafka uses. Throws KAFKA_STORAGE_ERROR when it is in use. */
 export function lockDirectory(fileSystem: FileSystem, directory: string, logger: Logger): FileLock {
   const path = `${directory}/${LOCK_FILE}`;
   const lock = acquireLock(directory, () => fileSystem.lock(path));
-  if (lock.weakness !== undefined) {
+  if (lock.unenforcedReason !== undefined) {
     // Node appends the require stack to a module-not-found message.
-    const [cause] = lock.weakness.split('\n');
+    const [cause] = lock.unenforcedReason.split('\n');
     logger.warn(
       `${path} is locked against other ottla processes only, not against Apache Kafka: file locks do not work (${cause})`,
     );
   }
   try {
-    const second = lockIdentity(fileSystem, directory);
+    const metaLock = lockMetaProperties(fileSystem, directory);
     const release = (): void => {
-      second?.release();
+      metaLock?.release();
       lock.release();
     };
-    return { weakness: lock.weakness, release };
+    return { unenforcedReason: lock.unenforcedReason, release };
   } catch (error) {
     lock.release();
     throw error;
@@ -36,11 +36,15 @@ export function lockDirectory(fileSystem: FileSystem, directory: string, logger:
 
 // Users delete `.lock` even while its broker is running, so meta.properties is locked too. If that file is read-only,
 // the first lock has to suffice.
-function lockIdentity(fileSystem: FileSystem, directory: string): FileLock | undefined {
-  const path = `${directory}/${IDENTITY_FILE}`;
+function lockMetaProperties(fileSystem: FileSystem, directory: string): FileLock | undefined {
+  const path = `${directory}/${META_PROPERTIES_FILE}`;
   if (!fileSystem.exists(path)) return undefined;
   try {
-    return acquireLock(directory, () => fileSystem.lockAsItIs(path), `its ${LOCK_FILE} was removed, but it still runs`);
+    return acquireLock(
+      directory,
+      () => fileSystem.lockExisting(path),
+      `its ${LOCK_FILE} was removed, but it still runs`,
+    );
   } catch (error) {
     if (error instanceof KafkaError) throw error;
     return undefined;
@@ -52,10 +56,10 @@ function acquireLock(directory: string, lock: () => FileLock, holder?: string): 
     return lock();
   } catch (error) {
     if (!(error instanceof FileInUseError)) throw error;
-    const who = error.holder ?? holder;
+    const lockHolder = error.holder ?? holder;
     throw new KafkaError(
       'KAFKA_STORAGE_ERROR',
-      `Failed to acquire lock on file ${LOCK_FILE} in ${directory}. A Kafka instance in another process or thread is using this directory${who === undefined ? '' : ` (${who})`}.`,
+      `Failed to acquire lock on file ${LOCK_FILE} in ${directory}. A Kafka instance in another process or thread is using this directory${lockHolder === undefined ? '' : ` (${lockHolder})`}.`,
       { cause: error },
     );
   }

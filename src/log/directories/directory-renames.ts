@@ -1,12 +1,12 @@
 import type { Timer } from '../../base/clock.ts';
-import { isHeldByOthers } from '../../base/system/files/held-files.ts';
+import { isFileBusy } from '../../base/system/files/held-files.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
 /** The poll interval while a sync is in progress in the directory. */
 const SYNC_POLL_MS = 5;
 /** Retries last about a minute while another process has a file of the directory open. */
-const HELD_BACKOFF_MS = 250;
-const MAX_HELD_ATTEMPTS = 240;
+const FILE_BUSY_BACKOFF_MS = 250;
+const MAX_FILE_BUSY_ATTEMPTS = 240;
 
 interface Rename {
   readonly from: string;
@@ -87,8 +87,8 @@ export class DirectoryRenames {
       fileSystem.rename(rename.from, rename.to);
       return undefined;
     } catch (error) {
-      if (!isHeldByOthers(error) || ++rename.attempts >= MAX_HELD_ATTEMPTS) throw error;
-      return HELD_BACKOFF_MS;
+      if (!isFileBusy(error) || ++rename.attempts >= MAX_FILE_BUSY_ATTEMPTS) throw error;
+      return FILE_BUSY_BACKOFF_MS;
     }
   }
 }

@@ -10,7 +10,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
-import { SlicedWork } from '../upkeep/sliced-work.ts';
+import { TimeSlicedQueue } from '../upkeep/sliced-work.ts';
 
 export interface DiskReserveOptions {
   readonly fileSystem: FileSystem;
@@ -26,8 +26,8 @@ const RESERVE_BYTES = 4 * MIB;
 const NEARLY_FULL_BYTES = 1024 * MIB;
 const CHECK_INTERVAL_MS = 2000;
 /** Other processes need some time to fill this much free space, so such a disk is checked less often. */
-const ROOMY_BYTES = 16 * 1024 * MIB;
-const ROOMY_CHECK_INTERVAL_MS = 30_000;
+const AMPLE_SPACE_BYTES = 16 * 1024 * MIB;
+const SLOW_CHECK_INTERVAL_MS = 30_000;
 /** The disk is also checked after so many written bytes, because fast clients can fill it between two checks. */
 const CHECK_INTERVAL_BYTES = 128 * MIB;
 /** Matches a segment (capturing its topic), a fenced broker's free-space probe file, and the rejected-writes file. */
@@ -48,52 +48,52 @@ class Reserve {
   readonly directory: string;
   readonly #path: string;
   readonly #options: DiskReserveOptions;
-  readonly #onShort: () => void;
+  readonly #onLowSpace: () => void;
   /** True from the release of the reserve until there is space for a new one. Records are rejected meanwhile. */
-  isSpent = false;
+  isReleased = false;
   /** True when the last check found less free space than the reserve's size, or a write has hit a full disk since. */
-  #isTight = false;
+  #isAlmostFull = false;
   /** True when files were removed since the last check. */
-  hasRemoved = false;
-  isRoomy = false;
+  hasRemovedFiles = false;
+  hasAmpleSpace = false;
   #coordinatorBytesLeft = 0;
   #uncheckedBytes = 0;
 
-  constructor(directory: string, options: DiskReserveOptions, onShort: () => void) {
-    this.#onShort = onShort;
+  constructor(directory: string, options: DiskReserveOptions, onLowSpace: () => void) {
+    this.#onLowSpace = onLowSpace;
     this.directory = directory;
     this.#path = `${directory}/.reserve`;
     this.#options = options;
   }
 
   /** True while the disk may reject records. It can do so long before a write needs the reserve. */
-  get isShort(): boolean {
-    return this.isSpent || this.#isTight;
+  get isLowOnSpace(): boolean {
+    return this.isReleased || this.#isAlmostFull;
   }
 
   /** Creates or removes the reserve file, depending on the free space. */
   check(): void {
     const { fileSystem, logger, diskSpace } = this.#options;
     this.#uncheckedBytes = 0;
-    this.hasRemoved = false;
+    this.hasRemovedFiles = false;
     try {
       const { totalBytes, usableBytes } = diskSpace(this.directory);
-      this.isRoomy = usableBytes > ROOMY_BYTES;
+      this.hasAmpleSpace = usableBytes > AMPLE_SPACE_BYTES;
       const sizeBytes = Math.min(RESERVE_BYTES, Math.floor(totalBytes / 8));
-      this.#isTight = usableBytes < sizeBytes;
+      this.#isAlmostFull = usableBytes < sizeBytes;
       const isNeeded = sizeBytes > 0 && usableBytes < NEARLY_FULL_BYTES;
       const exists = fileSystem.exists(this.#path);
       if (exists && usableBytes > 2 * NEARLY_FULL_BYTES) fileSystem.remove(this.#path);
       if (isNeeded && !exists) {
         // Without headroom beyond the reserve, the disk would be full again immediately.
         if (usableBytes < sizeBytes * 1.25) {
-          this.#spend(Math.min(usableBytes, sizeBytes));
+          this.#markReleased(Math.min(usableBytes, sizeBytes));
           return;
         }
         this.#create(sizeBytes);
       }
-      if (this.isSpent) logger.warn(`the disk of ${this.directory} has free space again`);
-      this.isSpent = false;
+      if (this.isReleased) logger.warn(`the disk of ${this.directory} has free space again`);
+      this.isReleased = false;
     } catch {
       // The next check tries again. The writes of the logs report a disk that does not work.
     }
@@ -113,13 +113,13 @@ class Reserve {
     }
   }
 
-  #spend(freeBytes: number): void {
-    if (this.isSpent) return;
-    this.isSpent = true;
-    this.#onShort();
+  #markReleased(freeBytes: number): void {
+    if (this.isReleased) return;
+    this.isReleased = true;
+    this.#onLowSpace();
     this.#coordinatorBytesLeft = freeBytes / 4;
-    const remedy = 'Empty or delete a topic, or free up disk space';
-    this.#options.logger.warn(`the disk of ${this.directory} is full: new records are rejected. ${remedy}`);
+    const hint = 'Empty or delete a topic, or free up disk space';
+    this.#options.logger.warn(`the disk of ${this.directory} is full: new records are rejected. ${hint}`);
   }
 
   /** Deletes the reserve file if `error` is a disk-full error. Returns true when the failed write can be retried. */
@@ -128,14 +128,14 @@ class Reserve {
     if (!isDiskFull(error) || !fileSystem.exists(this.#path)) return false;
     const sizeBytes = fileSystem.fileSizeBytes(this.#path);
     fileSystem.remove(this.#path);
-    this.#spend(sizeBytes);
+    this.#markReleased(sizeBytes);
     return true;
   }
 
   write(file: FileHandle, kind: WriteKind, chunks: readonly Uint8Array[], position: number): number {
-    const isRefused = kind === 'records' || (kind === 'coordinator' && this.#coordinatorBytesLeft <= 0);
-    if (this.isSpent && isRefused && this.hasRemoved) this.check();
-    if (this.isSpent && isRefused) {
+    const isRejected = kind === 'records' || (kind === 'coordinator' && this.#coordinatorBytesLeft <= 0);
+    if (this.isReleased && isRejected && this.hasRemovedFiles) this.check();
+    if (this.isReleased && isRejected) {
       throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC', path: file.path });
     }
     let sizeBytes: number;
@@ -143,8 +143,8 @@ class Reserve {
       sizeBytes = file.write(chunks, position);
     } catch (error) {
       if (isDiskFull(error)) {
-        this.#isTight = true;
-        this.#onShort();
+        this.#isAlmostFull = true;
+        this.#onLowSpace();
       }
       if (kind === 'records' || !this.release(error)) throw error;
       sizeBytes = file.write(chunks, position);
@@ -163,32 +163,33 @@ export class DiskReserves {
   readonly #clock: Clock;
   readonly #reserves: readonly Reserve[];
   readonly #removals = new Set<() => void>();
-  readonly #dueRemovals: SlicedWork;
+  readonly #dueRemovals: TimeSlicedQueue;
   #timer: Timer | undefined;
-  #makeRoom: (() => void) | undefined;
-  #isRelaxed = false;
+  #reclaimSpace: (() => void) | undefined;
+  #usesSlowInterval = false;
 
   constructor(directories: readonly string[], options: DiskReserveOptions) {
     const disk = options.fileSystem;
     this.#clock = options.clock;
-    this.#dueRemovals = new SlicedWork(options.clock);
-    this.#reserves = directories.map((directory) => new Reserve(directory, options, () => this.#onShort()));
+    this.#dueRemovals = new TimeSlicedQueue(options.clock);
+    this.#reserves = directories.map((directory) => new Reserve(directory, options, () => this.#onLowSpace()));
     // A simulated disk is an object of a class, so its methods cannot be spread.
-    const replaced: Partial<FileSystem> = {
+    const overrides: Partial<FileSystem> = {
       open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : this.#openForWriting(disk, path)),
-      writeFileAtomically: (path, ...rest) => this.#essential(path, () => disk.writeFileAtomically(path, ...rest)),
-      makeDirectory: (path) => this.#essential(path, () => disk.makeDirectory(path)),
-      rename: (from, to) => this.#essential(to, () => disk.rename(from, to)),
-      lock: (path) => this.#essential(path, () => disk.lock(path)),
+      writeFileAtomically: (path, ...rest) =>
+        this.#retryWithReserve(path, () => disk.writeFileAtomically(path, ...rest)),
+      makeDirectory: (path) => this.#retryWithReserve(path, () => disk.makeDirectory(path)),
+      rename: (from, to) => this.#retryWithReserve(to, () => disk.rename(from, to)),
+      lock: (path) => this.#retryWithReserve(path, () => disk.lock(path)),
       remove: (path) => {
         disk.remove(path);
         const reserve = this.#reserveOf(path);
-        if (reserve !== undefined) reserve.hasRemoved = true;
+        if (reserve !== undefined) reserve.hasRemovedFiles = true;
       },
     };
     this.fileSystem = new Proxy(disk, {
       get(target, name: keyof FileSystem) {
-        const member = replaced[name] ?? target[name];
+        const member = overrides[name] ?? target[name];
         return typeof member === 'function' ? member.bind(target) : member;
       },
     });
@@ -196,49 +197,49 @@ export class DiskReserves {
 
   /** True while one of the disks has used its reserve. */
   get isFull(): boolean {
-    return this.#reserves.some(({ isSpent }) => isSpent);
+    return this.#reserves.some(({ isReleased }) => isReleased);
   }
 
   /** A data dir whose disk may reject records. */
-  get shortDirectory(): string | undefined {
-    return this.#reserves.find(({ isShort }) => isShort)?.directory;
+  get lowSpaceDirectory(): string | undefined {
+    return this.#reserves.find(({ isLowOnSpace }) => isLowOnSpace)?.directory;
   }
 
-  get #isShort(): boolean {
-    return this.#reserves.some(({ isShort }) => isShort);
+  get #isLowOnSpace(): boolean {
+    return this.#reserves.some(({ isLowOnSpace }) => isLowOnSpace);
   }
 
   /** Sets the callback that each check invokes while a disk is low on space. */
-  whileShort(makeRoom: () => void): void {
-    this.#makeRoom = makeRoom;
+  setLowSpaceHandler(reclaimSpace: () => void): void {
+    this.#reclaimSpace = reclaimSpace;
   }
 
   /** Starts the checks. The data dirs must be locked. */
   start(): void {
-    const wasShort = this.#isShort;
+    const wasLowOnSpace = this.#isLowOnSpace;
     for (const reserve of this.#reserves) reserve.check();
-    if (wasShort || this.#isShort) {
-      this.#makeRoom?.();
+    if (wasLowOnSpace || this.#isLowOnSpace) {
+      this.#reclaimSpace?.();
       for (const remove of [...this.#removals]) remove();
     }
-    this.#isRelaxed = this.#reserves.every(({ isRoomy }) => isRoomy);
+    this.#usesSlowInterval = this.#reserves.every(({ hasAmpleSpace }) => hasAmpleSpace);
     this.#timer = this.#clock.schedule(
-      this.#isRelaxed ? ROOMY_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS,
+      this.#usesSlowInterval ? SLOW_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS,
       () => this.start(),
       true,
     );
   }
 
   // A disk that has become full must be watched closely from now on.
-  #onShort(): void {
-    if (!this.#isRelaxed) return;
-    this.#isRelaxed = false;
+  #onLowSpace(): void {
+    if (!this.#usesSlowInterval) return;
+    this.#usesSlowInterval = false;
     this.#timer?.cancel();
     this.#timer = this.#clock.schedule(CHECK_INTERVAL_MS, () => this.start(), true);
   }
 
   close(): void {
-    this.#isRelaxed = false;
+    this.#usesSlowInterval = false;
     this.#timer?.cancel();
   }
 
@@ -249,7 +250,7 @@ export class DiskReserves {
       // The removals of a large topic become due in the same event loop iteration.
       if (this.#removals.delete(run)) this.#dueRemovals.add(remove);
     };
-    const timer = this.#clock.schedule(this.#isShort ? 0 : delayMs, run, true);
+    const timer = this.#clock.schedule(this.#isLowOnSpace ? 0 : delayMs, run, true);
     this.#removals.add(run);
   };
 
@@ -259,7 +260,7 @@ export class DiskReserves {
     );
   }
 
-  #essential<T>(path: string, write: () => T): T {
+  #retryWithReserve<T>(path: string, write: () => T): T {
     try {
       return write();
     } catch (error) {
@@ -269,7 +270,7 @@ export class DiskReserves {
   }
 
   #openForWriting(disk: FileSystem, path: string): FileHandle {
-    const file = this.#essential(path, () => disk.open(path, 'write'));
+    const file = this.#retryWithReserve(path, () => disk.open(path, 'write'));
     const reserve = this.#reserveOf(path);
     return reserve === undefined ? file : new ReservedFile(file, reserve);
   }

@@ -6,9 +6,17 @@ import { type SystemError, systemErrorOf } from '../../base/system/files/disk-er
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
 
 /** Temporary errors: the disk works, but it is full, or the process has too many open files. */
-const TEMPORARY: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
+  'ENOSPC',
+  'EDQUOT',
+  'EMFILE',
+  'ENFILE',
+  'ENOMEM',
+  'EAGAIN',
+  'EINTR',
+]);
 /** Errors that may concern a single file or directory: somebody removed it, or it has another owner. */
-const OF_ONE_FILE: ReadonlySet<string> = new Set([
+const SINGLE_FILE_CODES: ReadonlySet<string> = new Set([
   'ENOENT',
   'EEXIST',
   'ENOTDIR',
@@ -26,17 +34,17 @@ const OF_ONE_FILE: ReadonlySet<string> = new Set([
  * handle and log such errors, so other code does not need to.
  */
 export function isDiskFailure(error: unknown): boolean {
-  const refusal = systemErrorOf(error);
-  return refusal !== undefined && !TEMPORARY.has(refusal.code);
+  const systemError = systemErrorOf(error);
+  return systemError !== undefined && !TRANSIENT_CODES.has(systemError.code);
 }
 
 /**
  * Receives every disk error. `isFatal` means that a write was lost. Then nothing on the disk can be trusted, because a
  * later sync does not report what an earlier one lost. Other errors may affect only one file.
  */
-export type DiskErrorListener = (path: string, error: SystemError, isCertain: boolean) => void;
+export type DiskErrorListener = (path: string, error: SystemError, isFatal: boolean) => void;
 
-class Watch {
+class DiskErrorReporter {
   readonly #listener: DiskErrorListener;
 
   constructor(listener: DiskErrorListener) {
@@ -44,9 +52,9 @@ class Watch {
   }
 
   report(path: string, error: unknown, isWrite: boolean): void {
-    const refusal = systemErrorOf(error);
-    if (refusal === undefined || !isDiskFailure(refusal)) return;
-    this.#listener(path, refusal, isWrite && !OF_ONE_FILE.has(refusal.code));
+    const systemError = systemErrorOf(error);
+    if (systemError === undefined || !isDiskFailure(systemError)) return;
+    this.#listener(path, systemError, isWrite && !SINGLE_FILE_CODES.has(systemError.code));
   }
 
   read<T>(path: string, run: () => T): T {
@@ -70,19 +78,19 @@ class Watch {
 class WatchedFile implements FileHandle {
   readonly path: string;
   readonly #handle: FileHandle;
-  readonly #watch: Watch;
+  readonly #reporter: DiskErrorReporter;
 
-  constructor(handle: FileHandle, watch: Watch) {
+  constructor(handle: FileHandle, reporter: DiskErrorReporter) {
     this.path = handle.path;
     this.#handle = handle;
-    this.#watch = watch;
+    this.#reporter = reporter;
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
     try {
       return this.#handle.read(into, offset, length, position);
     } catch (error) {
-      this.#watch.report(this.path, error, false);
+      this.#reporter.report(this.path, error, false);
       throw error;
     }
   }
@@ -91,13 +99,13 @@ class WatchedFile implements FileHandle {
     try {
       return this.#handle.write(chunks, position);
     } catch (error) {
-      this.#watch.report(this.path, error, true);
+      this.#reporter.report(this.path, error, true);
       throw error;
     }
   }
 
   truncate(sizeBytes: number): void {
-    this.#watch.write(this.path, () => this.#handle.truncate(sizeBytes));
+    this.#reporter.write(this.path, () => this.#handle.truncate(sizeBytes));
   }
 
   sizeBytes(): number {
@@ -105,12 +113,12 @@ class WatchedFile implements FileHandle {
   }
 
   sync(): void {
-    this.#watch.write(this.path, () => this.#handle.sync());
+    this.#reporter.write(this.path, () => this.#handle.sync());
   }
 
   syncInBackground(done: (error: Error | undefined) => void): void {
     this.#handle.syncInBackground((error) => {
-      if (error !== undefined) this.#watch.report(this.path, error, true);
+      if (error !== undefined) this.#reporter.report(this.path, error, true);
       done(error);
     });
   }
@@ -122,28 +130,28 @@ class WatchedFile implements FileHandle {
 
 /** Wraps a file system: `listener` gets all its errors, and the callers still get them too. */
 export function watchedFileSystem(disk: FileSystem, listener: DiskErrorListener): FileSystem {
-  const watch = new Watch(listener);
+  const reporter = new DiskErrorReporter(listener);
   return {
     isEphemeral: disk.isEphemeral,
     open: (path, mode) => {
-      const open = () => new WatchedFile(disk.open(path, mode), watch);
-      return mode === 'write' ? watch.write(path, open) : watch.read(path, open);
+      const open = () => new WatchedFile(disk.open(path, mode), reporter);
+      return mode === 'write' ? reporter.write(path, open) : reporter.read(path, open);
     },
     exists: (path) => disk.exists(path),
-    list: (directory) => watch.read(directory, () => disk.list(directory)),
+    list: (directory) => reporter.read(directory, () => disk.list(directory)),
     isDirectory: (path) => disk.isDirectory(path),
     isLink: (path) => disk.isLink(path),
-    fileSizeBytes: (path) => watch.read(path, () => disk.fileSizeBytes(path)),
-    modifiedMs: (path) => watch.read(path, () => disk.modifiedMs(path)),
-    readFile: (path) => watch.read(path, () => disk.readFile(path)),
+    fileSizeBytes: (path) => reporter.read(path, () => disk.fileSizeBytes(path)),
+    modifiedMs: (path) => reporter.read(path, () => disk.modifiedMs(path)),
+    readFile: (path) => reporter.read(path, () => disk.readFile(path)),
     writeFileAtomically: (path, data, fileMode) =>
-      watch.write(path, () => disk.writeFileAtomically(path, data, fileMode)),
-    makeDirectory: (path) => watch.write(path, () => disk.makeDirectory(path)),
-    rename: (from, to) => watch.write(to, () => disk.rename(from, to)),
-    remove: (path) => watch.write(path, () => disk.remove(path)),
-    removeDirectory: (path) => watch.write(path, () => disk.removeDirectory(path)),
+      reporter.write(path, () => disk.writeFileAtomically(path, data, fileMode)),
+    makeDirectory: (path) => reporter.write(path, () => disk.makeDirectory(path)),
+    rename: (from, to) => reporter.write(to, () => disk.rename(from, to)),
+    remove: (path) => reporter.write(path, () => disk.remove(path)),
+    removeDirectory: (path) => reporter.write(path, () => disk.removeDirectory(path)),
     lock: (path) => disk.lock(path),
-    lockAsItIs: (path) => disk.lockAsItIs(path),
-    syncDirectory: (path) => watch.write(path, () => disk.syncDirectory(path)),
+    lockExisting: (path) => disk.lockExisting(path),
+    syncDirectory: (path) => reporter.write(path, () => disk.syncDirectory(path)),
   };
 }

@@ -17,8 +17,8 @@ export class LostLogs {
   /** The offsets at which the logs ended before, by `topic-partition`. */
   readonly #endOffsets = new Map<string, number>();
   /** Error messages that are deferred until the metadata is loaded, because the topic may have been deleted. */
-  readonly #untold = new Map<string, string>();
-  #isChanged = false;
+  readonly #pendingMessages = new Map<string, string>();
+  #isDirty = false;
 
   /** @param path the data directory for the file */
   constructor(environment: LogEnvironment, path: string) {
@@ -27,28 +27,28 @@ export class LostLogs {
   }
 
   /** Compares the logs that were just opened with the checkpoints. A log may be in another directory than before. */
-  find(directories: readonly DataDirectory[], logOf: (name: string) => PartitionLog | undefined): void {
+  detect(directories: readonly DataDirectory[], logOf: (name: string) => PartitionLog | undefined): void {
     const { fileSystem, logger } = this.#environment;
     for (const [name, endOffset] of readOffsetCheckpoint(fileSystem, this.#path, logger)) {
-      this.#note(name, endOffset, `${name} has not caught up since it was found without all`);
+      this.#recordLoss(name, endOffset, `${name} has not caught up since it was found without all`);
     }
     for (const directory of directories) {
-      const { highWatermarks, recoveryPoints } = directory.found;
+      const { highWatermarks, recoveryPoints } = directory.initialOffsets;
       for (const name of new Set([...highWatermarks.keys(), ...recoveryPoints.keys()])) {
         const log = logOf(name);
-        const endOffset = directory.formerEndOffset(name, log);
+        const endOffset = directory.checkpointedEndOffset(name, log);
         if (endOffset <= Math.max(log?.logEndOffset ?? 0, this.#endOffsets.get(name) ?? 0)) continue;
         const state = log === undefined ? 'is missing' : `ends before offset ${log.logEndOffset}`;
-        this.#note(name, endOffset, `${log?.directory ?? `${directory.path}/${name}`} ${state}, though it had`);
-        this.#isChanged = true;
+        this.#recordLoss(name, endOffset, `${log?.directory ?? `${directory.path}/${name}`} ${state}, though it had`);
+        this.#isDirty = true;
       }
     }
   }
 
-  #note(name: string, endOffset: number, subject: string): void {
+  #recordLoss(name: string, endOffset: number, subject: string): void {
     this.#endOffsets.set(name, endOffset);
     const effect = 'only another replica can bring them back';
-    this.#untold.set(name, `${subject} records up to offset ${endOffset - 1}: ${effect}`);
+    this.#pendingMessages.set(name, `${subject} records up to offset ${endOffset - 1}: ${effect}`);
   }
 
   get names(): string[] {
@@ -61,28 +61,28 @@ export class LostLogs {
   }
 
   /** Logs the loss of a log, once. */
-  tell(name: string): void {
-    const line = this.#untold.get(name);
+  logLoss(name: string): void {
+    const line = this.#pendingMessages.get(name);
     if (line === undefined) return;
-    this.#untold.delete(name);
+    this.#pendingMessages.delete(name);
     this.#environment.logger.error(line);
   }
 
   /** Returns false when the log has lost nothing. */
-  forget(name: string): boolean {
-    this.#untold.delete(name);
+  remove(name: string): boolean {
+    this.#pendingMessages.delete(name);
     if (!this.#endOffsets.delete(name)) return false;
-    this.#isChanged = true;
+    this.#isDirty = true;
     return true;
   }
 
   /** Writes the file if it has changed. Throws the errors of the disk. */
   write(): void {
-    if (!this.#isChanged) return;
+    if (!this.#isDirty) return;
     const { fileSystem } = this.#environment;
     const lines = [...this.#endOffsets].map(([name, offset]) => `${name.replace(/-(\d+)$/, ' $1')} ${offset}\n`);
     if (lines.length === 0) fileSystem.remove(this.#path);
     else fileSystem.writeFileAtomically(this.#path, `0\n${lines.length}\n${lines.join('')}`);
-    this.#isChanged = false;
+    this.#isDirty = false;
   }
 }

@@ -2,7 +2,7 @@ import { INTERNAL_TOPICS, METADATA_TOPIC } from '../../base/internal-topics.ts';
 import { type DirectoryLimits, MAX_NAME_LENGTH } from '../../base/system/files/directory-limits.ts';
 
 /** The characters that a directory's name gains when its log is moved or deleted: `.<32 digits>-delete`. */
-const MARK_LENGTH = 40;
+const SUFFIX_LENGTH = 40;
 const LONGEST_FILE = '00000000000000000000.timeindex.cleaned.deleted';
 
 /**
@@ -17,7 +17,7 @@ export function directoryProblem(limits: DirectoryLimits, topic: string, partiti
     return `the file system of ${limits.path} is case-insensitive, so it would share its directories with the topic '${lowerCase}'`;
   }
   // A suffixed name is truncated to the maximum name length.
-  const length = Math.max(name.length, Math.min(MAX_NAME_LENGTH, name.length + MARK_LENGTH));
+  const length = Math.max(name.length, Math.min(MAX_NAME_LENGTH, name.length + SUFFIX_LENGTH));
   const excess = length + 1 + LONGEST_FILE.length - limits.maxPathLength;
   if (excess > 0) {
     return `the paths of the files of partition ${partition} in ${limits.path} would be too long for this system, by ${excess}; use a shorter name or a shorter data directory`;
@@ -30,7 +30,7 @@ export function directoryProblem(limits: DirectoryLimits, topic: string, partiti
 export function newDirectoryProblem(limits: DirectoryLimits, topic: string, partition: number): string | undefined {
   const problem = directoryProblem(limits, topic, partition);
   if (problem !== undefined) return problem;
-  const other = limits.ignoresCase ? limits.otherSpellingOf(`${topic}-${partition}`) : undefined;
+  const other = limits.ignoresCase ? limits.caseVariantOf(`${topic}-${partition}`) : undefined;
   if (other === undefined) return undefined;
   return `the file system of ${limits.path} is case-insensitive, and the directory ${other} belongs to another topic; delete one of the two topics, or use a case-sensitive file system`;
 }

@@ -12,7 +12,7 @@ function contentOf(topicId: Uuid): string {
   return `version: 0\ntopic_id: ${topicId}`;
 }
 
-function idIn(content: string): Uuid | undefined {
+function parseTopicId(content: string): Uuid | undefined {
   const lines = content.trim().split('\n');
   if (lines[0] !== 'version: 0') return undefined;
   const topicId = /^topic_id: (\S+)$/.exec(lines[1] ?? '')?.[1];
@@ -20,11 +20,11 @@ function idIn(content: string): Uuid | undefined {
 }
 
 /** True when `actual` is a prefix of `expected` or differs from it in at most one byte. */
-function isDamagedCopy(found: Buffer, whole: Buffer): boolean {
-  if (found.length < whole.length) {
-    return found.length >= contentOf('').length + MIN_ID_LENGTH && found.equals(whole.subarray(0, found.length));
+function isDamagedCopy(actual: Buffer, expected: Buffer): boolean {
+  if (actual.length < expected.length) {
+    return actual.length >= contentOf('').length + MIN_ID_LENGTH && actual.equals(expected.subarray(0, actual.length));
   }
-  return found.length === whole.length && found.filter((byte, i) => byte !== whole[i]).length <= 1;
+  return actual.length === expected.length && actual.filter((byte, i) => byte !== expected[i]).length <= 1;
 }
 
 /**
@@ -56,14 +56,14 @@ export class PartitionMetadata {
   /** @param isUnused true when the log has never had a record; all other logs synced the file before their first one */
   static read(fileSystem: FileSystem, directory: string, isUnused: boolean): PartitionMetadata {
     const path = `${directory}/${PARTITION_METADATA}`;
-    const topicId = fileSystem.exists(path) ? idIn(fileSystem.readFile(path).toString()) : undefined;
+    const topicId = fileSystem.exists(path) ? parseTopicId(fileSystem.readFile(path).toString()) : undefined;
     return new PartitionMetadata(fileSystem, directory, topicId, !isUnused);
   }
 
   /** Throws INCONSISTENT_TOPIC_ID when the file in a directory names another topic. Changes nothing. */
   static checkOwner(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
     const found = PartitionMetadata.read(fileSystem, directory, true);
-    if (found.isOf(topicId) === false) throw found.#wrongTopic(topicId);
+    if (found.belongsTo(topicId) === false) throw found.#topicMismatchError(topicId);
   }
 
   /** Makes the file for a log that has never had a record. The content of an old file does not matter. */
@@ -87,7 +87,7 @@ export class PartitionMetadata {
   }
 
   /** Tells whether the log belongs to this topic; undefined when it has had records and their topic is no longer known. */
-  isOf(topicId: Uuid): boolean | undefined {
+  belongsTo(topicId: Uuid): boolean | undefined {
     if (this.#topicId === topicId) return true;
     const path = `${this.#directory}/${PARTITION_METADATA}`;
     const found = this.#fileSystem.exists(path) ? this.#fileSystem.readFile(path) : EMPTY_BUFFER;
@@ -102,21 +102,21 @@ export class PartitionMetadata {
    */
   assign(topicId: Uuid): void {
     if (this.#topicId === topicId) return;
-    if (this.isOf(topicId) !== true) throw this.#wrongTopic(topicId);
+    if (this.belongsTo(topicId) !== true) throw this.#topicMismatchError(topicId);
     const path = `${this.#directory}/${PARTITION_METADATA}`;
     if (this.#isSynced) this.#fileSystem.writeFileAtomically(path, contentOf(topicId));
     else replaceFile(this.#fileSystem, path, contentOf(topicId));
     this.#topicId = topicId;
   }
 
-  #wrongTopic(topicId: Uuid): KafkaError {
+  #topicMismatchError(topicId: Uuid): KafkaError {
     if (this.#topicId !== undefined) {
-      const theirs = `${this.#directory} has topic id ${this.#topicId}`;
-      return new KafkaError('INCONSISTENT_TOPIC_ID', `${theirs}, not ${topicId}`);
+      const description = `${this.#directory} has topic id ${this.#topicId}`;
+      return new KafkaError('INCONSISTENT_TOPIC_ID', `${description}, not ${topicId}`);
     }
     const problem = `${this.#directory} holds records, but its ${PARTITION_METADATA} is damaged and does not name their topic`;
-    const advice = `if they belong to the current topic, write the lines "version: 0" and "topic_id: ${topicId}" into that file and start again; if not, move the directory away`;
-    return new KafkaError('KAFKA_STORAGE_ERROR', `${problem}: ${advice}`);
+    const hint = `if they belong to the current topic, write the lines "version: 0" and "topic_id: ${topicId}" into that file and start again; if not, move the directory away`;
+    return new KafkaError('KAFKA_STORAGE_ERROR', `${problem}: ${hint}`);
   }
 
   /**

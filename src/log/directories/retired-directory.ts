@@ -1,7 +1,7 @@
-import { leftAlone, PARTITION_FILES, removeOwnFiles } from '../../base/system/files/safe-removal.ts';
+import { PARTITION_FILES, remainingFilesMessage, removeOwnFiles } from '../../base/system/files/safe-removal.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
-import { type DirectoryMark, LOG_SUFFIX, retiredDirectoryName } from '../segments/log-files.ts';
+import { LOG_SUFFIX, type LogDirSuffix, logDirNameWithSuffix } from '../segments/log-files.ts';
 import { PartitionMetadata } from './partition-metadata.ts';
 
 /** Removes the directory of a deleted partition after `delayMs`. If this process ends before, the next start does it. */
@@ -14,8 +14,8 @@ export function removeLater(environment: LogEnvironment, directory: string, dela
         fileSystem.remove(directory);
         return;
       }
-      const left = leftAlone(directory, removeOwnFiles(fileSystem, directory, PARTITION_FILES));
-      if (left !== undefined) logger.warn(left);
+      const warning = remainingFilesMessage(directory, removeOwnFiles(fileSystem, directory, PARTITION_FILES));
+      if (warning !== undefined) logger.warn(warning);
     } catch (error) {
       logger.warn(`${directory} could not be removed: ${String(error)}`);
     }
@@ -32,7 +32,7 @@ export function scheduleRemoval(environment: LogEnvironment, delayMs: number, re
  * Removes a directory left behind by the failed creation of an earlier topic with the same name. Such a directory has
  * no records, and `isInUse` is false for its topic id.
  */
-export function removeLeftover(
+export function removeStaleDirectory(
   environment: LogEnvironment,
   dataDirectory: string,
   log: { readonly topic: string; readonly partition: number; readonly topicId: Uuid },
@@ -45,18 +45,18 @@ export function removeLeftover(
   const hasRecords = (name: string): boolean =>
     name.includes(LOG_SUFFIX) && fileSystem.fileSizeBytes(`${directory}/${name}`) > 0;
   if (fileSystem.list(directory).some(hasRecords)) return;
-  const retired = markedPath(environment, dataDirectory, log, 'delete');
-  filePool.closeBelow(directory);
-  fileSystem.rename(directory, retired);
-  removeLater(environment, retired, 0);
+  const deletePath = suffixedLogDirPath(environment, dataDirectory, log, 'delete');
+  filePool.closeAllUnder(directory);
+  fileSystem.rename(directory, deletePath);
+  removeLater(environment, deletePath, 0);
 }
 
 /** A unique path of the form `<topic>-<partition>.<id>-<suffix>` in a data directory. */
-export function markedPath(
+export function suffixedLogDirPath(
   { random }: LogEnvironment,
   dataDirectory: string,
   { topic, partition }: { readonly topic: string; readonly partition: number },
-  mark: DirectoryMark,
+  suffix: LogDirSuffix,
 ): string {
-  return `${dataDirectory}/${retiredDirectoryName(topic, partition, random.bytes(16).toString('hex'), mark)}`;
+  return `${dataDirectory}/${logDirNameWithSuffix(topic, partition, random.bytes(16).toString('hex'), suffix)}`;
 }

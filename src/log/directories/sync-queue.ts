@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { PartitionLog } from '../partition-log.ts';
 
 /** The queue waits until no job was added for this time: logs are created in bursts, and syncs would slow them down. */
-const QUIET_MS = 5000;
+const DEBOUNCE_MS = 5000;
 
 /** A job that waits for the disk. It calls `done` at once or later, or throws when the disk fails. */
 export type SyncJob = (done: () => void) => void;
@@ -15,7 +15,7 @@ export class SyncQueue {
   #jobs: SyncJob[] = [];
   #timer: Timer | undefined;
   readonly #onIdle: () => void;
-  #isUnderWay = false;
+  #isRunning = false;
 
   /** @param onIdle called when all jobs are done */
   constructor(clock: Clock, logger: Logger, onIdle: () => void) {
@@ -28,7 +28,7 @@ export class SyncQueue {
     this.#jobs.push(job);
     this.#timer?.cancel();
     this.#timer = this.#clock.schedule(
-      QUIET_MS,
+      DEBOUNCE_MS,
       () => {
         this.#timer = undefined;
         this.#next();
@@ -52,16 +52,16 @@ export class SyncQueue {
   }
 
   #next(): void {
-    while (!this.#isUnderWay && this.#timer === undefined) {
+    while (!this.#isRunning && this.#timer === undefined) {
       const job = this.#jobs.shift();
       if (job === undefined) {
         this.#onIdle();
         return;
       }
-      this.#isUnderWay = true;
+      this.#isRunning = true;
       let isWithinJob = true;
       const done = (): void => {
-        this.#isUnderWay = false;
+        this.#isRunning = false;
         if (!isWithinJob) this.#next();
       };
       try {

@@ -36,7 +36,7 @@ export function overwriteFile(fileSystem: FileSystem, path: string, text: string
  * Parses a text checkpoint of Kafka (version 0, number of rows, one row per line) into rows, split at spaces. Undefined
  * when the text is invalid. A file of 0 bytes has no rows.
  */
-export function parseLines(text: string, columns: number): string[][] | undefined {
+export function parseCheckpointRows(text: string, columns: number): string[][] | undefined {
   if (text.length === 0) return [];
   // Without a line break at the end the file was cut off, maybe within a number.
   if (!text.endsWith('\n')) return undefined;

@@ -2,8 +2,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { LogCleaner } from '../cleaning/log-cleaner.ts';
 import type { DataDirectories } from '../directories/data-directories.ts';
 import type { DataDirectory } from '../directories/data-directory.ts';
-import { markedPath, removeLater } from '../directories/retired-directory.ts';
-import { guarded } from '../log-core.ts';
+import { removeLater, suffixedLogDirPath } from '../directories/retired-directory.ts';
+import { withStorageErrors } from '../log-core.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import { partitionOfFutureDirectory } from '../segments/log-files.ts';
 import type { LogCopy } from './log-copy.ts';
@@ -12,7 +12,7 @@ export interface FutureLogsOptions {
   readonly directories: DataDirectories;
   readonly cleaner: LogCleaner;
   /** Called when a log has moved to another data directory. */
-  readonly onMoved: (home: DataDirectory, log: PartitionLog) => void;
+  readonly onMoved: (dataDir: DataDirectory, log: PartitionLog) => void;
 }
 
 /** The copy of a log in the data directory to which it moves. */
@@ -21,9 +21,9 @@ export interface FutureLog {
   readonly copy: LogCopy;
 }
 
-interface FoundDirectory {
+interface FutureDirectory {
   readonly target: DataDirectory;
-  readonly folder: string;
+  readonly futureDir: string;
 }
 
 /** The directories `<topic>-<partition>.<id>-future` of logs that move to another data directory (KIP-113). */
@@ -31,7 +31,7 @@ export class FutureLogs {
   readonly #options: FutureLogsOptions;
   readonly #futures = new Map<PartitionLog, FutureLog>();
   /** Future directories left by an interrupted move, by `topic-partition`. */
-  readonly #found = new Map<string, FoundDirectory>();
+  readonly #interruptedMoves = new Map<string, FutureDirectory>();
 
   constructor(options: FutureLogsOptions) {
     this.#options = options;
@@ -47,22 +47,21 @@ export class FutureLogs {
     const found = partitionOfFutureDirectory(name);
     if (found === undefined) return undefined;
     const logName = `${found.topic}-${found.partition}`;
-    const folder = `${target.path}/${name}`;
+    const futureDir = `${target.path}/${name}`;
     const hasLog = ({ path, limits }: DataDirectory): boolean =>
-      fileSystem.exists(`${path}/${logName}`) &&
-      (path === target.path || limits.otherSpellingOf(logName) === undefined);
+      fileSystem.exists(`${path}/${logName}`) && (path === target.path || limits.caseVariantOf(logName) === undefined);
     if (hasOffline || online.some(hasLog)) {
-      this.#found.set(logName, { target, folder });
+      this.#interruptedMoves.set(logName, { target, futureDir });
       return undefined;
     }
-    fileSystem.rename(folder, `${target.path}/${logName}`);
+    fileSystem.rename(futureDir, `${target.path}/${logName}`);
     fileSystem.syncDirectory(target.path);
     return logName;
   }
 
   /** The path of the data directory to which a partition was moving when the last process ended. */
   interruptedTarget(topicPartition: string): string | undefined {
-    return this.#found.get(topicPartition)?.target.path;
+    return this.#interruptedMoves.get(topicPartition)?.target.path;
   }
 
   get(log: PartitionLog): FutureLog | undefined {
@@ -75,13 +74,13 @@ export class FutureLogs {
     this.cancel(log);
     const target = directories.online.find((directory) => directory.path === path);
     if (target === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', `Log directory ${path} is offline`);
-    directories.withRoomFor(log.topic, log.partition, [target]);
-    const folder = markedPath(directories.environment, path, log, 'future');
+    directories.eligibleFor(log.topic, log.partition, [target]);
+    const futureDir = suffixedLogDirPath(directories.environment, path, log, 'future');
     // Registered before it exists, so that it is cleaned up if writing its first file fails.
-    this.#found.set(log.topicPartition, { target, folder });
-    const future = { target, copy: log.copyTo(folder) };
-    this.#found.delete(log.topicPartition);
-    cleaner.giveUp(log);
+    this.#interruptedMoves.set(log.topicPartition, { target, futureDir });
+    const future = { target, copy: log.copyTo(futureDir) };
+    this.#interruptedMoves.delete(log.topicPartition);
+    cleaner.abortCleaning(log);
     this.#futures.set(log, future);
     return future;
   }
@@ -91,25 +90,27 @@ export class FutureLogs {
     const { environment, renames } = this.#options.directories;
     const { fileSystem } = environment;
     const future = this.#futures.get(log);
-    const known =
-      future === undefined ? this.#found.get(log.topicPartition) : { ...future, folder: future.copy.folder };
-    if (known === undefined) return;
-    this.forget(log);
-    const { target, folder } = known;
-    if (target.hasFailed || !fileSystem.exists(folder)) return;
-    guarded(`removing ${folder}`, () => {
-      const retired = markedPath(environment, target.path, log, 'delete');
-      renames.rename(log.topicPartition, folder, retired, () => {
-        removeLater(environment, retired, log.config.fileDeleteDelayMs);
+    const move =
+      future === undefined
+        ? this.#interruptedMoves.get(log.topicPartition)
+        : { ...future, futureDir: future.copy.directory };
+    if (move === undefined) return;
+    this.unregister(log);
+    const { target, futureDir } = move;
+    if (target.hasFailed || !fileSystem.exists(futureDir)) return;
+    withStorageErrors(`removing ${futureDir}`, () => {
+      const deletePath = suffixedLogDirPath(environment, target.path, log, 'delete');
+      renames.rename(log.topicPartition, futureDir, deletePath, () => {
+        removeLater(environment, deletePath, log.config.fileDeleteDelayMs);
         fileSystem.syncDirectory(target.path);
       });
     });
   }
 
   /** Stops tracking a future log without deleting its files. */
-  forget(log: PartitionLog): void {
+  unregister(log: PartitionLog): void {
     this.#futures.delete(log);
-    this.#found.delete(log.topicPartition);
+    this.#interruptedMoves.delete(log.topicPartition);
   }
 
   /**
@@ -120,35 +121,35 @@ export class FutureLogs {
     const { directories, cleaner, onMoved } = this.#options;
     const { environment } = directories;
     const { fileSystem } = environment;
-    const { topicPartition, directory: former } = log;
+    const { topicPartition, directory: sourceDir } = log;
     const future = this.#futures.get(log);
     const source = directories.online.find(({ logs }) => logs.has(topicPartition));
     if (future === undefined || source === undefined || source.hasFailed || future.target.hasFailed) return false;
     const { target, copy } = future;
     // A topic whose name differs only in letter case may have come to the target since the move began.
-    directories.withRoomFor(log.topic, log.partition, [target]);
+    directories.eligibleFor(log.topic, log.partition, [target]);
     if (directories.renames.isWaiting(topicPartition) || !copy.finish()) return false;
-    const retired = markedPath(environment, source.path, log, 'delete');
+    const deletePath = suffixedLogDirPath(environment, source.path, log, 'delete');
     const directory = `${target.path}/${topicPartition}`;
     target.add(log);
     try {
       // Recovery needs the log's offsets in the target's checkpoints: without them, deleted records would come back.
       target.checkpointAll(cleaner.checkpointOf);
       fileSystem.syncDirectory(target.path);
-      fileSystem.rename(former, retired);
+      fileSystem.rename(sourceDir, deletePath);
       fileSystem.syncDirectory(source.path);
-      fileSystem.rename(copy.folder, directory);
+      fileSystem.rename(copy.directory, directory);
     } catch (error) {
       target.remove(log);
-      if (fileSystem.exists(retired)) fileSystem.rename(retired, former);
+      if (fileSystem.exists(deletePath)) fileSystem.rename(deletePath, sourceDir);
       throw error;
     }
-    this.forget(log);
+    this.unregister(log);
     source.remove(log);
     onMoved(target, log);
     copy.switchTo(directory);
     fileSystem.syncDirectory(target.path);
-    removeLater(environment, retired, log.config.fileDeleteDelayMs);
+    removeLater(environment, deletePath, log.config.fileDeleteDelayMs);
     return true;
   }
 }

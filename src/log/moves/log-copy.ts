@@ -10,7 +10,7 @@ import {
 } from '../segments/log-files.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 
-const SIDE_FILE = /^\d{20}\.(index|timeindex|txnindex|snapshot)$/;
+const SIDECAR_FILE = /^\d{20}\.(index|timeindex|txnindex|snapshot)$/;
 
 interface SegmentCopy {
   readonly segment: LogSegment;
@@ -25,19 +25,19 @@ interface SegmentCopy {
  * gap-free prefix of the log. All methods throw I/O errors.
  */
 export class LogCopy {
-  readonly folder: string;
+  readonly directory: string;
   readonly #core: LogCore;
   readonly #fileSystem: FileSystem;
   /** The copies of the log's first segments, in their order. */
   readonly #copies: SegmentCopy[] = [];
   /** The size and mtime of each sidecar file when it was copied, by file name. */
-  readonly #stamps = new Map<string, string>();
+  readonly #fingerprints = new Map<string, string>();
   readonly #unsynced = new Set<string>();
   #unsyncedBytes = 0;
   #isComplete = false;
 
   constructor(core: LogCore, directory: string) {
-    this.folder = directory;
+    this.directory = directory;
     this.#core = core;
     this.#fileSystem = core.environment.fileSystem;
     this.#fileSystem.makeDirectory(directory);
@@ -50,7 +50,7 @@ export class LogCopy {
   }
 
   #endOf(segment: LogSegment): number {
-    return segment.following?.baseOffset ?? Number.POSITIVE_INFINITY;
+    return segment.nextSegment?.baseOffset ?? Number.POSITIVE_INFINITY;
   }
 
   get sizeBytes(): number {
@@ -64,8 +64,8 @@ export class LogCopy {
     if (last === undefined) return logEndOffset - logStartOffset;
     const { segment, sizeBytes } = last;
     const endOffset = Math.min(this.#endOf(segment), logEndOffset);
-    const missingShare = sizeBytes >= segment.sizeBytes ? 0 : 1 - sizeBytes / segment.sizeBytes;
-    return logEndOffset - endOffset + Math.ceil(Math.max(0, endOffset - segment.baseOffset) * missingShare);
+    const remainingFraction = sizeBytes >= segment.sizeBytes ? 0 : 1 - sizeBytes / segment.sizeBytes;
+    return logEndOffset - endOffset + Math.ceil(Math.max(0, endOffset - segment.baseOffset) * remainingFraction);
   }
 
   /** True when the last step has reached the end of the log. */
@@ -84,14 +84,14 @@ export class LogCopy {
     segments.finishRenames();
     this.#removeStale();
     const before = this.#unsyncedBytes;
-    const room = (): number => maxBytes - (this.#unsyncedBytes - before);
+    const remainingBytes = (): number => maxBytes - (this.#unsyncedBytes - before);
     for (const segment of segments.all.slice(Math.max(0, this.#copies.length - 1))) {
-      if (room() <= 0 || !this.#copyRecords(segment, room())) break;
+      if (remainingBytes() <= 0 || !this.#copyRecords(segment, remainingBytes())) break;
       if (segment === segments.active) this.#isComplete = true;
       // The offset index comes last: Apache Kafka rebuilds the others only when that one is missing.
       else
         for (const suffix of ['.txnindex', '.timeindex', '.snapshot', '.index'])
-          this.#copySideFile(offsetFileName(segment.baseOffset, suffix));
+          this.#copySidecarFile(offsetFileName(segment.baseOffset, suffix));
     }
     return this.#unsyncedBytes - before;
   }
@@ -108,16 +108,16 @@ export class LogCopy {
     this.#copies.splice(this.#copies.indexOf(stale));
   }
 
-  #removeFiles(isUnwanted: (offset: number) => boolean): void {
-    for (const name of this.#fileSystem.list(this.folder)) {
+  #removeFiles(shouldRemove: (offset: number) => boolean): void {
+    for (const name of this.#fileSystem.list(this.directory)) {
       const offset = offsetOfFileName(name);
-      if (offset !== undefined && isUnwanted(offset)) this.#remove(name);
+      if (offset !== undefined && shouldRemove(offset)) this.#remove(name);
     }
   }
 
   #remove(name: string): void {
-    this.#fileSystem.remove(`${this.folder}/${name}`);
-    this.#stamps.delete(name);
+    this.#fileSystem.remove(`${this.directory}/${name}`);
+    this.#fingerprints.delete(name);
     this.#unsynced.delete(name);
   }
 
@@ -136,17 +136,17 @@ export class LogCopy {
     return copy.sizeBytes === segment.sizeBytes;
   }
 
-  #copySideFile(name: string): void {
+  #copySidecarFile(name: string): void {
     const path = `${this.#core.directory}/${name}`;
     if (!this.#fileSystem.exists(path)) return;
-    const stamp = `${this.#fileSystem.fileSizeBytes(path)} ${this.#fileSystem.modifiedMs(path)}`;
-    if (this.#stamps.get(name) === stamp) return;
+    const fingerprint = `${this.#fileSystem.fileSizeBytes(path)} ${this.#fileSystem.modifiedMs(path)}`;
+    if (this.#fingerprints.get(name) === fingerprint) return;
     this.#write(name, this.#fileSystem.readFile(path), 0);
-    this.#stamps.set(name, stamp);
+    this.#fingerprints.set(name, fingerprint);
   }
 
   #write(name: string, bytes: Buffer, position: number): void {
-    this.#use(name, (file) => {
+    this.#withFile(name, (file) => {
       file.truncate(position);
       file.write([bytes], position);
     });
@@ -154,8 +154,8 @@ export class LogCopy {
     this.#unsyncedBytes += bytes.length;
   }
 
-  #use(name: string, run: (file: FileHandle) => void): void {
-    const file = this.#fileSystem.open(`${this.folder}/${name}`, 'write');
+  #withFile(name: string, run: (file: FileHandle) => void): void {
+    const file = this.#fileSystem.open(`${this.directory}/${name}`, 'write');
     try {
       run(file);
     } finally {
@@ -166,7 +166,7 @@ export class LogCopy {
   /** Syncs one of the copied files without blocking the event loop. No step may run before `done` is called. */
   syncNext(done: (error: Error | undefined) => void): void {
     const [name = PARTITION_METADATA] = this.#unsynced;
-    this.#core.environment.filePool.syncInBackground(`${this.folder}/${name}`, (error) => {
+    this.#core.environment.filePool.syncInBackground(`${this.directory}/${name}`, (error) => {
       if (error === undefined) this.#unsynced.delete(name);
       if (this.#unsynced.size === 0) this.#unsyncedBytes = 0;
       done(error);
@@ -179,17 +179,17 @@ export class LogCopy {
    * renamed.
    */
   finish(): boolean {
-    const { segments, directory, isChanged, environment } = this.#core;
-    if (environment.filePool.isSyncing(directory) || environment.filePool.isSyncing(this.folder)) return false;
+    const { segments, directory, isDirty, environment } = this.#core;
+    if (environment.filePool.isSyncing(directory) || environment.filePool.isSyncing(this.directory)) return false;
     // This trims the preallocated indexes. The next append extends them again.
-    if (isChanged) segments.active.seal();
-    const isSideFile = (name: string): boolean => SIDE_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
-    const names = new Set(this.#fileSystem.list(directory).filter(isSideFile).reverse());
-    for (const name of [...this.#stamps.keys()]) if (!names.has(name)) this.#remove(name);
-    for (const name of names) this.#copySideFile(name);
-    for (const name of this.#unsynced) this.#use(name, (file) => file.sync());
-    this.#fileSystem.syncDirectory(this.folder);
-    environment.filePool.closeBelow(directory);
+    if (isDirty) segments.active.seal();
+    const isSidecarFile = (name: string): boolean => SIDECAR_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
+    const names = new Set(this.#fileSystem.list(directory).filter(isSidecarFile).reverse());
+    for (const name of [...this.#fingerprints.keys()]) if (!names.has(name)) this.#remove(name);
+    for (const name of names) this.#copySidecarFile(name);
+    for (const name of this.#unsynced) this.#withFile(name, (file) => file.sync());
+    this.#fileSystem.syncDirectory(this.directory);
+    environment.filePool.closeAllUnder(directory);
     return true;
   }
 

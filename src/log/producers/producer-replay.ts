@@ -3,14 +3,14 @@ import * as batch from '../../records/record-batch.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import type { ProducerAppendContext } from './producer-append.ts';
-import type { ProducerStates } from './producer-state.ts';
+import type { ProducerStateManager } from './producer-state.ts';
 
 /**
  * Applies one batch to the producers without checks, as a follower does. Returns the transaction that the batch aborts, if
  * there is one.
  */
 export function replayBatch(
-  producers: ProducerStates,
+  producers: ProducerStateManager,
   context: ProducerAppendContext,
   bytes: Buffer,
   at: number,
@@ -34,19 +34,19 @@ export function replayBatch(
 /** Restores `producers` as they were at the end offset: the newest snapshot, then the batches after it. */
 export function rebuildProducers(
   segments: readonly LogSegment[],
-  producers: ProducerStates,
+  producers: ProducerStateManager,
   context: ProducerAppendContext,
   range: {
     readonly logStartOffset: number;
     readonly logEndOffset: number;
     readonly nowMs: number;
     /** True when there were no producers before a truncation. Then there are none after it. */
-    readonly hadNone?: boolean;
+    readonly hadNoProducers?: boolean;
   },
 ): void {
   const { logStartOffset, logEndOffset, nowMs } = range;
   producers.truncateAndReload(logStartOffset, logEndOffset, nowMs);
-  if (range.hadNone !== true) replayUpTo(segments, producers, context, logEndOffset);
+  if (range.hadNoProducers !== true) replayUpTo(segments, producers, context, logEndOffset);
   producers.mapEndOffset = logEndOffset;
   producers.takeSnapshot();
 }
@@ -54,7 +54,7 @@ export function rebuildProducers(
 /** Applies the batches from the offset of `producers` up to `endOffset`. Returns the transactions that they abort. */
 export function replayUpTo(
   segments: readonly LogSegment[],
-  producers: ProducerStates,
+  producers: ProducerStateManager,
   context: ProducerAppendContext,
   endOffset: number,
 ): AbortedTransactionEntry[] {
@@ -78,21 +78,21 @@ export function replayUpTo(
  * Rewrites a segment's transaction index with the aborted transactions from a replay. A replay cannot read damaged
  * ranges, so the old entries of transactions that overlap one are retained.
  */
-export function rebuildAborted(
+export function rebuildTransactionIndex(
   segments: readonly LogSegment[],
   segment: LogSegment,
-  former: readonly AbortedTransactionEntry[],
+  oldEntries: readonly AbortedTransactionEntry[],
   replayed: readonly AbortedTransactionEntry[],
 ): void {
   // Damage at the end of the log is ignored, because it gets truncated.
   const damage = segments.flatMap(({ health }, i) =>
-    health.stretches.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
+    health.damagedRanges.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
       firstOffset,
       nextOffset,
     })),
   );
   const byMarker = new Map(replayed.map((entry) => [entry.lastOffset, entry]));
-  for (const entry of former) {
+  for (const entry of oldEntries) {
     const found = byMarker.get(entry.lastOffset);
     // Without a replayed entry, the marker itself must be damaged: otherwise it may have been truncated.
     const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;

@@ -4,16 +4,16 @@ import { ProducerStateEntry } from './producer-state-entry.ts';
 /** The format of `.snapshot` files: version, CRC-32C of the rest, number of producers, and 46 bytes per producer. */
 
 const VERSION = 1;
-const CRC_AT = 2;
-const COUNT_AT = 6;
-const ENTRIES_AT = 10;
+const CRC_OFFSET = 2;
+const COUNT_OFFSET = 6;
+const ENTRIES_OFFSET = 10;
 const ENTRY_BYTES = 46;
 
 export function encodeProducerSnapshot(entries: ReadonlyMap<number, ProducerStateEntry>): Buffer {
-  const bytes = Buffer.alloc(ENTRIES_AT + ENTRY_BYTES * entries.size);
+  const bytes = Buffer.alloc(ENTRIES_OFFSET + ENTRY_BYTES * entries.size);
   bytes.writeInt16BE(VERSION, 0);
-  bytes.writeInt32BE(entries.size, COUNT_AT);
-  let at = ENTRIES_AT;
+  bytes.writeInt32BE(entries.size, COUNT_OFFSET);
+  let at = ENTRIES_OFFSET;
   for (const entry of entries.values()) {
     const last = entry.batches.at(-1);
     writeInt64(bytes, entry.producerId, at);
@@ -26,17 +26,17 @@ export function encodeProducerSnapshot(entries: ReadonlyMap<number, ProducerStat
     writeInt64(bytes, entry.transactionFirstOffset ?? -1, at + 38);
     at += ENTRY_BYTES;
   }
-  bytes.writeUInt32BE(crc32c(bytes.subarray(COUNT_AT)), CRC_AT);
+  bytes.writeUInt32BE(crc32c(bytes.subarray(COUNT_OFFSET)), CRC_OFFSET);
   return bytes;
 }
 
 /** The producers in a snapshot; undefined when the bytes are invalid. */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerStateEntry[] | undefined {
-  if (bytes.length < ENTRIES_AT || bytes.readInt16BE(0) !== VERSION) return undefined;
-  if (crc32c(bytes.subarray(COUNT_AT)) !== bytes.readUInt32BE(CRC_AT)) return undefined;
-  const count = bytes.readInt32BE(COUNT_AT);
-  if (bytes.length < ENTRIES_AT + count * ENTRY_BYTES) return undefined;
-  return Array.from({ length: count }, (_, i) => decodeEntry(bytes, ENTRIES_AT + i * ENTRY_BYTES));
+  if (bytes.length < ENTRIES_OFFSET || bytes.readInt16BE(0) !== VERSION) return undefined;
+  if (crc32c(bytes.subarray(COUNT_OFFSET)) !== bytes.readUInt32BE(CRC_OFFSET)) return undefined;
+  const count = bytes.readInt32BE(COUNT_OFFSET);
+  if (bytes.length < ENTRIES_OFFSET + count * ENTRY_BYTES) return undefined;
+  return Array.from({ length: count }, (_, i) => decodeEntry(bytes, ENTRIES_OFFSET + i * ENTRY_BYTES));
 }
 
 function decodeEntry(bytes: Buffer, at: number): ProducerStateEntry {

@@ -45,8 +45,8 @@ export class ProducerStateEntry {
 
   addBatch(producerEpoch: number, batch: BatchMetadata): void {
     this.#changeEpoch(producerEpoch);
-    const kept = this.batches.length < BATCHES_TO_RETAIN ? this.batches : this.batches.slice(1);
-    this.batches = [...kept, batch];
+    const retained = this.batches.length < BATCHES_TO_RETAIN ? this.batches : this.batches.slice(1);
+    this.batches = [...retained, batch];
     this.lastTimestamp = batch.timestamp;
   }
 

@@ -28,7 +28,7 @@ export interface LastRecord {
 }
 
 /** The producer state of one log: sequences, epochs, open transactions and snapshot files. */
-export class ProducerStates {
+export class ProducerStateManager {
   readonly #fileSystem: FileSystem;
   readonly #logger: Logger;
   readonly #expirationMs: () => number;
@@ -99,7 +99,7 @@ export class ProducerStates {
    * Records a batch that could not be written because of a disk error. An unknown producer may start with any sequence,
    * so its next batch would otherwise be written before this one. (Kafka's broker stops instead.)
    */
-  notWritten({ updated }: ProducerAppend): void {
+  onWriteFailed({ updated }: ProducerAppend): void {
     const { producerId, producerEpoch, batches } = updated;
     const [first] = batches;
     this.#unwritten ??= new Map();
@@ -297,11 +297,11 @@ export class ProducerStates {
     this.#snapshots.sort((a, b) => a - b);
   }
 
-  #removeSnapshots(isUnwanted: (offset: number) => boolean): void {
+  #removeSnapshots(shouldRemove: (offset: number) => boolean): void {
     for (const offset of this.#snapshots) {
-      if (isUnwanted(offset)) this.#fileSystem.remove(this.#path(offset));
+      if (shouldRemove(offset)) this.#fileSystem.remove(this.#path(offset));
     }
-    this.#snapshots = this.#snapshots.filter((offset) => !isUnwanted(offset));
+    this.#snapshots = this.#snapshots.filter((offset) => !shouldRemove(offset));
   }
 
   removeSnapshotsBefore(baseOffset: number): void {
@@ -317,12 +317,12 @@ export class ProducerStates {
   }
 
   /** Renames the snapshot of a deleted segment. Returns the new path. */
-  retireSnapshot(offset: number): string | undefined {
+  markSnapshotForDeletion(offset: number): string | undefined {
     if (!this.#snapshots.includes(offset)) return undefined;
     this.#snapshots = this.#snapshots.filter((other) => other !== offset);
-    const retired = this.#path(offset) + DELETED_SUFFIX;
-    this.#fileSystem.rename(this.#path(offset), retired);
-    return retired;
+    const deletedPath = this.#path(offset) + DELETED_SUFFIX;
+    this.#fileSystem.rename(this.#path(offset), deletedPath);
+    return deletedPath;
   }
 
   /** Clears the state and loads the newest snapshot at or below `logEndOffset`. Later batches must be replayed. */
@@ -332,14 +332,20 @@ export class ProducerStates {
       this.onLogStartOffset(logStartOffset);
       return;
     }
-    this.#forget();
+    this.#clear();
     this.#load(logStartOffset, nowMs);
   }
 
   /** Makes a separate state from the newest snapshot at or below `offset`. Later batches must be replayed. */
-  snapshotBefore(offset: number, logStartOffset: number, nowMs: number): ProducerStates {
+  snapshotBefore(offset: number, logStartOffset: number, nowMs: number): ProducerStateManager {
     const snapshots = this.#snapshots.filter((other) => other > logStartOffset && other <= offset);
-    const earlier = new ProducerStates(this.#fileSystem, this.#logger, this.#directory, snapshots, this.#expirationMs);
+    const earlier = new ProducerStateManager(
+      this.#fileSystem,
+      this.#logger,
+      this.#directory,
+      snapshots,
+      this.#expirationMs,
+    );
     earlier.#load(logStartOffset, nowMs);
     // Loading removes corrupt files.
     this.#snapshots = this.#snapshots.filter(
@@ -349,9 +355,9 @@ export class ProducerStates {
   }
 
   /** Takes over a state that was replayed from `offset` to the end of the log. Later snapshots were wrong. */
-  replaceFrom(offset: number, replayed: ProducerStates): void {
-    this.#forget();
-    this.#adopt([...replayed.#producers.values()]);
+  replaceFrom(offset: number, replayed: ProducerStateManager): void {
+    this.#clear();
+    this.#loadEntries([...replayed.#producers.values()]);
     this.#unreplicated = replayed.#unreplicated;
     this.#markersKnownFrom = offset;
     this.#lastSnapshotOffset = offset;
@@ -359,7 +365,7 @@ export class ProducerStates {
     this.takeSnapshot();
   }
 
-  #forget(): void {
+  #clear(): void {
     this.#producers = new Map();
     this.#ongoing = undefined;
     this.#unreplicated = undefined;
@@ -376,7 +382,7 @@ export class ProducerStates {
         this.#removeSnapshots((other) => other === offset);
         continue;
       }
-      this.#adopt(entries.filter((entry) => !this.#isExpired(entry, nowMs)));
+      this.#loadEntries(entries.filter((entry) => !this.#isExpired(entry, nowMs)));
       this.#markersKnownFrom = offset;
       this.#lastSnapshotOffset = offset;
       this.mapEndOffset = offset;
@@ -386,7 +392,7 @@ export class ProducerStates {
     this.mapEndOffset = logStartOffset;
   }
 
-  #adopt(entries: readonly ProducerStateEntry[]): void {
+  #loadEntries(entries: readonly ProducerStateEntry[]): void {
     for (const entry of entries) this.#producers.set(entry.producerId, entry);
     const open = entries.flatMap((entry) => {
       const firstOffset = entry.transactionFirstOffset;
@@ -400,7 +406,7 @@ export class ProducerStates {
   }
 
   truncateFullyAndStartAt(offset: number): void {
-    this.#forget();
+    this.#clear();
     this.#removeSnapshots(() => true);
     this.#lastSnapshotOffset = 0;
     this.mapEndOffset = offset;

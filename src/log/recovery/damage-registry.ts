@@ -73,16 +73,16 @@ export class DamageRegistry {
     this.#path = `${directory}/${DAMAGE_FILE}`;
     if (!fileSystem.exists(this.#path)) return;
     this.#savedText = fileSystem.readFile(this.#path).toString();
-    const found: unknown = attempt(() => JSON.parse(this.#savedText));
-    if (!Array.isArray(found)) logger.warn(`${this.#path} is malformed and is ignored`);
-    else for (const entry of found.filter(isEntry)) this.#entries.set(keyOf(entry), [...this.of(entry), entry]);
+    const parsed: unknown = attempt(() => JSON.parse(this.#savedText));
+    if (!Array.isArray(parsed)) logger.warn(`${this.#path} is malformed and is ignored`);
+    else for (const entry of parsed.filter(isEntry)) this.#entries.set(keyOf(entry), [...this.entriesOf(entry), entry]);
   }
 
   get all(): DamageEntry[] {
     return [...this.#entries.values()].flat();
   }
 
-  of(log: LogName): readonly DamageEntry[] {
+  entriesOf(log: LogName): readonly DamageEntry[] {
     return this.#entries.size === 0 ? NONE : (this.#entries.get(keyOf(log)) ?? NONE);
   }
 
@@ -95,11 +95,20 @@ export class DamageRegistry {
   /** Records damage that the caller logs. It replaces an entry of the same kind at the same offset. */
   record(log: LogName, report: DamageReport): void {
     const { topic, partition, topicId } = log;
-    const entries = this.of(log);
-    const known = entries.find(({ kind, firstOffset }) => kind === report.kind && firstOffset === report.firstOffset);
-    const foundMs = known?.foundMs ?? this.#environment.clock.nowMs();
-    const entry = { topic, partition, topicId, ...report, nextOffset: report.nextOffset ?? known?.nextOffset, foundMs };
-    this.#entries.set(keyOf(log), [...entries.filter((other) => other !== known), entry]);
+    const entries = this.entriesOf(log);
+    const existing = entries.find(
+      ({ kind, firstOffset }) => kind === report.kind && firstOffset === report.firstOffset,
+    );
+    const foundMs = existing?.foundMs ?? this.#environment.clock.nowMs();
+    const entry = {
+      topic,
+      partition,
+      topicId,
+      ...report,
+      nextOffset: report.nextOffset ?? existing?.nextOffset,
+      foundMs,
+    };
+    this.#entries.set(keyOf(log), [...entries.filter((other) => other !== existing), entry]);
     // Coalesces everything that a recovery finds into one write.
     if (this.#path === undefined || this.#isSaveScheduled) return;
     this.#isSaveScheduled = true;
@@ -107,11 +116,11 @@ export class DamageRegistry {
   }
 
   /** Removes entries of a log; by default all. */
-  forget(log: LogName, isObsolete: (entry: DamageEntry) => boolean = () => true): void {
-    const kept = this.of(log).filter((entry) => !isObsolete(entry));
-    if (kept.length === this.of(log).length) return;
-    if (kept.length === 0) this.#entries.delete(keyOf(log));
-    else this.#entries.set(keyOf(log), kept);
+  remove(log: LogName, isObsolete: (entry: DamageEntry) => boolean = () => true): void {
+    const remaining = this.entriesOf(log).filter((entry) => !isObsolete(entry));
+    if (remaining.length === this.entriesOf(log).length) return;
+    if (remaining.length === 0) this.#entries.delete(keyOf(log));
+    else this.#entries.set(keyOf(log), remaining);
     this.save();
   }
 

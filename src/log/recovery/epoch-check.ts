@@ -31,7 +31,7 @@ function batchFrom({ segments, logEndOffset }: EpochSource, offset: number): Epo
 }
 
 /** True when the entries match the records where each epoch begins. Compaction may have removed a whole epoch. */
-export function areEpochsRight(entries: readonly EpochEntry[], source: EpochSource): boolean {
+export function areEpochsConsistent(entries: readonly EpochEntry[], source: EpochSource): boolean {
   return entries.every(({ epoch, startOffset }, i) => {
     const first = batchFrom(source, startOffset);
     if (first !== undefined && (first.firstOffset <= startOffset ? first.epoch !== epoch : first.epoch < epoch)) {

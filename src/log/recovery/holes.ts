@@ -2,10 +2,10 @@
 import { attempt } from '../../base/errors.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
-import { headAt } from '../segments/batch-search.ts';
+import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { DamageReport } from './damage-registry.ts';
-import { noteLostEnd } from './lost-end.ts';
+import { markTailMissing } from './lost-end.ts';
 
 /** How much of each segment is scanned for signs of compaction. */
 const MAX_SEARCHED_BYTES = 1024 * 1024;
@@ -15,20 +15,20 @@ const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
  * Marks each gap after a segment as missing, unless compaction can explain it. The log must have its topic's config.
  * @param cleanedOffset the value in cleaner-offset-checkpoint, which stays when cleanup.policy changes
  */
-export function findHoles({ segments, config, logStartOffset }: LogCore, cleanedOffset: number): void {
+export function detectMissingRanges({ segments, config, logStartOffset }: LogCore, cleanedOffset: number): void {
   let mayBeCompacted = config.cleanupPolicy.includes('compact') ? true : undefined;
   if (mayBeCompacted !== true) segments.confirmGaps();
   for (const segment of segments.all) {
-    const { following, timeIndex } = segment;
-    if (following === undefined || following.baseOffset <= logStartOffset) continue;
-    if (!mayEndBefore(segment, following.baseOffset, config.segmentBytes)) continue;
+    const { nextSegment, timeIndex } = segment;
+    if (nextSegment === undefined || nextSegment.baseOffset <= logStartOffset) continue;
+    if (!mayEndBefore(segment, nextSegment.baseOffset, config.segmentBytes)) continue;
     const endOffset = segment.readNextOffset();
-    if (endOffset >= following.baseOffset) continue;
+    if (endOffset >= nextSegment.baseOffset) continue;
     // A follower copies the gaps of its leader, and has no checkpoint for them.
-    mayBeCompacted ??= hasCompactionTraces(segments.all.slice(segments.floorIndex(cleanedOffset)));
+    mayBeCompacted ??= appearsCompacted(segments.all.slice(segments.floorIndex(cleanedOffset)));
     const indexedOffset = timeIndex.entries.count > 0 ? timeIndex.lastOffset : -1;
-    const isIndexed = indexedOffset >= endOffset && indexedOffset < following.baseOffset;
-    if (isIndexed || (!mayBeCompacted && following.baseOffset > cleanedOffset)) noteLostEnd(segment, endOffset);
+    const isIndexed = indexedOffset >= endOffset && indexedOffset < nextSegment.baseOffset;
+    if (isIndexed || (!mayBeCompacted && nextSegment.baseOffset > cleanedOffset)) markTailMissing(segment, endOffset);
   }
 }
 
@@ -45,7 +45,7 @@ export function findRemovedFiles({ segments, environment, logEndOffset }: LogCor
   return {
     kind: 'removed',
     firstOffset: first.baseOffset,
-    nextOffset: removed.at(-1)?.following?.baseOffset ?? logEndOffset,
+    nextOffset: removed.at(-1)?.nextSegment?.baseOffset ?? logEndOffset,
     message: `${files} deleted or shortened while the broker was running`,
   };
 }
@@ -54,7 +54,7 @@ export function findRemovedFiles({ segments, environment, logEndOffset }: LogCor
 function mayEndBefore({ file, offsetIndex, sizeBytes }: LogSegment, offset: number, maxBatchBytes: number): boolean {
   for (let position = Math.max(0, offsetIndex.lastPosition); position + header.length <= sizeBytes; ) {
     file.handle().read(header, 0, header.length, position);
-    const head = headAt(header, 0, Math.max(sizeBytes, maxBatchBytes), 0);
+    const head = parseBatchHeader(header, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (head === undefined) return false;
     position += head.sizeBytes;
     if (position === sizeBytes) return head.lastOffset + 1 < offset;
@@ -63,9 +63,9 @@ function mayEndBefore({ file, offsetIndex, sizeBytes }: LogSegment, offset: numb
 }
 
 /** True when offsets are absent where no lost or shortened file explains it. */
-export function hasCompactionTraces(segments: readonly LogSegment[]): boolean {
+export function appearsCompacted(segments: readonly LogSegment[]): boolean {
   return segments.some((segment) => {
-    if (segment.sizeBytes === 0) return segment.following !== undefined && segment.health.stretches.length === 0;
+    if (segment.sizeBytes === 0) return segment.nextSegment !== undefined && segment.health.damagedRanges.length === 0;
     let nextOffset = segment.baseOffset;
     for (const scanner = segment.scan(0, 'headers'); scanner.position < MAX_SEARCHED_BYTES && scanner.next(); ) {
       const { buffer, at, skipped } = scanner;

@@ -1,9 +1,9 @@
 import * as batch from '../../records/record-batch.ts';
-import { hasValidCrc, isOddOneOut, readHead } from '../segments/batch-search.ts';
+import { hasInconsistentHeader, hasValidCrc, readBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment, SegmentFiles } from '../segments/log-segment.ts';
 
 /** True when the offset and time indexes exist and pass the sanity checks for a clean shutdown. */
-export function areIndexesWhole(segment: LogSegment, files: SegmentFiles): boolean {
+export function areIndexesWellFormed(segment: LogSegment, files: SegmentFiles): boolean {
   const { offsetIndex, timeIndex, baseOffset } = segment;
   const { offsetIndexBytes, timeIndexBytes } = files;
   if (segment.sizeBytes === 0) return true;
@@ -18,23 +18,25 @@ export function areIndexesWhole(segment: LogSegment, files: SegmentFiles): boole
 }
 
 /** True when the indexes point to batches that are missing at the end of the segment's file. */
-export function isCut({ sizeBytes, offsetIndex, timeIndex }: LogSegment): boolean {
+export function isTruncated({ sizeBytes, offsetIndex, timeIndex }: LogSegment): boolean {
   if (offsetIndex.lastPosition > 0) return offsetIndex.lastPosition >= sizeBytes;
   return sizeBytes === 0 && timeIndex.entries.count > 0 && timeIndex.lastTimestamp > 0;
 }
 
 /** True when a valid batch with this last offset starts at `position`, as an entry of the offset index says. */
 export function isBatchAt(segment: LogSegment, position: number, lastOffset: number): boolean {
-  const head = position < 0 ? undefined : readHead(segment, position);
-  if (head?.lastOffset !== lastOffset) return false;
-  if (segment.health.isChecked(position, position + head.sizeBytes)) return true;
-  return hasValidCrc(segment, position, head) && !isOddOneOut(segment, position, head, undefined, undefined);
+  const header = position < 0 ? undefined : readBatchHeader(segment, position);
+  if (header?.lastOffset !== lastOffset) return false;
+  if (segment.health.isChecked(position, position + header.sizeBytes)) return true;
+  return (
+    hasValidCrc(segment, position, header) && !hasInconsistentHeader(segment, position, header, undefined, undefined)
+  );
 }
 
 /** True when the batch that contains `offset` has this largest timestamp, as an entry of the time index says. */
 export function hasTimestampAt(segment: LogSegment, offset: number, timestamp: number): boolean {
   const found = segment.findBatch(offset);
-  if (segment.health.stretchOf(offset) !== undefined) return true;
+  if (segment.health.damageAtOffset(offset) !== undefined) return true;
   return found !== undefined && batch.maxTimestamp(found.buffer, found.at) === timestamp;
 }
 
@@ -42,10 +44,10 @@ export function hasTimestampAt(segment: LogSegment, offset: number, timestamp: n
  * True when the last entry of the time index matches its batch, and no later batch near the end of the segment has a
  * larger timestamp. Retention depends on this entry.
  */
-export function isTimeIndexRight(segment: LogSegment): boolean {
+export function isTimeIndexValid(segment: LogSegment): boolean {
   const { timeIndex, offsetIndex } = segment;
   const { count } = timeIndex.entries;
-  if (segment.sizeBytes === 0 || (count > 0 && !timeIndex.entries.isFound(count - 1))) return true;
+  if (segment.sizeBytes === 0 || (count > 0 && !timeIndex.entries.isPreexisting(count - 1))) return true;
   const { lastTimestamp, lastOffset } = timeIndex;
   if (count > 0 && !hasTimestampAt(segment, lastOffset, lastTimestamp)) return false;
   const scanner = segment.seek(offsetIndex.lastOffset, 'headers');
@@ -54,15 +56,15 @@ export function isTimeIndexRight(segment: LogSegment): boolean {
 }
 
 /** True when the index of aborted transactions matches the records. `segments` are all segments of the log. */
-export function isTransactionIndexRight(segment: LogSegment, segments: readonly LogSegment[]): boolean {
+export function isTransactionIndexValid(segment: LogSegment, segments: readonly LogSegment[]): boolean {
   const { transactionIndex } = segment;
   if (!transactionIndex.isWellFormed) return false;
   return transactionIndex.entries.every(({ producerId, firstOffset, lastOffset, lastStableOffset }) => {
     if (firstOffset >= lastOffset || lastStableOffset > lastOffset + 1) return false;
     const marker = batchOf(segment, lastOffset);
     if (marker !== undefined && !(marker.isControl && marker.producerId === producerId)) return false;
-    const holding = segments.findLast(({ baseOffset }) => baseOffset <= firstOffset);
-    const first = holding === undefined ? undefined : batchOf(holding, firstOffset);
+    const floorSegment = segments.findLast(({ baseOffset }) => baseOffset <= firstOffset);
+    const first = floorSegment === undefined ? undefined : batchOf(floorSegment, firstOffset);
     return first === undefined || (first.producerId === producerId && first.baseOffset === firstOffset);
   });
 }

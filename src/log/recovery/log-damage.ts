@@ -22,7 +22,7 @@ export interface LogDamage {
 }
 
 /** Offsets with transactions whose markers may be lost. */
-export interface DoubtfulRange {
+export interface InDoubtRange {
   /** The start of the first of these transactions; `endOffset` when there is none. */
   readonly firstOffset: number;
   /** Exclusive: the start of the damage, or the end of an undecided transaction. */

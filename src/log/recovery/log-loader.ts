@@ -3,17 +3,17 @@ import * as batch from '../../records/record-batch.ts';
 import { LeaderEpochCache } from '../leader-epoch-cache.ts';
 import type { LogEnvironment, OpenLogOptions } from '../partition-log-types.ts';
 import type { ProducerAppendContext } from '../producers/producer-append.ts';
-import { rebuildAborted, rebuildProducers, replayBatch } from '../producers/producer-replay.ts';
-import { ProducerStates } from '../producers/producer-state.ts';
+import { rebuildProducers, rebuildTransactionIndex, replayBatch } from '../producers/producer-replay.ts';
+import { ProducerStateManager } from '../producers/producer-state.ts';
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
+  logDirNameWithSuffix,
   OFFSET_INDEX_SUFFIX,
   offsetFileName,
   offsetOfFileName,
-  retiredDirectoryName,
   SNAPSHOT_SUFFIX,
   SWAP_SUFFIX,
   TIME_INDEX_SUFFIX,
@@ -25,9 +25,9 @@ import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import type { DamageReport } from './damage-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
-import { hasCompactionTraces } from './holes.ts';
-import { areIndexesWhole, isCut, isTransactionIndexRight } from './index-check.ts';
-import { distrustFrom, isPreallocatedEnd, noteLostEnd } from './lost-end.ts';
+import { appearsCompacted } from './holes.ts';
+import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
+import { hasPreallocatedTail, markDamagedFrom, markTailMissing } from './lost-end.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
@@ -37,7 +37,7 @@ export interface LoadedLog {
   /** Sorted by base offset, at least one; the last one is the active segment. */
   readonly segments: LogSegment[];
   readonly epochs: LeaderEpochCache;
-  readonly producers: ProducerStates;
+  readonly producers: ProducerStateManager;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly recoveryPoint: number;
@@ -58,13 +58,13 @@ export class LogLoader {
   readonly #context: ProducerAppendContext;
   #segments: LogSegment[] = [];
   #epochs: LeaderEpochCache;
-  readonly #broken = new Set<LogSegment>();
+  readonly #withCorruptIndexes = new Set<LogSegment>();
   /** Segments that have lost records at their end, as the indexes show. */
-  readonly #cut = new Set<LogSegment>();
-  #hasCompactionTraces = false;
+  readonly #truncatedSegments = new Set<LogSegment>();
+  #appearsCompacted = false;
   readonly #damage: DamageReport[] = [];
   /** The names of the files that were being deleted or replaced. */
-  #leftovers: readonly string[] = [];
+  #tempFiles: readonly string[] = [];
 
   constructor(options: OpenLogOptions) {
     this.#options = options;
@@ -83,9 +83,9 @@ export class LogLoader {
   /** @param isNew true when the directory was created just now */
   load(isNew = false): LoadedLog {
     const { clock } = this.#environment;
-    const names = isNew ? [] : this.#tidy();
+    const names = isNew ? [] : this.#cleanUpTempFiles();
     this.#loadEpochs(names);
-    if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.keepOnDisk(true);
+    if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(true);
     this.#loadSegments(names);
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
@@ -111,7 +111,7 @@ export class LogLoader {
   }
 
   /** Returns an empty log without touching the disk. */
-  withoutFiles(): LoadedLog {
+  emptyLog(): LoadedLog {
     const segments = [emptySegment(this.#environment, this.#options.directory, 0, this.#options.config)];
     const producers = this.#newProducers([]);
     return {
@@ -125,10 +125,10 @@ export class LogLoader {
     };
   }
 
-  #newProducers(snapshotOffsets: readonly number[]): ProducerStates {
+  #newProducers(snapshotOffsets: readonly number[]): ProducerStateManager {
     const { fileSystem, logger } = this.#environment;
     const expirationMs = this.#options.producerIdExpirationMs ?? (() => DEFAULT_PRODUCER_ID_EXPIRATION_MS);
-    return new ProducerStates(fileSystem, logger, this.#options.directory, snapshotOffsets, expirationMs);
+    return new ProducerStateManager(fileSystem, logger, this.#options.directory, snapshotOffsets, expirationMs);
   }
 
   #remove(name: string): void {
@@ -136,13 +136,13 @@ export class LogLoader {
   }
 
   // Removes temporary files and completes interrupted swaps. Returns the names of the remaining files.
-  #tidy(): string[] {
+  #cleanUpTempFiles(): string[] {
     const { fileSystem } = this.#environment;
     const { directory } = this.#options;
     const names = fileSystem.list(directory);
-    const isLeftover = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
-    if (!names.some(isLeftover)) return names;
-    this.#leftovers = names.filter(isLeftover);
+    const isTempFile = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
+    if (!names.some(isTempFile)) return names;
+    this.#tempFiles = names.filter(isTempFile);
     for (const name of names) if (name.endsWith(DELETED_SUFFIX) || name.endsWith('.tmp')) this.#remove(name);
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
     const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
@@ -197,7 +197,7 @@ export class LogLoader {
   // The newest epoch matters most: leader and followers find their common records with it. The others are checked later.
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
-    if (last === undefined || last.health.stretches.length > 0) return;
+    if (last === undefined || last.health.damagedRanges.length > 0) return;
     if (last.lastEpoch === undefined) last.readNextOffset();
     const { latestEpoch = -1 } = this.#epochs;
     if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
@@ -222,7 +222,7 @@ export class LogLoader {
       if (baseOffset === undefined) continue;
       if (INDEX_SUFFIXES.some((s) => name.endsWith(s)) && !present.has(offsetFileName(baseOffset, LOG_SUFFIX))) {
         this.#remove(name);
-        if (name.endsWith(OFFSET_INDEX_SUFFIX)) this.#foundWithoutLog(baseOffset, names);
+        if (name.endsWith(OFFSET_INDEX_SUFFIX)) this.#handleOrphanedIndex(baseOffset, names);
       }
       if (!name.endsWith(LOG_SUFFIX)) continue;
       const files = {
@@ -233,10 +233,10 @@ export class LogLoader {
       };
       const jitterMs = randomJitterMs(this.#environment, config);
       const segment = new LogSegment(filePool, directory, baseOffset, files, clock.nowMs(), jitterMs);
-      if (!areIndexesWhole(segment, files)) this.#broken.add(segment);
-      if (isCut(segment)) this.#cut.add(segment);
-      const before = this.#segments.at(-1);
-      if (before !== undefined) before.following = segment;
+      if (!areIndexesWellFormed(segment, files)) this.#withCorruptIndexes.add(segment);
+      if (isTruncated(segment)) this.#truncatedSegments.add(segment);
+      const previous = this.#segments.at(-1);
+      if (previous !== undefined) previous.nextSegment = segment;
       this.#segments.push(segment);
     }
   }
@@ -244,50 +244,50 @@ export class LogLoader {
   // A kill during a deletion can leave an index beside its renamed log. If both are renamed, they are from an earlier compaction.
   #wasBeingDeleted(baseOffset: number): boolean {
     const isRenamed = (suffix: string): boolean =>
-      this.#leftovers.includes(offsetFileName(baseOffset, suffix + DELETED_SUFFIX));
-    const wasSwapping = this.#leftovers.some((name) => name.endsWith(SWAP_SUFFIX));
+      this.#tempFiles.includes(offsetFileName(baseOffset, suffix + DELETED_SUFFIX));
+    const wasSwapping = this.#tempFiles.some((name) => name.endsWith(SWAP_SUFFIX));
     return isRenamed(LOG_SUFFIX) && (wasSwapping || !isRenamed(OFFSET_INDEX_SUFFIX));
   }
 
-  #foundWithoutLog(firstOffset: number, names: readonly string[]): void {
+  #handleOrphanedIndex(firstOffset: number, names: readonly string[]): void {
     const { hadCleanShutdown, directory, logStartOffset = 0 } = this.#options;
     if (!hadCleanShutdown && this.#wasBeingDeleted(firstOffset)) return;
     const name = offsetFileName(firstOffset, LOG_SUFFIX);
     const message = `${directory}/${name} is missing, though its index was there: its records are lost`;
     const nextOffset = offsetOfFileName(names.find((other) => other > name && other.endsWith(LOG_SUFFIX)) ?? '');
-    const before = this.#segments.at(-1);
-    if (before !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
+    const previous = this.#segments.at(-1);
+    if (previous !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
       this.#environment.logger.warn(message);
-      this.#cut.add(before);
+      this.#truncatedSegments.add(previous);
     } else if (nextOffset === undefined) this.#damage.push({ kind: 'truncated', firstOffset, message });
     else if (nextOffset > logStartOffset && this.#damage.length === 0)
       this.#damage.push({ kind: 'deleted', firstOffset, nextOffset, message });
   }
 
   // Scans the segments that may be damaged. Returns the log end offset.
-  #recover(producers: ProducerStates, logStartOffset: number): number {
+  #recover(producers: ProducerStateManager, logStartOffset: number): number {
     const { recoveryPoint = 0, hadCleanShutdown } = this.#options;
-    const holding = Math.max(
+    const firstUnflushedIndex = Math.max(
       0,
       this.#segments.findLastIndex((segment) => segment.baseOffset <= recoveryPoint),
     );
     // After a clean shutdown the recovery point is the log end offset, unless records were missing before.
-    const isKnown = !hadCleanShutdown || recoveryPoint > 0;
+    const hasRecoveryPoint = !hadCleanShutdown || recoveryPoint > 0;
     for (const [i, segment] of this.#segments.entries()) {
-      const isUnflushed = i >= holding && isKnown;
-      const isDoubtful = (isUnflushed && !hadCleanShutdown) || this.#hasWrongIndex(segment);
-      if (isDoubtful && !isUntouched(segment)) {
-        this.#cutOverlap(segment, this.#segments[i + 1]);
+      const isUnflushed = i >= firstUnflushedIndex && hasRecoveryPoint;
+      const needsRecovery = (isUnflushed && !hadCleanShutdown) || this.#hasInvalidIndex(segment);
+      if (needsRecovery && !isEmptySegment(segment)) {
+        this.#truncateOverlap(segment, this.#segments[i + 1]);
         this.#recoverSegment(segment, producers, logStartOffset);
       }
-      if (isUnflushed || this.#cut.has(segment)) this.#noteLostEnd(segment, this.#segments[i + 1]);
+      if (isUnflushed || this.#truncatedSegments.has(segment)) this.#detectMissingTail(segment, this.#segments[i + 1]);
     }
     return this.#endOffset(producers, logStartOffset);
   }
 
   // A power failure may undo a truncation that was not synced, but not the creation of the next segment. Then the truncated
   // records are back, in front of the records that replaced them.
-  #cutOverlap(segment: LogSegment, next: LogSegment | undefined): void {
+  #truncateOverlap(segment: LogSegment, next: LogSegment | undefined): void {
     if (next === undefined) return;
     for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
       if (batch.lastOffset(scanner.buffer, scanner.at) < next.baseOffset) continue;
@@ -299,11 +299,11 @@ export class LogLoader {
     }
   }
 
-  #hasWrongIndex(segment: LogSegment): boolean {
-    const isRight =
-      !this.#broken.has(segment) &&
-      (!segment.transactionIndex.isFound || isTransactionIndexRight(segment, this.#segments));
-    if (isRight) return false;
+  #hasInvalidIndex(segment: LogSegment): boolean {
+    const isValid =
+      !this.#withCorruptIndexes.has(segment) &&
+      (!segment.transactionIndex.isPreexisting || isTransactionIndexValid(segment, this.#segments));
+    if (isValid) return false;
     const message = `an index of ${segment.path} is wrong; all its indexes are rebuilt`;
     this.#damage.push({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
     return true;
@@ -311,29 +311,30 @@ export class LogLoader {
 
   // After a power failure the next segment's file may exist although earlier records are missing. Compaction leaves such
   // gaps too, but only below the recovery point, or in directories of Apache Kafka below the cleaner's offset.
-  #noteLostEnd(segment: LogSegment, next: LogSegment | undefined): void {
+  #detectMissingTail(segment: LogSegment, next: LogSegment | undefined): void {
     if (next === undefined) return;
     const { recoveryPoint = 0, cleanedOffset = 0 } = this.#options;
-    const isCompacted = next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#cut.has(segment);
+    const isCompacted =
+      next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#truncatedSegments.has(segment);
     const nextOffset = segment.readNextOffset();
     if (nextOffset >= next.baseOffset || isCompacted) return;
-    const isUnproven = recoveryPoint === 0 && !this.#cut.has(segment);
-    this.#hasCompactionTraces ||= isUnproven && hasCompactionTraces(this.#segments);
-    noteLostEnd(segment, nextOffset, isUnproven && this.#hasCompactionTraces);
+    const isUnproven = recoveryPoint === 0 && !this.#truncatedSegments.has(segment);
+    this.#appearsCompacted ||= isUnproven && appearsCompacted(this.#segments);
+    markTailMissing(segment, nextOffset, isUnproven && this.#appearsCompacted);
   }
 
-  #endOffset(producers: ProducerStates, logStartOffset: number): number {
+  #endOffset(producers: ProducerStateManager, logStartOffset: number): number {
     const last = this.#segments.at(-1);
     if (last === undefined) return this.#startAt(logStartOffset);
-    const found = last.readNextOffset();
-    const end = this.#knownEnd(producers) ?? found;
-    if (end !== found) {
+    const scannedEnd = last.readNextOffset();
+    const end = this.#cleanShutdownEndOffset(producers) ?? scannedEnd;
+    if (end !== scannedEnd) {
       // The records there must be rejected, and their offsets must not be given to other records.
-      if (end > found) noteLostEnd(last, found);
-      else distrustFrom(last, end);
+      if (end > scannedEnd) markTailMissing(last, scannedEnd);
+      else markDamagedFrom(last, end);
       last.seal();
       this.#startAt(end);
-    } else if (this.#options.mayCutAt?.(end) !== false) this.#cutDamagedEnd(last, end);
+    } else if (this.#options.mayTruncateAt?.(end) !== false) this.#truncateDamagedTail(last, end);
     if (!this.#options.hadCleanShutdown && end < (this.#options.recoveryPoint ?? 0)) {
       const message = `${last.path} ends at byte ${last.sizeBytes} with offset ${end}, but was synced up to ${this.#options.recoveryPoint}`;
       this.#damage.push({ kind: 'truncated', firstOffset: end, message });
@@ -348,16 +349,16 @@ export class LogLoader {
     return this.#startAt(logStartOffset);
   }
 
-  #cutDamagedEnd(last: LogSegment, endOffset: number): void {
-    const isPadding = isPreallocatedEnd(last);
-    if (last.cutDamagedEnd() === 0) return;
+  #truncateDamagedTail(last: LogSegment, endOffset: number): void {
+    const isPadding = hasPreallocatedTail(last);
+    if (last.truncateDamagedTail() === 0) return;
     const message = `Corruption found in segment ${last.path}, truncating to offset ${endOffset} at byte ${last.sizeBytes}`;
     if (isPadding) this.#environment.logger.warn(message);
     else this.#damage.push({ kind: 'truncated', firstOffset: endOffset, message });
   }
 
   // Returns the log end offset at a clean shutdown. Two files must agree on it, because one of them may be corrupt.
-  #knownEnd(producers: ProducerStates): number | undefined {
+  #cleanShutdownEndOffset(producers: ProducerStateManager): number | undefined {
     const { recoveryPoint = 0, highWatermark = 0, hadCleanShutdown } = this.#options;
     if (!hadCleanShutdown || this.#segments.length === 0) return undefined;
     const isConfirmed = recoveryPoint === highWatermark || recoveryPoint === producers.snapshotOffsets.at(-1);
@@ -375,16 +376,16 @@ export class LogLoader {
     const { fileSystem, random, logger } = this.#environment;
     const { directory, topic, partition, highWatermark = 0 } = this.#options;
     const hasRecords = this.#segments.some(({ sizeBytes }) => sizeBytes > 0);
-    const name = retiredDirectoryName(topic, partition, random.bytes(16).toString('hex'), 'stray');
+    const name = logDirNameWithSuffix(topic, partition, random.bytes(16).toString('hex'), 'stray');
     const stray = `${dirname(directory)}/${name}`;
-    const isSetAside = hasRecords && logStartOffset > highWatermark;
-    if (isSetAside) {
+    const movesToStray = hasRecords && logStartOffset > highWatermark;
+    if (movesToStray) {
       fileSystem.makeDirectory(stray);
       logger.warn(`the segments of ${directory} were moved to ${stray}`);
     }
-    for (const path of this.#segments.splice(0).flatMap((segment) => segment.retire())) {
+    for (const path of this.#segments.splice(0).flatMap((segment) => segment.renameForDeletion())) {
       const original = path.slice(path.lastIndexOf('/') + 1, -DELETED_SUFFIX.length);
-      if (isSetAside) fileSystem.rename(path, `${stray}/${original}`);
+      if (movesToStray) fileSystem.rename(path, `${stray}/${original}`);
       else fileSystem.remove(path);
     }
   }
@@ -405,28 +406,28 @@ export class LogLoader {
     return trusted;
   }
 
-  #recoverSegment(segment: LogSegment, producers: ProducerStates, logStartOffset: number): void {
+  #recoverSegment(segment: LogSegment, producers: ProducerStateManager, logStartOffset: number): void {
     const { clock, logger } = this.#environment;
     logger.info(`Recovering unflushed segment ${segment.baseOffset} for ${this.#context.topicPartition}.`);
     this.#replayProducers(producers, logStartOffset, segment.baseOffset, clock.nowMs());
     let startOffset = this.#segments[this.#segments.indexOf(segment) - 1]?.readNextOffset() ?? segment.baseOffset;
-    const formerAborts = segment.transactionIndex.foundEntries;
+    const oldAborts = segment.transactionIndex.preexistingEntries;
     const aborts: AbortedTransactionEntry[] = [];
     segment.recover(this.#options.config.indexIntervalBytes, (scanner) => {
-      this.#noteEpoch(scanner, startOffset);
+      this.#maybeAssignEpoch(scanner, startOffset);
       startOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
       producers.mapEndOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
       const aborted = replayBatch(producers, this.#context, scanner.buffer, scanner.at);
       if (aborted !== undefined) aborts.push(aborted);
     });
-    rebuildAborted(this.#segments, segment, formerAborts, aborts);
+    rebuildTransactionIndex(this.#segments, segment, oldAborts, aborts);
     // The file is written once per segment, because a single broker's metadata log has a new epoch for every start.
     this.#epochs.write();
     producers.takeSnapshot();
     segment.seal();
   }
 
-  #noteEpoch(scanner: SegmentScanner, startOffset: number): void {
+  #maybeAssignEpoch(scanner: SegmentScanner, startOffset: number): void {
     const epoch = batch.partitionLeaderEpoch(scanner.buffer, scanner.at);
     const latest = this.#epochs.latestEpoch;
     if (epoch >= 0 && (latest === undefined || epoch > latest)) {
@@ -435,13 +436,13 @@ export class LogLoader {
   }
 
   // Restores the producers as they were at `logEndOffset`: the newest snapshot, then the batches after it.
-  #replayProducers(producers: ProducerStates, logStartOffset: number, logEndOffset: number, nowMs: number): void {
+  #replayProducers(producers: ProducerStateManager, logStartOffset: number, logEndOffset: number, nowMs: number): void {
     rebuildProducers(this.#segments, producers, this.#context, { logStartOffset, logEndOffset, nowMs });
   }
 }
 
 // A power failure can lose all records of a segment and keep any of its indexes.
-function isUntouched({ sizeBytes, offsetIndex, timeIndex, transactionIndex }: LogSegment): boolean {
-  const hasEntries = offsetIndex.entries.count > 0 || timeIndex.entries.count > 0 || transactionIndex.isFound;
+function isEmptySegment({ sizeBytes, offsetIndex, timeIndex, transactionIndex }: LogSegment): boolean {
+  const hasEntries = offsetIndex.entries.count > 0 || timeIndex.entries.count > 0 || transactionIndex.isPreexisting;
   return sizeBytes === 0 && !hasEntries;
 }

@@ -3,14 +3,14 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import * as batch from '../../records/record-batch.ts';
 import { CleanedWriter, createCleanedSegment, discardUnused } from '../cleaning/cleaned-segment.ts';
 import type { LogCore } from '../log-core.ts';
-import { rebuildAborted, replayBatch, replayUpTo } from '../producers/producer-replay.ts';
-import type { ProducerStates } from '../producers/producer-state.ts';
-import { headAt } from '../segments/batch-search.ts';
+import { rebuildTransactionIndex, replayBatch, replayUpTo } from '../producers/producer-replay.ts';
+import type { ProducerStateManager } from '../producers/producer-state.ts';
+import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
-import type { DamagedStretch } from '../segments/segment-health.ts';
-import type { DoubtfulRange, LogDamage } from './log-damage.ts';
-import { noteLostEnd } from './lost-end.ts';
-import { OutcomeCheck } from './outcome-check.ts';
+import type { DamagedRange } from '../segments/segment-health.ts';
+import type { InDoubtRange, LogDamage } from './log-damage.ts';
+import { markTailMissing } from './lost-end.ts';
+import { TransactionOutcomeChecker } from './outcome-check.ts';
 
 /**
  * Knows the damaged parts of a log, and replaces them with batches from other replicas.
@@ -21,14 +21,14 @@ import { OutcomeCheck } from './outcome-check.ts';
  * batches, the log is replayed from there.
  */
 export class LogRepairer {
-  readonly outcomes: OutcomeCheck;
+  readonly outcomes: TransactionOutcomeChecker;
   readonly #core: LogCore;
   /** The first offset of each in-doubt range by the offset of its damage, for one generation of the log. */
-  #doubts: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
+  #inDoubtCache: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
     this.#core = core;
-    this.outcomes = new OutcomeCheck(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
+    this.outcomes = new TransactionOutcomeChecker(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
   }
 
   /** The damaged parts of the log in ascending order. */
@@ -38,36 +38,38 @@ export class LogRepairer {
   }
 
   /** The ranges in which the outcome of transactions is not certain. */
-  get doubtfulRanges(): readonly DoubtfulRange[] {
+  get inDoubtRanges(): readonly InDoubtRange[] {
     const ranges = this.#rangesBeforeDamage();
-    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.damageRegistry.of(this.#core))
+    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.damageRegistry.entriesOf(this.#core))
       if (kind === 'undecided') ranges.push({ firstOffset, endOffset: nextOffset });
     return ranges;
   }
 
-  #rangesBeforeDamage(): DoubtfulRange[] {
+  #rangesBeforeDamage(): InDoubtRange[] {
     const { segments, generation } = this.#core;
-    if (segments.all.every(({ health }) => health.stretches.length === 0) || !this.#core.hasTransactions) return [];
-    if (this.#doubts?.generation !== generation) this.#doubts = { generation, starts: new Map() };
-    const { starts } = this.#doubts;
+    if (segments.all.every(({ health }) => health.damagedRanges.length === 0) || !this.#core.hasTransactions) return [];
+    if (this.#inDoubtCache?.generation !== generation) this.#inDoubtCache = { generation, starts: new Map() };
+    const { starts } = this.#inDoubtCache;
     const isCompacted = this.#core.config.cleanupPolicy.includes('compact');
     return this.damage
       .filter(({ mayBeCompacted }) => !(mayBeCompacted && isCompacted))
       .map((damage) => {
         const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
         return {
-          firstOffset: getOrInsert(starts, damage.firstOffset, () => this.#core.guarded('reading', findStart)),
+          firstOffset: getOrInsert(starts, damage.firstOffset, () =>
+            this.#core.withStorageErrors('reading', findStart),
+          ),
           endOffset: damage.firstOffset,
         };
       });
   }
 
-  /** See {@link PartitionLog.stableEndFrom}. */
-  stableEndFrom(fetchOffset: number, maxBytes: number): number {
+  /** See {@link PartitionLog.readCommittedEndOffset}. */
+  readCommittedEndOffset(fetchOffset: number, maxBytes: number): number {
     const { lastStableOffset, logStartOffset, directory } = this.#core;
     let stableEnd = lastStableOffset;
     if (fetchOffset < stableEnd) stableEnd = Math.min(stableEnd, this.outcomes.check(fetchOffset, maxBytes));
-    for (const { firstOffset, endOffset } of this.doubtfulRanges) {
+    for (const { firstOffset, endOffset } of this.inDoubtRanges) {
       if (fetchOffset >= endOffset || fetchOffset < logStartOffset) continue;
       if (fetchOffset >= firstOffset)
         throw new KafkaError(
@@ -85,19 +87,20 @@ export class LogRepairer {
   }
 
   /** Replaces damage with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
-  replace(found: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
+  replace(reported: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
     // A compaction may have moved the damage since it was found, or joined it with the next one.
-    const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === found.firstOffset);
+    const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === reported.firstOffset);
     const damage =
-      sameOffset.find(({ path, position }) => path === found.path && position === found.position) ?? sameOffset[0];
+      sameOffset.find(({ path, position }) => path === reported.path && position === reported.position) ??
+      sameOffset[0];
     const segment = this.#core.segments.all.find(({ path }) => path === damage?.path);
-    const stretch = segment?.health.stretches.find(({ position, firstOffset }) => {
+    const range = segment?.health.damagedRanges.find(({ position, firstOffset }) => {
       return position === damage?.position && firstOffset === damage.firstOffset;
     });
-    if (damage === undefined || segment === undefined || stretch === undefined) return false;
+    if (damage === undefined || segment === undefined || range === undefined) return false;
     checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
-    const isAtEnd = stretch.endPosition === segment.sizeBytes;
-    this.#core.guarded('repairing the log', () => {
+    const isAtEnd = range.endPosition === segment.sizeBytes;
+    this.#core.withStorageErrors('repairing the log', () => {
       // A running compaction must stop: it may have copied the damage already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
@@ -105,35 +108,40 @@ export class LogRepairer {
       this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : damage.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
-      const rest = endOffset < damage.nextOffset ? endOffset : undefined;
+      const remainingDamageStart = endOffset < damage.nextOffset ? endOffset : undefined;
       const sizeBytes = batches.reduce((sum, bytes) => sum + bytes.length, 0);
-      if (isAtEnd || (rest === undefined && sizeBytes === damage.sizeBytes)) {
-        segment.repair(stretch, batches);
-        if (isAtEnd && rest !== undefined) noteLostEnd(segment, rest);
-      } else this.#rewrite(segment, stretch, batches, rest);
+      if (isAtEnd || (remainingDamageStart === undefined && sizeBytes === damage.sizeBytes)) {
+        segment.repair(range, batches);
+        if (isAtEnd && remainingDamageStart !== undefined) markTailMissing(segment, remainingDamageStart);
+      } else this.#rewrite(segment, range, batches, remainingDamageStart);
       this.#restoreState(segment, batches);
     });
     this.#core.reader.reset();
-    this.#core.forgetObsoleteDamage();
-    this.#core.isChanged = true;
+    this.#core.clearObsoleteDamage();
+    this.#core.isDirty = true;
     this.#core.reportChange();
     const last = batches.at(-1);
     const filledEnd = last === undefined ? damage.firstOffset : batch.lastOffset(last, 0) + 1;
-    if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#keepGap();
+    if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#persistCompactionGap();
     return true;
   }
 
   // The other replica has compacted the end of the segment. Recovery treats a gap above the recovery point as lost
   // records.
-  #keepGap(): void {
-    this.#core.guarded('repairing the log', () => {
+  #persistCompactionGap(): void {
+    this.#core.withStorageErrors('repairing the log', () => {
       this.#core.flusher.flush(this.#core.logEndOffset);
       this.#core.syncRecoveryPoint?.();
     });
   }
 
   // Writes a new file that replaces the old one, like a compaction.
-  #rewrite(segment: LogSegment, damage: DamagedStretch, batches: readonly Buffer[], rest: number | undefined): void {
+  #rewrite(
+    segment: LogSegment,
+    damage: DamagedRange,
+    batches: readonly Buffer[],
+    remainingDamageStart: number | undefined,
+  ): void {
     const { environment, directory, config, segments } = this.#core;
     const repaired = createCleanedSegment(environment, directory, segment.baseOffset);
     try {
@@ -145,7 +153,8 @@ export class LogRepairer {
         for (const skipped of scanner.skipped) {
           if (skipped === damage) for (const bytes of batches) writer.add(bytes);
           if (skipped !== damage) writer.addDamage(segment, skipped, next);
-          else if (rest !== undefined) writer.addDamage(segment, { ...damage, firstOffset: rest }, next);
+          else if (remainingDamageStart !== undefined)
+            writer.addDamage(segment, { ...damage, firstOffset: remainingDamageStart }, next);
         }
         if (!hasBatch) break;
         writer.add(Buffer.from(scanner.buffer.subarray(scanner.at, scanner.at + scanner.sizeBytes)));
@@ -155,7 +164,7 @@ export class LogRepairer {
       repaired.seal();
       repaired.sync(true);
       segments.replace([segment], repaired, config.fileDeleteDelayMs);
-      this.#core.flusher.filesChanged();
+      this.#core.flusher.markDirectoryDirty();
       // A power failure must not bring the damage back: the other replicas count on this one again.
       environment.fileSystem.syncDirectory(directory);
     } finally {
@@ -175,9 +184,9 @@ export class LogRepairer {
 
   #restoreSequence(bytes: Buffer): void {
     const { producers, replication } = this.#core;
-    const known = producers.get(batch.producerId(bytes, 0));
-    const isOlder = known !== undefined && batch.producerEpoch(bytes, 0) < known.producerEpoch;
-    if (isOlder || (known?.batches.at(-1)?.lastOffset ?? -1) >= batch.lastOffset(bytes, 0)) return;
+    const entry = producers.get(batch.producerId(bytes, 0));
+    const isOlder = entry !== undefined && batch.producerEpoch(bytes, 0) < entry.producerEpoch;
+    if (isOlder || (entry?.batches.at(-1)?.lastOffset ?? -1) >= batch.lastOffset(bytes, 0)) return;
     replayBatch(producers, replication, bytes, 0);
   }
 
@@ -189,21 +198,21 @@ export class LogRepairer {
   }
 
   /** Rebuilds the transaction indexes from a segment on. Returns the producers at the end of the log. */
-  #rebuildAbortedFrom(baseOffset: number): ProducerStates {
+  #rebuildAbortedFrom(baseOffset: number): ProducerStateManager {
     const { replication, segments, logEndOffset } = this.#core;
     const replayed = this.#producersAt(baseOffset);
     const aborts = segments.all.slice(segments.floorIndex(baseOffset)).map((segment) => {
-      const endOffset = segment.following?.baseOffset ?? logEndOffset;
+      const endOffset = segment.nextSegment?.baseOffset ?? logEndOffset;
       return { segment, entries: replayUpTo([segment], replayed, replication, endOffset) };
     });
     for (const { segment, entries } of aborts) {
-      rebuildAborted(segments.all, segment, segment.transactionIndex.entries, entries);
+      rebuildTransactionIndex(segments.all, segment, segment.transactionIndex.entries, entries);
       if (!segment.transactionIndex.isEmpty) segment.transactionIndex.file.handle().sync();
     }
     return replayed;
   }
 
-  #producersAt(offset: number): ProducerStates {
+  #producersAt(offset: number): ProducerStateManager {
     const { producers, replication, segments, logStartOffset, environment } = this.#core;
     const earlier = producers.snapshotBefore(offset, logStartOffset, environment.clock.nowMs());
     replayUpTo(segments.all, earlier, replication, offset);
@@ -215,14 +224,14 @@ export class LogRepairer {
 function checkBatches(batches: readonly Buffer[], firstOffset: number, endOffset: number): void {
   let next = firstOffset;
   for (const bytes of batches) {
-    const head = headAt(bytes, 0, bytes.length, 0);
-    const isGood = head !== undefined && head.sizeBytes === bytes.length && batch.hasValidCrc(bytes, 0);
-    if (!isGood || head.firstOffset < next || head.lastOffset >= endOffset) {
+    const header = parseBatchHeader(bytes, 0, bytes.length, 0);
+    const isValid = header !== undefined && header.sizeBytes === bytes.length && batch.hasValidCrc(bytes, 0);
+    if (!isValid || header.firstOffset < next || header.lastOffset >= endOffset) {
       throw new KafkaError(
         'CORRUPT_MESSAGE',
         `a batch does not fit into the damage between offsets ${firstOffset} and ${endOffset}`,
       );
     }
-    next = head.lastOffset + 1;
+    next = header.lastOffset + 1;
   }
 }

@@ -2,16 +2,16 @@ import * as batch from '../../records/record-batch.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 
 /** Marks records after the last valid batch of a segment as missing. */
-export function noteLostEnd({ health, sizeBytes }: LogSegment, firstOffset: number, mayBeCompacted = false): void {
-  if (health.stretchOf(firstOffset) !== undefined) return;
+export function markTailMissing({ health, sizeBytes }: LogSegment, firstOffset: number, mayBeCompacted = false): void {
+  if (health.damageAtOffset(firstOffset) !== undefined) return;
   health.add({ position: sizeBytes, endPosition: sizeBytes, firstOffset, nextOffset: undefined, mayBeCompacted });
 }
 
 /**
  * True when the file is zero-padded to a multiple of 1 MiB, as a killed Apache Kafka leaves it with `preallocate=true`.
  */
-export function isPreallocatedEnd({ health, sizeBytes, file }: LogSegment): boolean {
-  const end = health.stretches.at(-1);
+export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): boolean {
+  const end = health.damagedRanges.at(-1);
   if (end === undefined || sizeBytes % (1024 * 1024) !== 0) return false;
   const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
   file.handle().read(header, 0, header.length, end.position);
@@ -19,7 +19,7 @@ export function isPreallocatedEnd({ health, sizeBytes, file }: LogSegment): bool
 }
 
 /** Marks the batches from `offset` on as damaged. */
-export function distrustFrom(segment: LogSegment, offset: number): void {
+export function markDamagedFrom(segment: LogSegment, offset: number): void {
   let firstOffset = segment.baseOffset;
   for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
     const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);

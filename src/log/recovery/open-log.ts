@@ -1,31 +1,31 @@
 import { PartitionMetadata } from '../directories/partition-metadata.ts';
-import { guarded, LogCore } from '../log-core.ts';
+import { LogCore, withStorageErrors } from '../log-core.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
-import { noteLostEnd } from './lost-end.ts';
+import { markTailMissing } from './lost-end.ts';
 
 /** Rechecks the damage that an earlier run recorded, because the files may have been restored since. */
-function findRecordedDamage(core: LogCore): void {
+function recheckRecordedDamage(core: LogCore): void {
   const { segments, damageRegistry } = core;
-  for (const { kind, firstOffset, nextOffset } of damageRegistry.of(core)) {
+  for (const { kind, firstOffset, nextOffset } of damageRegistry.entriesOf(core)) {
     const segment = segments.all[segments.floorIndex(firstOffset)];
     if (segment === undefined || (kind !== 'damaged' && kind !== 'missing')) continue;
     const isAbsent = segment.findBatch(Math.max(firstOffset, segment.baseOffset)) === undefined;
-    if (isAbsent && nextOffset !== undefined && segment.following?.baseOffset === nextOffset)
-      noteLostEnd(segment, firstOffset);
+    if (isAbsent && nextOffset !== undefined && segment.nextSegment?.baseOffset === nextOffset)
+      markTailMissing(segment, firstOffset);
   }
-  core.forgetObsoleteDamage();
+  core.clearObsoleteDamage();
 }
 
 /** Opens or creates the files of a log, and recovers them after an unclean shutdown. Throws KAFKA_STORAGE_ERROR. */
 export function openLogCore(options: OpenLogOptions): LogCore {
   const { fileSystem } = options.environment;
   const { directory, topicId } = options;
-  return guarded(`opening the log in ${directory}`, () => {
+  return withStorageErrors(`opening the log in ${directory}`, () => {
     const isNew = !fileSystem.exists(directory);
     if (isNew && options.defersDirectory === true) {
       const metadata = PartitionMetadata.unwritten(fileSystem, directory, topicId);
-      return new LogCore(options, new LogLoader(options).withoutFiles(), 'deferred', metadata);
+      return new LogCore(options, new LogLoader(options).emptyLog(), 'deferred', metadata);
     }
     if (isNew) fileSystem.makeDirectory(directory);
     // Loading changes files, so it must not begin in the directory of another topic.
@@ -38,10 +38,10 @@ export function openLogCore(options: OpenLogOptions): LogCore {
         : PartitionMetadata.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'found', metadata);
-    findRecordedDamage(core);
+    recheckRecordedDamage(core);
     // Apache Kafka's recovery truncates a segment at the first bad bytes. New records go to a new segment, so they are
     // not lost.
-    if (core.segments.active.health.stretches.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
+    if (core.segments.active.health.damagedRanges.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
     return core;
   });
 }

@@ -2,7 +2,7 @@ import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-r
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { LogCore } from '../log-core.ts';
-import { collectAborted } from '../log-reader.ts';
+import { collectAbortedTransactions } from '../log-reader.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
 
 /** The batches of a transaction that a scan has passed. */
@@ -33,11 +33,11 @@ const checkedEndOf = ({ open, nextOffset }: Scan): number => open.values().next(
  * cleaner gets its records. That detects damage which may hide the marker, and a corrupt or missing `.txnindex`: the
  * index has no checksum, and a segment without aborts has none.
  */
-export class OutcomeCheck {
+export class TransactionOutcomeChecker {
   readonly #core: LogCore;
   readonly #rebuildIndexes: (baseOffset: number) => void;
   /** This process has written the records from here on. */
-  readonly #foundEndOffset: number;
+  readonly #initialEndOffset: number;
   /** In ascending order, for one generation of the log. */
   #scans: Scan[] = [];
   #generation = 0;
@@ -47,27 +47,27 @@ export class OutcomeCheck {
   constructor(core: LogCore, rebuildIndexes: (baseOffset: number) => void) {
     this.#core = core;
     this.#rebuildIndexes = rebuildIndexes;
-    this.#foundEndOffset = core.logEndOffset;
+    this.#initialEndOffset = core.logEndOffset;
   }
 
   /** Checks the transactions in at least `minBytes` from `offset` on. Returns the end of the checked range; Infinity when none is left. */
   check(offset: number, minBytes: number): number {
     const { logStartOffset, logEndOffset } = this.#core;
-    const endOffset = Math.min(this.#foundEndOffset, logEndOffset);
+    const endOffset = Math.min(this.#initialEndOffset, logEndOffset);
     if (offset >= endOffset || offset < logStartOffset) return Number.POSITIVE_INFINITY;
     const scan = this.#scanAt(offset);
     // At the end of the log, the last stable offset holds back the transactions that are still open.
     const isDone = (): boolean => checkedEndOf(scan) >= endOffset || scan.nextOffset >= logEndOffset;
     if (!isDone() && (minBytes > 0 || checkedEndOf(scan) <= offset))
-      this.#core.guarded('reading', () => this.#advance(scan, minBytes));
+      this.#core.withStorageErrors('reading', () => this.#advance(scan, minBytes));
     return isDone() ? Number.POSITIVE_INFINITY : checkedEndOf(scan);
   }
 
   #scanAt(offset: number): Scan {
     if (this.#generation !== this.#core.generation) this.#scans = [];
     this.#generation = this.#core.generation;
-    const known = this.#scans.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset <= nextOffset);
-    if (known !== undefined) return known;
+    const existing = this.#scans.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset <= nextOffset);
+    if (existing !== undefined) return existing;
     const scan: Scan = { firstOffset: offset, nextOffset: offset, open: new Map() };
     this.#scans = [...this.#scans.slice(0, MAX_SCANS - 1), scan].sort((a, b) => a.firstOffset - b.firstOffset);
     return scan;
@@ -77,10 +77,10 @@ export class OutcomeCheck {
     const { segments, producers, logEndOffset } = this.#core;
     sharedChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
     const chunk = sharedChunk.subarray(0, Math.max(0, minBytes));
-    let neededOffset = this.#foundEndOffset;
+    let neededOffset = this.#initialEndOffset;
     let bytes = 0;
     for (const segment of segments.all.slice(segments.floorIndex(scan.nextOffset))) {
-      const scanner = segment.seek(Math.max(scan.nextOffset, segment.baseOffset), 'headers').readingInto(chunk);
+      const scanner = segment.seek(Math.max(scan.nextOffset, segment.baseOffset), 'headers').withReadBuffer(chunk);
       while (scanner.next()) {
         const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
         if (lastOffset < scan.nextOffset) continue;
@@ -92,13 +92,13 @@ export class OutcomeCheck {
         if (bytes > minBytes) neededOffset = Math.min(neededOffset, scan.nextOffset);
         if (scan.nextOffset >= neededOffset && checkedEndOf(scan) >= neededOffset) return;
       }
-      const damage = segment.health.stretches.at(-1);
+      const damage = segment.health.damagedRanges.at(-1);
       if (damage?.endPosition === segment.sizeBytes && damage.mayBeCompacted !== true) scan.open.clear();
     }
     scan.nextOffset = logEndOffset;
     for (const transaction of scan.open.values())
       if (producers.get(transaction.producerId)?.transactionFirstOffset === undefined)
-        this.#markUndecided(scan, transaction);
+        this.#markUnknownOutcome(scan, transaction);
   }
 
   #visit(scan: Scan, scanner: SegmentScanner): void {
@@ -111,12 +111,12 @@ export class OutcomeCheck {
     this.#core.hasSeenTransactions = true;
     if (batch.isControl(buffer, at)) {
       if (open !== undefined && !isEmpty && !this.#correctIndex(open, isAbortMarker(scanner)))
-        this.#markUndecided(scan, open);
+        this.#markUnknownOutcome(scan, open);
       scan.open.delete(producerId);
     } else if (open?.producerEpoch === producerEpoch) open.lastOffset = lastOffset;
     else if (!isEmpty) {
       // A producer gets a new epoch only after its transaction has ended.
-      if (open !== undefined) this.#markUndecided(scan, open);
+      if (open !== undefined) this.#markUnknownOutcome(scan, open);
       scan.open.set(producerId, { producerId, producerEpoch, firstOffset: batch.baseOffset(buffer, at), lastOffset });
     }
   }
@@ -139,18 +139,23 @@ export class OutcomeCheck {
     const { segments } = this.#core;
     // An entry must cover all batches of an aborted transaction, and none of a committed one.
     const upperBoundOffset = (isAborted ? firstOffset : lastOffset) + 1;
-    const aborted = collectAborted(segments.all, segments.floorIndex(firstOffset), firstOffset, upperBoundOffset);
+    const aborted = collectAbortedTransactions(
+      segments.all,
+      segments.floorIndex(firstOffset),
+      firstOffset,
+      upperBoundOffset,
+    );
     return aborted.some((entry) => entry.producerId === producerId) === isAborted;
   }
 
-  #markUndecided(scan: Scan, { producerId, firstOffset, lastOffset }: Transaction): void {
+  #markUnknownOutcome(scan: Scan, { producerId, firstOffset, lastOffset }: Transaction): void {
     scan.open.delete(producerId);
-    this.#core.markUndecided(producerId, firstOffset, lastOffset + 1);
+    this.#core.markUnknownOutcome(producerId, firstOffset, lastOffset + 1);
   }
 }
 
 function isAbortMarker(scanner: SegmentScanner): boolean {
-  scanner.loadWhole();
+  scanner.loadFullBatch();
   cursor.open(scanner.buffer, scanner.at);
   const isAbort = cursor.next() && controlRecordType(cursor) === CONTROL_RECORD_TYPES.abort;
   cursor.release();

@@ -2,7 +2,7 @@ import * as batch from '../../records/record-batch.ts';
 import type { PooledFile } from './file-pool.ts';
 
 /** The fields of a batch header that must match the batches before and after it. */
-export interface BatchHead {
+export interface BatchHeaderInfo {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly leaderEpoch: number;
@@ -16,23 +16,28 @@ export interface SearchRange {
   /** The base offset of the segment. */
   readonly baseOffset: number;
   /** The range of the next segment. */
-  readonly following?: SearchRange | undefined;
+  readonly nextSegment?: SearchRange | undefined;
 }
 
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 const CHUNK_BYTES = 1024 * 1024;
 /** The number of matching batches in a row that cannot be a coincidence. */
-const ENOUGH_BATCHES = 16;
+const CONFIRMATION_BATCH_COUNT = 16;
 const scratch = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
 /**
  * Parses the header at `at`; the file has `remainingBytes` from there. Undefined when it cannot be a batch of this
  * segment.
  */
-export function headAt(buffer: Buffer, at: number, left: number, baseOffset: number): BatchHead | undefined {
-  if (left < batch.BATCH_HEADER_SIZE || batch.magic(buffer, at) !== batch.CURRENT_MAGIC) return undefined;
+export function parseBatchHeader(
+  buffer: Buffer,
+  at: number,
+  remainingBytes: number,
+  baseOffset: number,
+): BatchHeaderInfo | undefined {
+  if (remainingBytes < batch.BATCH_HEADER_SIZE || batch.magic(buffer, at) !== batch.CURRENT_MAGIC) return undefined;
   const sizeBytes = batch.batchSizeBytes(buffer, at);
-  if (sizeBytes < batch.BATCH_HEADER_SIZE || sizeBytes > left) return undefined;
+  if (sizeBytes < batch.BATCH_HEADER_SIZE || sizeBytes > remainingBytes) return undefined;
   // An offset that is not a safe integer would throw.
   if (buffer.readUInt32BE(at) >= 0x20_0000) return undefined;
   const firstOffset = batch.baseOffset(buffer, at);
@@ -42,35 +47,38 @@ export function headAt(buffer: Buffer, at: number, left: number, baseOffset: num
   return { firstOffset, lastOffset, leaderEpoch: batch.partitionLeaderEpoch(buffer, at), sizeBytes };
 }
 
-/** Does the same as {@link headAt} for a position in the file. */
-export function readHead({ file, endPosition, baseOffset }: SearchRange, position: number): BatchHead | undefined {
-  const left = endPosition - position;
-  if (left < batch.BATCH_HEADER_SIZE) return undefined;
+/** Does the same as {@link parseBatchHeader} for a position in the file. */
+export function readBatchHeader(
+  { file, endPosition, baseOffset }: SearchRange,
+  position: number,
+): BatchHeaderInfo | undefined {
+  const remainingBytes = endPosition - position;
+  if (remainingBytes < batch.BATCH_HEADER_SIZE) return undefined;
   const count = file.handle().read(scratch, 0, scratch.length, position);
-  return count < scratch.length ? undefined : headAt(scratch, 0, left, baseOffset);
+  return count < scratch.length ? undefined : parseBatchHeader(scratch, 0, remainingBytes, baseOffset);
 }
 
 /** True when `earlier` cannot be directly before `later`: offsets always rise, and leader epochs never fall. */
-export function contradicts(earlier: BatchHead, later: BatchHead): boolean {
+export function areOutOfOrder(earlier: BatchHeaderInfo, later: BatchHeaderInfo): boolean {
   if (later.firstOffset <= earlier.lastOffset) return true;
   return later.leaderEpoch >= 0 && earlier.leaderEpoch > later.leaderEpoch;
 }
 
-interface Place {
+interface BatchLocation {
   readonly range: SearchRange;
   readonly position: number;
-  readonly head: BatchHead;
+  readonly header: BatchHeaderInfo;
 }
 
 // Finds the next batch, which may be in the next segment.
-function placeAfter({ range, position, head }: Place): Place | undefined {
-  const nextPosition = position + head.sizeBytes;
+function nextBatchLocation({ range, position, header }: BatchLocation): BatchLocation | undefined {
+  const nextPosition = position + header.sizeBytes;
   const isAtEnd = nextPosition === range.endPosition;
-  const nextRange = isAtEnd ? range.following : range;
+  const nextRange = isAtEnd ? range.nextSegment : range;
   if (nextRange === undefined) return undefined;
-  const place = isAtEnd ? 0 : nextPosition;
-  const next = readHead(nextRange, place);
-  return next === undefined ? undefined : { range: nextRange, position: place, head: next };
+  const positionInRange = isAtEnd ? 0 : nextPosition;
+  const next = readBatchHeader(nextRange, positionInRange);
+  return next === undefined ? undefined : { range: nextRange, position: positionInRange, header: next };
 }
 
 /**
@@ -78,24 +86,24 @@ function placeAfter({ range, position, head }: Place): Place | undefined {
  * does not cover the base offset and the leader epoch, so the third batch breaks the tie, or the expected values if
  * they are known.
  */
-export function isOddOneOut(
+export function hasInconsistentHeader(
   range: SearchRange,
   position: number,
-  head: BatchHead,
+  header: BatchHeaderInfo,
   expectedOffset: number | undefined,
   expectedEpoch: number | undefined,
 ): boolean {
-  const next = placeAfter({ range, position, head });
-  if (next === undefined || !contradicts(head, next.head)) return false;
-  const third = placeAfter(next)?.head;
-  if (third !== undefined && contradicts(head, third)) return true;
-  if (third !== undefined && contradicts(next.head, third)) return false;
-  const { firstOffset, lastOffset } = next.head;
-  if (firstOffset > head.lastOffset) {
-    const isLikeOthers = third?.leaderEpoch === head.leaderEpoch || expectedEpoch === head.leaderEpoch;
-    return expectedEpoch !== undefined && !isLikeOthers;
+  const next = nextBatchLocation({ range, position, header });
+  if (next === undefined || !areOutOfOrder(header, next.header)) return false;
+  const third = nextBatchLocation(next)?.header;
+  if (third !== undefined && areOutOfOrder(header, third)) return true;
+  if (third !== undefined && areOutOfOrder(next.header, third)) return false;
+  const { firstOffset, lastOffset } = next.header;
+  if (firstOffset > header.lastOffset) {
+    const epochMatchesNeighbors = third?.leaderEpoch === header.leaderEpoch || expectedEpoch === header.leaderEpoch;
+    return expectedEpoch !== undefined && !epochMatchesNeighbors;
   }
-  return head.firstOffset !== expectedOffset && lastOffset + 1 === third?.firstOffset;
+  return header.firstOffset !== expectedOffset && lastOffset + 1 === third?.firstOffset;
 }
 
 /**
@@ -116,30 +124,30 @@ export function findBatchFrom(range: SearchRange, position: number, firstOffset:
       at = magicAt - batch.MAGIC_AT;
       if (magicAt < 0 || at > last) break;
       const found = start + at;
-      const head = headAt(buffer, at, endPosition - found, baseOffset);
-      if (head === undefined || head.firstOffset < firstOffset) continue;
+      const header = parseBatchHeader(buffer, at, endPosition - found, baseOffset);
+      if (header === undefined || header.firstOffset < firstOffset) continue;
       // Records may contain bytes that look like batches. But their offsets do not fit, and no batches follow them.
-      const isNear = head.firstOffset - firstOffset <= found - position + 1;
-      if ((isNear || isFollowed(range, found, head)) && hasValidCrc(range, found, head)) return found;
+      const isNear = header.firstOffset - firstOffset <= found - position + 1;
+      if ((isNear || isFollowedByValidBatches(range, found, header)) && hasValidCrc(range, found, header)) return found;
     }
     start += last + 1;
   }
   return undefined;
 }
 
-function isFollowed(range: SearchRange, position: number, first: BatchHead): boolean {
+function isFollowedByValidBatches(range: SearchRange, position: number, first: BatchHeaderInfo): boolean {
   let at = position + first.sizeBytes;
-  let before = first;
-  for (let count = 1; count < ENOUGH_BATCHES && at < range.endPosition; count++) {
-    const head = readHead(range, at);
-    if (head === undefined || contradicts(before, head)) return false;
-    at += head.sizeBytes;
-    before = head;
+  let previous = first;
+  for (let count = 1; count < CONFIRMATION_BATCH_COUNT && at < range.endPosition; count++) {
+    const header = readBatchHeader(range, at);
+    if (header === undefined || areOutOfOrder(previous, header)) return false;
+    at += header.sizeBytes;
+    previous = header;
   }
   return true;
 }
 
-export function hasValidCrc({ file }: SearchRange, position: number, { sizeBytes }: BatchHead): boolean {
+export function hasValidCrc({ file }: SearchRange, position: number, { sizeBytes }: BatchHeaderInfo): boolean {
   const bytes = Buffer.allocUnsafe(sizeBytes);
   return file.handle().read(bytes, 0, sizeBytes, position) === sizeBytes && batch.hasValidCrc(bytes, 0);
 }

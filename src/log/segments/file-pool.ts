@@ -1,4 +1,4 @@
-import { soon } from '../../base/clock.ts';
+import { scheduleMicrotask } from '../../base/clock.ts';
 import { asError } from '../../base/errors.ts';
 import type { Descriptors } from '../../base/system/files/descriptors.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
@@ -6,10 +6,10 @@ import type { FileHandle, FileSystem } from '../../base/system/files/file-system
 /** Keeping more files open does not improve performance. */
 const MAX_OPEN_FILES = 4000;
 /** Up to this many open files, the process's file descriptor limit is not looked up. */
-const FEW_FILES = 32;
+const LIMIT_LOOKUP_THRESHOLD = 32;
 const MIN_OPEN_FILES = 8;
 /** After running out of file descriptors, the capacity grows by one for this many opens. */
-const OPENINGS_PER_GROWTH = 100;
+const OPENS_PER_CAPACITY_INCREMENT = 100;
 
 /** A file that is opened when it is used, and may be closed between two uses. */
 export class PooledFile {
@@ -33,7 +33,7 @@ export class PooledFile {
     this.lastUsed = this.#files.nextTick();
     if (this.#handle === undefined) {
       this.#handle = this.#fileSystem.open(this.path, 'write');
-      this.#files.opened(this);
+      this.#files.onOpen(this);
     }
     return this.#handle;
   }
@@ -54,7 +54,7 @@ export class PooledFile {
       // Thousands of logs may be synced at the same moment, and not all of their files can stay open.
       if (!this.#files.mayPinMore) {
         handle.sync();
-        soon(() => done(undefined));
+        scheduleMicrotask(() => done(undefined));
         return;
       }
     } catch (error) {
@@ -76,7 +76,7 @@ export class PooledFile {
     if (this.#handle === undefined || this.#pins > 0) return;
     const handle = this.#handle;
     this.#handle = undefined;
-    this.#files.closed(this);
+    this.#files.onClose(this);
     handle.close();
   }
 }
@@ -88,7 +88,7 @@ class OpenFiles {
   readonly pinned = new Set<PooledFile>();
   readonly #limit: () => number;
   /** The reduced limit after the process last ran out of file descriptors. */
-  #room = Number.POSITIVE_INFINITY;
+  #capacity = Number.POSITIVE_INFINITY;
   #tick = 0;
 
   constructor(limit: () => number) {
@@ -96,7 +96,7 @@ class OpenFiles {
   }
 
   get #max(): number {
-    return Math.min(this.#limit(), this.#room);
+    return Math.min(this.#limit(), this.#capacity);
   }
 
   get mayPinMore(): boolean {
@@ -107,21 +107,21 @@ class OpenFiles {
     return ++this.#tick;
   }
 
-  opened(file: PooledFile): void {
+  onOpen(file: PooledFile): void {
     this.all.add(file);
-    this.#room += 1 / OPENINGS_PER_GROWTH;
+    this.#capacity += 1 / OPENS_PER_CAPACITY_INCREMENT;
     // A quarter of the files is closed at once, so that the list is not sorted for every new file.
     if (this.all.size > this.#max) this.#closeOldest(Math.max(1, this.all.size >> 2), file);
   }
 
-  closed(file: PooledFile): void {
+  onClose(file: PooledFile): void {
     this.all.delete(file);
   }
 
   /** Closes half of the files, and keeps fewer open from now on. Returns false when none could be closed. */
   shrink(): boolean {
     const before = this.all.size;
-    this.#room = Math.max(MIN_OPEN_FILES, before >> 1);
+    this.#capacity = Math.max(MIN_OPEN_FILES, before >> 1);
     this.#closeOldest(Math.ceil(before / 2));
     return this.all.size < before;
   }
@@ -137,10 +137,10 @@ const filesByProcess = new WeakMap<Descriptors, OpenFiles>();
 
 /** The files of all brokers in a process. They get half of its descriptors; the other half is for sockets. */
 function filesOf(descriptors: Descriptors): OpenFiles {
-  const known = filesByProcess.get(descriptors);
-  if (known !== undefined) return known;
+  const existing = filesByProcess.get(descriptors);
+  if (existing !== undefined) return existing;
   const files: OpenFiles = new OpenFiles(() =>
-    files.all.size <= FEW_FILES ? MAX_OPEN_FILES : Math.min(MAX_OPEN_FILES, descriptors.limit / 2),
+    files.all.size <= LIMIT_LOOKUP_THRESHOLD ? MAX_OPEN_FILES : Math.min(MAX_OPEN_FILES, descriptors.limit / 2),
   );
   descriptors.onShortage = () => files.shrink();
   filesByProcess.set(descriptors, files);
@@ -148,7 +148,7 @@ function filesOf(descriptors: Descriptors): OpenFiles {
 }
 
 /** True when a file is `path` or lies below it. */
-function isAt({ path: file }: PooledFile, path: string): boolean {
+function isAtOrUnder({ path: file }: PooledFile, path: string): boolean {
   return file.startsWith(path) && ['', '/', '\\'].includes(file.charAt(path.length));
 }
 
@@ -172,13 +172,13 @@ export class FilePool {
 
   /** True while a sync keeps a file open, or any file below a directory. */
   isSyncing(path: string): boolean {
-    for (const file of this.files.pinned) if (isAt(file, path)) return true;
+    for (const file of this.files.pinned) if (isAtOrUnder(file, path)) return true;
     return false;
   }
 
   /** Closes the files below a directory. */
-  closeBelow(directory: string): void {
-    for (const file of this.files.all) if (isAt(file, directory)) file.close();
+  closeAllUnder(directory: string): void {
+    for (const file of this.files.all) if (isAtOrUnder(file, directory)) file.close();
   }
 
   /** Syncs a file that is not kept open, without blocking the event loop. */

@@ -20,7 +20,7 @@ class EntryFile {
   #count: number;
   #writtenCount: number;
   /** The number of entries that were already on the disk. They may be wrong. */
-  #foundCount: number;
+  #preexistingCount: number;
   #isPreallocated = false;
   #pending: Buffer = EMPTY_BUFFER;
   #block: Buffer = EMPTY_BUFFER;
@@ -32,12 +32,12 @@ class EntryFile {
     this.entryBytes = entryBytes;
     this.#count = Math.floor(sizeBytes / entryBytes);
     this.#writtenCount = this.#count;
-    this.#foundCount = this.#count;
+    this.#preexistingCount = this.#count;
   }
 
   /** True when an entry was already on the disk, and not made by this process. */
-  isFound(index: number): boolean {
-    return index < this.#foundCount;
+  isPreexisting(index: number): boolean {
+    return index < this.#preexistingCount;
   }
 
   get count(): number {
@@ -76,23 +76,23 @@ class EntryFile {
     while (low <= high) {
       const middle = (low + high) >>> 1;
       const at = this.locate(middle, low, high);
-      if (isAtOrBelow(this.located, at)) low = middle + 1;
+      if (isAtOrBelow(this.entryBuffer, at)) low = middle + 1;
       else high = middle - 1;
     }
     return high;
   }
 
   /** The buffer that contains the entry found by {@link locate}. */
-  located: Buffer = EMPTY_BUFFER;
+  entryBuffer: Buffer = EMPTY_BUFFER;
 
   /** Returns the position of an entry in {@link entryBuffer}. `low` to `high` is the range to read ahead. */
   locate(index: number, low = index, high = index): number {
     if (index >= this.#writtenCount) {
-      this.located = this.#pending;
+      this.entryBuffer = this.#pending;
       return (index - this.#writtenCount) * this.entryBytes;
     }
     if (index < this.#blockStart || index >= this.#blockEnd) this.#readBlock(index, low, high);
-    this.located = this.#block;
+    this.entryBuffer = this.#block;
     return (index - this.#blockStart) * this.entryBytes;
   }
 
@@ -130,10 +130,10 @@ class EntryFile {
   /** Writes the buffered entries, and trims the file to its valid size. */
   seal(): void {
     this.flush();
-    if (this.#isPreallocated) this.#cut(this.#writtenCount);
+    if (this.#isPreallocated) this.#trim(this.#writtenCount);
   }
 
-  #cut(count: number): void {
+  #trim(count: number): void {
     this.file.handle().truncate(count * this.entryBytes);
     this.#isPreallocated = false;
   }
@@ -142,16 +142,16 @@ class EntryFile {
   truncate(count: number): void {
     this.#blockEnd = this.#blockStart;
     this.#writtenCount = Math.min(this.#writtenCount, count);
-    if (this.#count > count || this.#isPreallocated) this.#cut(this.#writtenCount);
+    if (this.#count > count || this.#isPreallocated) this.#trim(this.#writtenCount);
     this.#count = Math.min(this.#count, count);
-    this.#foundCount = Math.min(this.#foundCount, count);
+    this.#preexistingCount = Math.min(this.#preexistingCount, count);
   }
 
   /** Frees the buffers in memory; the file does not change. */
   release(): void {
     this.#pending = EMPTY_BUFFER;
     this.#block = EMPTY_BUFFER;
-    this.located = EMPTY_BUFFER;
+    this.entryBuffer = EMPTY_BUFFER;
     this.#blockStart = 0;
     this.#blockEnd = 0;
   }
@@ -181,24 +181,24 @@ export class OffsetIndex {
     if (this.#lastOffset === undefined) {
       const { count } = this.entries;
       const at = count === 0 ? 0 : this.entries.locate(count - 1);
-      this.#lastOffset = this.#baseOffset + (count === 0 ? 0 : this.entries.located.readInt32BE(at));
+      this.#lastOffset = this.#baseOffset + (count === 0 ? 0 : this.entries.entryBuffer.readInt32BE(at));
     }
     return this.#lastOffset;
   }
 
   /** The offset in the entry that the last {@link lookup} used; undefined when this entry needs no check. */
-  claimedOffset: number | undefined;
+  unverifiedOffset: number | undefined;
 
   /** The position at which to start the search for `offset`. */
   lookup(offset: number): number {
     const relative = offset - this.#baseOffset;
     const index = this.entries.search((buffer, at) => buffer.readInt32BE(at) <= relative);
-    this.claimedOffset = undefined;
+    this.unverifiedOffset = undefined;
     if (index < 0) return 0;
     const at = this.entries.locate(index);
-    const { located } = this.entries;
-    if (this.entries.isFound(index)) this.claimedOffset = this.#baseOffset + located.readInt32BE(at);
-    return located.readInt32BE(at + 4);
+    const { entryBuffer } = this.entries;
+    if (this.entries.isPreexisting(index)) this.unverifiedOffset = this.#baseOffset + entryBuffer.readInt32BE(at);
+    return entryBuffer.readInt32BE(at + 4);
   }
 
   /** The position of the last entry's batch; 0 when there is none. */
@@ -206,7 +206,7 @@ export class OffsetIndex {
     const { count } = this.entries;
     if (count === 0) return 0;
     const at = this.entries.locate(count - 1);
-    return this.entries.located.readInt32BE(at + 4);
+    return this.entries.entryBuffer.readInt32BE(at + 4);
   }
 
   /** Removes the entries at or above `offset`. */
@@ -244,7 +244,7 @@ export class TimeIndex {
     if (this.#lastTimestamp === undefined) {
       const { count } = this.entries;
       const at = count === 0 ? 0 : this.entries.locate(count - 1);
-      this.#lastTimestamp = count === 0 ? -1 : readTimestamp(this.entries.located, at);
+      this.#lastTimestamp = count === 0 ? -1 : readTimestamp(this.entries.entryBuffer, at);
     }
     return this.#lastTimestamp;
   }
@@ -254,7 +254,7 @@ export class TimeIndex {
     const { count } = this.entries;
     if (count === 0) return this.#baseOffset;
     const at = this.entries.locate(count - 1);
-    return this.#baseOffset + this.entries.located.readInt32BE(at + 8);
+    return this.#baseOffset + this.entries.entryBuffer.readInt32BE(at + 8);
   }
 
   /** Adds an entry when `timestamp` is larger than the last one. */
@@ -267,17 +267,17 @@ export class TimeIndex {
   }
 
   /** The timestamp in the entry that the last {@link lookup} used; undefined when this entry needs no check. */
-  claimedTimestamp: number | undefined;
+  unverifiedTimestamp: number | undefined;
 
   /** The offset of the last entry at or below `timestamp`; the base offset when there is none. */
   lookup(timestamp: number): number {
     const index = this.entries.search((buffer, at) => readTimestamp(buffer, at) <= timestamp);
-    this.claimedTimestamp = undefined;
+    this.unverifiedTimestamp = undefined;
     if (index < 0) return this.#baseOffset;
     const at = this.entries.locate(index);
-    const { located } = this.entries;
-    if (this.entries.isFound(index)) this.claimedTimestamp = readTimestamp(located, at);
-    return this.#baseOffset + located.readInt32BE(at + 8);
+    const { entryBuffer } = this.entries;
+    if (this.entries.isPreexisting(index)) this.unverifiedTimestamp = readTimestamp(entryBuffer, at);
+    return this.#baseOffset + entryBuffer.readInt32BE(at + 8);
   }
 
   /** Removes the entries at or above `offset`. */

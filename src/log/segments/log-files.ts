@@ -35,13 +35,13 @@ export function topicPartitionOfDirectory(name: string): { topic: string; partit
 }
 
 /** The name suffix of a directory that is not a partition's current log. */
-export type DirectoryMark = 'delete' | 'stray' | 'future';
+export type LogDirSuffix = 'delete' | 'stray' | 'future';
 
 /**
  * Builds `<topic>-<partition>.<id>-<kind>`, with the topic truncated to fit the name length limit. `id` has 32 hex
  * digits.
  */
-export function retiredDirectoryName(topic: string, partition: number, id: string, kind: DirectoryMark): string {
+export function logDirNameWithSuffix(topic: string, partition: number, id: string, kind: LogDirSuffix): string {
   const suffix = `-${partition}.${id}-${kind}`;
   return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }

@@ -1,6 +1,6 @@
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../configs/topic-configs.ts';
 import * as batch from '../../records/record-batch.ts';
-import { hasTimestampAt, isBatchAt, isTimeIndexRight } from '../recovery/index-check.ts';
+import { hasTimestampAt, isBatchAt, isTimeIndexValid } from '../recovery/index-check.ts';
 import { type FilePool, PooledFile } from './file-pool.ts';
 import { OffsetIndex, TimeIndex } from './index-file.ts';
 import {
@@ -11,7 +11,7 @@ import {
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 } from './log-files.ts';
-import { type DamagedStretch, SegmentHealth } from './segment-health.ts';
+import { type DamagedRange, SegmentHealth } from './segment-health.ts';
 import { type ScanDepth, type ScannedSegment, SegmentScanner } from './segment-scanner.ts';
 import { TransactionIndex } from './transaction-index.ts';
 
@@ -42,7 +42,7 @@ export class LogSegment implements ScannedSegment {
   readonly file: PooledFile;
   readonly health: SegmentHealth;
   sizeBytes: number;
-  following: LogSegment | undefined;
+  nextSegment: LogSegment | undefined;
   /** The random part of segment.ms, chosen once. */
   readonly rollJitterMs: number;
   readonly #pool: FilePool;
@@ -52,7 +52,7 @@ export class LogSegment implements ScannedSegment {
   #firstTimestamp: number | undefined;
   #bytesSinceIndexEntry = 0;
   #indexIntervalBytes = DEFAULT_LOG_CONFIG.indexIntervalBytes;
-  #isGivenUp = false;
+  #isClosed = false;
 
   constructor(
     pool: FilePool,
@@ -136,7 +136,7 @@ export class LogSegment implements ScannedSegment {
   }
 
   #loadMaxTimestamp(): number {
-    if (!isTimeIndexRight(this)) this.#rebuildIndexes(this.timeIndex.entries.file.path);
+    if (!isTimeIndexValid(this)) this.#rebuildIndexes(this.timeIndex.entries.file.path);
     this.#offsetOfMaxTimestamp = this.timeIndex.lastOffset;
     return this.timeIndex.lastTimestamp;
   }
@@ -230,22 +230,23 @@ export class LogSegment implements ScannedSegment {
   /** Returns a scanner that is positioned before the batch that contains `offset`, maybe by several batches. */
   seek(offset: number, depth: ScanDepth): SegmentScanner {
     const position = this.offsetIndex.lookup(offset);
-    const { claimedOffset } = this.offsetIndex;
-    if (claimedOffset === undefined || isBatchAt(this, position, claimedOffset)) return this.scan(position, depth);
+    const { unverifiedOffset } = this.offsetIndex;
+    if (unverifiedOffset === undefined || isBatchAt(this, position, unverifiedOffset))
+      return this.scan(position, depth);
     // Either the entry is wrong, or its batch is damaged.
     const scanner = this.scan(0, 'whole');
     while (scanner.position <= position && scanner.next());
-    if (this.health.stretchAt(position) === undefined) this.#rebuildIndexes(this.offsetIndex.entries.file.path);
+    if (this.health.damageAtPosition(position) === undefined) this.#rebuildIndexes(this.offsetIndex.entries.file.path);
     return this.scan(0, depth);
   }
 
   /** Does the same as seek for the first record at or after both `timestamp` and `startOffset`. */
   seekTimestamp(timestamp: number, startOffset: number): SegmentScanner {
     const offset = this.timeIndex.lookup(timestamp);
-    const { claimedTimestamp } = this.timeIndex;
-    const isRight = claimedTimestamp === undefined || hasTimestampAt(this, offset, claimedTimestamp);
-    if (!isRight) this.#rebuildIndexes(this.timeIndex.entries.file.path);
-    return this.seek(Math.max(isRight ? offset : this.timeIndex.lookup(timestamp), startOffset), 'whole');
+    const { unverifiedTimestamp } = this.timeIndex;
+    const isValid = unverifiedTimestamp === undefined || hasTimestampAt(this, offset, unverifiedTimestamp);
+    if (!isValid) this.#rebuildIndexes(this.timeIndex.entries.file.path);
+    return this.seek(Math.max(isValid ? offset : this.timeIndex.lookup(timestamp), startOffset), 'whole');
   }
 
   /** Returns a scanner at the first batch whose last offset is at or above `offset`; undefined when there is none. */
@@ -280,14 +281,14 @@ export class LogSegment implements ScannedSegment {
     this.#maxTimestamp ??= this.#loadMaxTimestamp();
     const found = this.findBatch(offset);
     // Damage can only be removed as a whole.
-    const damage = this.health.stretchOf(offset);
+    const damage = this.health.damageAtOffset(offset);
     const position = damage?.position ?? found?.position;
     const firstOffset = damage?.firstOffset ?? (found && batch.baseOffset(found.buffer, found.at)) ?? offset;
     const endOffset = Math.min(offset, firstOffset);
     this.offsetIndex.truncateTo(endOffset);
     this.timeIndex.truncateTo(endOffset);
     this.transactionIndex.truncateTo(endOffset);
-    if (position !== undefined) this.#cut(position);
+    if (position !== undefined) this.#truncateFile(position);
     if (this.sizeBytes === 0) {
       this.#createdMs = nowMs;
       this.#firstTimestamp = undefined;
@@ -297,7 +298,7 @@ export class LogSegment implements ScannedSegment {
     return endOffset;
   }
 
-  #cut(position: number): void {
+  #truncateFile(position: number): void {
     this.file.handle().truncate(position);
     this.sizeBytes = position;
     this.health.truncateTo(position);
@@ -308,10 +309,10 @@ export class LogSegment implements ScannedSegment {
     this.#maxTimestamp = this.timeIndex.lastTimestamp;
     this.#offsetOfMaxTimestamp = this.timeIndex.lastOffset;
     const scanner = this.seek(this.#offsetOfMaxTimestamp, 'headers');
-    while (scanner.next()) this.#noteTimestamp(scanner);
+    while (scanner.next()) this.#updateMaxTimestamp(scanner);
   }
 
-  #noteTimestamp(scanner: SegmentScanner): void {
+  #updateMaxTimestamp(scanner: SegmentScanner): void {
     const timestamp = batch.maxTimestamp(scanner.buffer, scanner.at);
     if (timestamp <= (this.#maxTimestamp ?? -1)) return;
     this.#maxTimestamp = timestamp;
@@ -347,14 +348,14 @@ export class LogSegment implements ScannedSegment {
   #rebuildIndexes(path: string): void {
     this.#index();
     this.seal();
-    this.health.listener?.indexRebuilt(path);
+    this.health.listener?.onIndexRebuilt(path);
   }
 
   /** Replaces damage with valid batches. The damage is at the end of the file, or has exactly the size of the batches. */
-  repair(damage: DamagedStretch, batches: readonly Buffer[]): void {
+  repair(damage: DamagedRange, batches: readonly Buffer[]): void {
     const { position, endPosition } = damage;
     if (endPosition === this.sizeBytes) {
-      if (endPosition > position) this.#cut(position);
+      if (endPosition > position) this.#truncateFile(position);
       this.health.remove(damage);
       for (const bytes of batches) this.append([bytes], bytes.length);
       // The entries of the damaged batches must go: after a restart they would say that records are missing.
@@ -369,10 +370,10 @@ export class LogSegment implements ScannedSegment {
   }
 
   /** Truncates after the last valid batch. Returns the number of bytes removed. */
-  cutDamagedEnd(): number {
-    const end = this.health.stretches.at(-1);
+  truncateDamagedTail(): number {
+    const end = this.health.damagedRanges.at(-1);
     if (end === undefined || end.nextOffset !== undefined) return 0;
-    this.#cut(end.position);
+    this.#truncateFile(end.position);
     return end.endPosition - end.position;
   }
 
@@ -408,7 +409,7 @@ export class LogSegment implements ScannedSegment {
     if (isSealed && !this.transactionIndex.isEmpty) files.push(this.transactionIndex.file);
     const next = (error: Error | undefined): void => {
       const file = files.shift();
-      if (error !== undefined || file === undefined || this.#isGivenUp) done(error);
+      if (error !== undefined || file === undefined || this.#isClosed) done(error);
       else file.syncInBackground(next);
     };
     next(undefined);
@@ -422,15 +423,15 @@ export class LogSegment implements ScannedSegment {
   }
 
   /** Closes the files permanently. */
-  giveUp(): void {
-    this.#isGivenUp = true;
+  close(): void {
+    this.#isClosed = true;
     this.release();
   }
 
   /** Adds the `.deleted` suffix to the files, so that the next startup removes them. Returns their new paths. */
-  retire(): string[] {
+  renameForDeletion(): string[] {
     const { fileSystem } = this.#pool;
-    this.giveUp();
+    this.close();
     return this.#allFiles.flatMap((file) => {
       if (!fileSystem.exists(file.path)) return [];
       if (file.path.endsWith(DELETED_SUFFIX)) return [file.path];

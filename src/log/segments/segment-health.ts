@@ -1,5 +1,5 @@
 /** A part of a segment's file in which there is no valid batch. */
-export interface DamagedStretch {
+export interface DamagedRange {
   readonly position: number;
   /** Exclusive; equal to `position` when the bytes are missing. */
   readonly endPosition: number;
@@ -13,9 +13,9 @@ export interface DamagedStretch {
 
 /** Receives the problems of a segment's files. */
 export interface HealthListener {
-  damaged(stretch: DamagedStretch): void;
+  onDamage(damage: DamagedRange): void;
   /** Called when an index contradicted the records and was rebuilt. */
-  indexRebuilt(path: string): void;
+  onIndexRebuilt(path: string): void;
 }
 
 interface Range {
@@ -31,24 +31,24 @@ const MAX_RANGES = 16;
  */
 export class SegmentHealth {
   listener: HealthListener | undefined;
-  #foundBytes: number;
+  #preexistingBytes: number;
   #checked: Range[] = [];
-  #stretches: DamagedStretch[] = [];
+  #damagedRanges: DamagedRange[] = [];
 
-  /** @param foundBytes the size of the file when it was opened */
-  constructor(foundBytes: number) {
-    this.#foundBytes = foundBytes;
+  /** @param preexistingBytes the size of the file when it was opened */
+  constructor(preexistingBytes: number) {
+    this.#preexistingBytes = preexistingBytes;
   }
 
   /** The damage that was found so far, in ascending order. */
-  get stretches(): readonly DamagedStretch[] {
-    return this.#stretches;
+  get damagedRanges(): readonly DamagedRange[] {
+    return this.#damagedRanges;
   }
 
   /** True when all bytes from `from` up to `to` are known to be valid batches. */
   isChecked(from: number, to: number): boolean {
-    if (from >= this.#foundBytes) return true;
-    const end = Math.min(to, this.#foundBytes);
+    if (from >= this.#preexistingBytes) return true;
+    const end = Math.min(to, this.#preexistingBytes);
     return this.#checked.some((range) => range.from <= from && range.to >= end);
   }
 
@@ -59,69 +59,69 @@ export class SegmentHealth {
       this.#checked[this.#checked.length - 1] = { from: last.from, to };
       return;
     }
-    const touching = this.#checked.filter((range) => range.to >= from && range.from <= to);
-    const joined = {
-      from: Math.min(from, ...touching.map((range) => range.from)),
-      to: Math.max(to, ...touching.map((range) => range.to)),
+    const overlapping = this.#checked.filter((range) => range.to >= from && range.from <= to);
+    const merged = {
+      from: Math.min(from, ...overlapping.map((range) => range.from)),
+      to: Math.max(to, ...overlapping.map((range) => range.to)),
     };
-    this.#checked = this.#checked.filter((range) => !touching.includes(range)).slice(1 - MAX_RANGES);
-    this.#checked.push(joined);
+    this.#checked = this.#checked.filter((range) => !overlapping.includes(range)).slice(1 - MAX_RANGES);
+    this.#checked.push(merged);
   }
 
   /** The damage that covers the byte at `position`. */
-  stretchAt(position: number): DamagedStretch | undefined {
-    return this.#stretches.find((stretch) => stretch.position <= position && position < stretch.endPosition);
+  damageAtPosition(position: number): DamagedRange | undefined {
+    return this.#damagedRanges.find((damage) => damage.position <= position && position < damage.endPosition);
   }
 
   /** The damage that may have contained the record at `offset`. */
-  stretchOf(offset: number): DamagedStretch | undefined {
-    return this.#stretches.find(({ firstOffset, nextOffset = Number.POSITIVE_INFINITY }) => {
+  damageAtOffset(offset: number): DamagedRange | undefined {
+    return this.#damagedRanges.find(({ firstOffset, nextOffset = Number.POSITIVE_INFINITY }) => {
       return firstOffset <= offset && offset < nextOffset;
     });
   }
 
   /** The first damage up to the byte at `position` that may have contained records at or after `offset`. */
-  stretchBetween(offset: number, position: number): DamagedStretch | undefined {
-    return this.#stretches.find((stretch) => {
-      return (stretch.nextOffset ?? Number.POSITIVE_INFINITY) > offset && stretch.position <= position;
+  firstDamageBetween(offset: number, position: number): DamagedRange | undefined {
+    return this.#damagedRanges.find((damage) => {
+      return (damage.nextOffset ?? Number.POSITIVE_INFINITY) > offset && damage.position <= position;
     });
   }
 
   /** The position of the first damage at or after `position`; undefined when there is none. */
-  nextDamage(position: number): number | undefined {
-    return this.#stretches.find((stretch) => stretch.position >= position)?.position;
+  nextDamagePosition(position: number): number | undefined {
+    return this.#damagedRanges.find((damage) => damage.position >= position)?.position;
   }
 
-  add(stretch: DamagedStretch): void {
-    const before = this.#stretches.find(({ endPosition }) => endPosition === stretch.position);
-    const { position, firstOffset } = before ?? stretch;
-    const joined = { ...stretch, position, firstOffset };
-    this.#stretches = this.#stretches.filter((other) => other !== before);
-    this.#stretches.push(joined);
-    this.#stretches.sort((a, b) => a.position - b.position);
-    this.listener?.damaged(joined);
+  add(damage: DamagedRange): void {
+    const before = this.#damagedRanges.find(({ endPosition }) => endPosition === damage.position);
+    const { position, firstOffset } = before ?? damage;
+    const merged = { ...damage, position, firstOffset };
+    this.#damagedRanges = this.#damagedRanges.filter((other) => other !== before);
+    this.#damagedRanges.push(merged);
+    this.#damagedRanges.sort((a, b) => a.position - b.position);
+    this.listener?.onDamage(merged);
   }
 
   /** Sets the offset at which valid records continue after damage. */
-  endAt(stretch: DamagedStretch, nextOffset: number): void {
-    this.#stretches = this.#stretches.map((other) => (other === stretch ? { ...stretch, nextOffset } : other));
+  setNextOffset(damage: DamagedRange, nextOffset: number): void {
+    this.#damagedRanges = this.#damagedRanges.map((other) => (other === damage ? { ...damage, nextOffset } : other));
   }
 
   /** Removes damage that was repaired or has moved. */
-  remove(stretch: DamagedStretch): void {
-    this.#stretches = this.#stretches.filter((other) => other !== stretch);
+  remove(damage: DamagedRange): void {
+    this.#damagedRanges = this.#damagedRanges.filter((other) => other !== damage);
   }
 
   /** Must be called when the file was truncated to `sizeBytes`. */
   truncateTo(sizeBytes: number): void {
-    this.#foundBytes = Math.min(this.#foundBytes, sizeBytes);
-    this.#stretches = this.#stretches.filter((stretch) => stretch.position < sizeBytes);
+    this.#preexistingBytes = Math.min(this.#preexistingBytes, sizeBytes);
+    this.#damagedRanges = this.#damagedRanges.filter((damage) => damage.position < sizeBytes);
   }
 
   /** Clears all state. The first `sizeBytes` must be verified again. */
   reset(sizeBytes: number): void {
-    this.#foundBytes = sizeBytes;
+    this.#preexistingBytes = sizeBytes;
     this.#checked = [];
-    this.#stretches = [];
+    this.#damagedRanges = [];
   }
 }

@@ -3,7 +3,7 @@ import type { LogConfig } from '../../configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/retired-directory.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { DamageReport } from '../recovery/damage-registry.ts';
-import { isCut } from '../recovery/index-check.ts';
+import { isTruncated } from '../recovery/index-check.ts';
 import type { LogDamage } from '../recovery/log-damage.ts';
 import {
   CLEANED_SUFFIX,
@@ -16,7 +16,7 @@ import {
 } from './log-files.ts';
 import type { LogSegment } from './log-segment.ts';
 import { createSegment } from './new-segment.ts';
-import type { DamagedStretch } from './segment-health.ts';
+import type { DamagedRange } from './segment-health.ts';
 
 /** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */
 export class SegmentList {
@@ -27,10 +27,12 @@ export class SegmentList {
   #active: LogSegment;
   #sealedBytes = 0;
   /** A replacement that is not complete on the disk. */
-  #swap: { readonly former: readonly LogSegment[]; readonly cleaned: LogSegment; readonly delayMs: number } | undefined;
+  #swap:
+    | { readonly replaced: readonly LogSegment[]; readonly cleaned: LogSegment; readonly delayMs: number }
+    | undefined;
   /** Segments removed from the head of the log whose files are not renamed yet. */
   #expired: { readonly segments: readonly LogSegment[]; readonly delayMs: number } | undefined;
-  onDamage: ((segment: LogSegment, stretch: DamagedStretch) => void) | undefined;
+  onDamage: ((segment: LogSegment, range: DamagedRange) => void) | undefined;
 
   constructor(
     environment: LogEnvironment,
@@ -44,10 +46,10 @@ export class SegmentList {
     this.#directory = directory;
     this.#segments = [...segments];
     this.#active = active;
-    this.#recount();
+    this.#updateSizeAndLinks();
     for (const segment of segments) {
-      for (const stretch of segment.health.stretches)
-        if (stretch.mayBeCompacted !== true) this.#logDamage(segment, stretch);
+      for (const range of segment.health.damagedRanges)
+        if (range.mayBeCompacted !== true) this.#logDamage(segment, range);
       this.#watch(segment);
     }
   }
@@ -55,43 +57,44 @@ export class SegmentList {
   /** Reports the gaps that compaction may have left, because the topic turns out not to be compacted. */
   confirmGaps(): void {
     for (const { health } of this.#segments) {
-      for (const stretch of health.stretches.filter(({ mayBeCompacted }) => mayBeCompacted)) {
-        health.remove(stretch);
-        health.add({ ...stretch, mayBeCompacted: false });
+      for (const range of health.damagedRanges.filter(({ mayBeCompacted }) => mayBeCompacted)) {
+        health.remove(range);
+        health.add({ ...range, mayBeCompacted: false });
       }
     }
   }
 
   #watch(segment: LogSegment): void {
     segment.health.listener = {
-      damaged: (stretch) => {
-        this.#logDamage(segment, stretch);
-        this.onDamage?.(segment, stretch);
+      onDamage: (range) => {
+        this.#logDamage(segment, range);
+        this.onDamage?.(segment, range);
       },
-      indexRebuilt: (path) => {
+      onIndexRebuilt: (path) => {
         const message = `${path} contradicts the records and was rebuilt`;
         this.#report({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
       },
     };
   }
 
-  #logDamage(segment: LogSegment, stretch: DamagedStretch): void {
-    const { path, position, sizeBytes, firstOffset, nextOffset, kind } = this.#describe(segment, stretch);
+  #logDamage(segment: LogSegment, range: DamagedRange): void {
+    const { path, position, sizeBytes, firstOffset, nextOffset, kind } = this.#describe(segment, range);
     const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
-    const cost = nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
+    const impact =
+      nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
     // Unless an index tells, a file that ends early looks the same as one whose successor is gone.
     const cause =
-      kind === 'missing' && position > 0 && !isCut(segment)
+      kind === 'missing' && position > 0 && !isTruncated(segment)
         ? `${this.#directory}/${offsetFileName(firstOffset, LOG_SUFFIX)} is missing, or the segment before it was shortened`
         : `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`})`;
-    const message = `${cause}: ${cost}`;
+    const message = `${cause}: ${impact}`;
     this.#report({ kind, firstOffset, nextOffset: Number.isFinite(nextOffset) ? nextOffset : undefined, message });
   }
 
-  #describe(segment: LogSegment, stretch: DamagedStretch): LogDamage {
-    const { position, endPosition, firstOffset } = stretch;
+  #describe(segment: LogSegment, range: DamagedRange): LogDamage {
+    const { position, endPosition, firstOffset } = range;
     const next = this.#segments[this.#segments.indexOf(segment) + 1];
-    const nextOffset = stretch.nextOffset ?? next?.baseOffset ?? Number.POSITIVE_INFINITY;
+    const nextOffset = range.nextOffset ?? next?.baseOffset ?? Number.POSITIVE_INFINITY;
     const kind = endPosition > position ? 'damaged' : 'missing';
     return {
       path: segment.path,
@@ -100,22 +103,22 @@ export class SegmentList {
       firstOffset,
       nextOffset,
       kind,
-      ...(stretch.mayBeCompacted === true && { mayBeCompacted: true }),
+      ...(range.mayBeCompacted === true && { mayBeCompacted: true }),
     };
   }
 
   /** The damaged parts in ascending order. At the end of the log `nextOffset` is infinite. */
   get damage(): LogDamage[] {
-    if (this.#segments.every(({ health }) => health.stretches.length === 0)) return [];
+    if (this.#segments.every(({ health }) => health.damagedRanges.length === 0)) return [];
     return this.#segments.flatMap((segment) => {
-      return segment.health.stretches.map((stretch) => this.#describe(segment, stretch));
+      return segment.health.damagedRanges.map((range) => this.#describe(segment, range));
     });
   }
 
-  #recount(): void {
+  #updateSizeAndLinks(): void {
     this.#sealedBytes = 0;
     for (const [i, segment] of this.#segments.entries()) {
-      segment.following = this.#segments[i + 1];
+      segment.nextSegment = this.#segments[i + 1];
       if (segment !== this.#active) this.#sealedBytes += segment.sizeBytes;
     }
   }
@@ -157,12 +160,12 @@ export class SegmentList {
    * keeps the active segment when it is empty and already starts there.
    */
   roll(baseOffset: number, config: LogConfig): LogSegment | undefined {
-    const former = this.#active;
-    if (former.baseOffset === baseOffset && former.sizeBytes === 0) return undefined;
-    former.seal();
-    former.release();
+    const previous = this.#active;
+    if (previous.baseOffset === baseOffset && previous.sizeBytes === 0) return undefined;
+    previous.seal();
+    previous.release();
     this.#startAt(baseOffset, config);
-    return former;
+    return previous;
   }
 
   /** Starts a new active segment after one that has only deleted records. Works on a full disk. */
@@ -194,14 +197,14 @@ export class SegmentList {
     this.#watch(segment);
     this.#segments.push(segment);
     this.#active = segment;
-    this.#recount();
+    this.#updateSizeAndLinks();
   }
 
   /** Removes the first `count` segments, but never the active one. Their files are removed after `delayMs`. */
   removeFirst(count: number, delayMs: number): LogSegment[] {
     this.finishRenames();
     const removed = this.#segments.splice(0, Math.min(count, this.#segments.length - 1));
-    this.#recount();
+    this.#updateSizeAndLinks();
     this.#expired = { segments: removed, delayMs };
     this.finishRenames();
     return removed;
@@ -213,19 +216,19 @@ export class SegmentList {
     if (count === 0) return;
     this.finishRenames();
     this.#expired = { segments: this.#segments.splice(0, count), delayMs: 0 };
-    this.#recount();
+    this.#updateSizeAndLinks();
     this.#discardExpired();
   }
 
   #discardExpired(): void {
     for (const segment of this.#expired?.segments ?? []) {
-      for (const path of retiredPaths(segment)) this.#environment.fileSystem.remove(path);
+      for (const path of pathsToDelete(segment)) this.#environment.fileSystem.remove(path);
     }
     this.#expired = undefined;
   }
 
-  #retire(segments: readonly LogSegment[], delayMs: number): void {
-    for (const segment of segments) this.removeLater(segment.retire(), delayMs);
+  #asyncDelete(segments: readonly LogSegment[], delayMs: number): void {
+    for (const segment of segments) this.removeLater(segment.renameForDeletion(), delayMs);
   }
 
   /** Removes files after `delayMs`. */
@@ -242,28 +245,28 @@ export class SegmentList {
   }
 
   /** Replaces segments with a compacted one, whose files end with `.cleaned`. */
-  replace(former: readonly LogSegment[], cleaned: LogSegment, delayMs: number): void {
+  replace(replaced: readonly LogSegment[], cleaned: LogSegment, delayMs: number): void {
     this.finishRenames();
-    const [first] = former;
+    const [first] = replaced;
     const at = first === undefined ? -1 : this.#segments.indexOf(first);
     if (at < 0) throw new RangeError('the segments that were compacted no longer exist');
     // After a crash in between, the next start completes or undoes the change (log-loader.ts).
     cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
-    this.#segments.splice(at, former.length, cleaned);
+    this.#segments.splice(at, replaced.length, cleaned);
     this.#watch(cleaned);
-    this.#recount();
-    this.#swap = { former, cleaned, delayMs };
+    this.#updateSizeAndLinks();
+    this.#swap = { replaced, cleaned, delayMs };
     this.finishRenames();
   }
 
   // Completes a replacement or a removal that a full disk has interrupted. Until then the files differ from the segments here, and
   // another change would confuse old and new files, or leave a hole behind a segment that the next start finds again.
   finishRenames(): void {
-    if (this.#expired !== undefined) this.#retire(this.#expired.segments, this.#expired.delayMs);
+    if (this.#expired !== undefined) this.#asyncDelete(this.#expired.segments, this.#expired.delayMs);
     this.#expired = undefined;
     if (this.#swap === undefined) return;
-    const { former, cleaned, delayMs } = this.#swap;
-    this.#retire(former, delayMs);
+    const { replaced, cleaned, delayMs } = this.#swap;
+    this.#asyncDelete(replaced, delayMs);
     cleaned.changeSuffix(SWAP_SUFFIX, '');
     this.#swap = undefined;
   }
@@ -279,8 +282,8 @@ export class SegmentList {
     const removed = this.#segments.splice(keep);
     this.#active = this.#segments.at(-1) ?? this.#active;
     const endOffset = this.#active.truncateTo(offset, this.#environment.clock.nowMs());
-    this.#recount();
-    this.#retire(removed, delayMs);
+    this.#updateSizeAndLinks();
+    this.#asyncDelete(removed, delayMs);
     return { endOffset, removed };
   }
 
@@ -289,7 +292,7 @@ export class SegmentList {
     this.finishRenames();
     const removed = this.#segments;
     this.#segments = [];
-    this.#retire(removed, delayMs);
+    this.#asyncDelete(removed, delayMs);
     this.#push(createSegment(this.#environment, this.#directory, offset, config));
   }
 
@@ -301,9 +304,9 @@ export class SegmentList {
 }
 
 /** Renames the files of a segment, so that one that is still open does not hold its name on Windows. A full disk may reject that. */
-function retiredPaths(segment: LogSegment): string[] {
+function pathsToDelete(segment: LogSegment): string[] {
   try {
-    return segment.retire();
+    return segment.renameForDeletion();
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     const { file, offsetIndex, timeIndex, transactionIndex } = segment;

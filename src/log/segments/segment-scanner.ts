@@ -2,15 +2,15 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import type { FileHandle } from '../../base/system/files/file-system.ts';
 import * as batch from '../../records/record-batch.ts';
 import {
-  type BatchHead,
-  contradicts,
+  areOutOfOrder,
+  type BatchHeaderInfo,
   findBatchFrom,
-  headAt,
-  isOddOneOut,
-  readHead,
+  hasInconsistentHeader,
+  parseBatchHeader,
+  readBatchHeader,
   type SearchRange,
 } from './batch-search.ts';
-import type { DamagedStretch, SegmentHealth } from './segment-health.ts';
+import type { DamagedRange, SegmentHealth } from './segment-health.ts';
 
 /** The part of each batch that a scan needs: only its header, or all of its bytes. */
 export type ScanDepth = 'headers' | 'whole';
@@ -22,7 +22,7 @@ export interface ScannedSegment extends SearchRange {
 
 const HEADERS_CHUNK_BYTES = 4096;
 const WHOLE_CHUNK_BYTES = 1024 * 1024;
-const NOTHING: readonly DamagedStretch[] = [];
+const NO_DAMAGE: readonly DamagedRange[] = [];
 
 /**
  * Walks over the batches in a segment's file. After {@link next} the batch's header (or the whole batch) is in `buffer` at
@@ -38,7 +38,7 @@ export class SegmentScanner {
   position: number;
   sizeBytes = 0;
   /** The damage between the previous batch and this one, or the end. */
-  skipped: readonly DamagedStretch[] = NOTHING;
+  skipped: readonly DamagedRange[] = NO_DAMAGE;
 
   readonly #segment: ScannedSegment;
   readonly #depth: ScanDepth;
@@ -46,7 +46,7 @@ export class SegmentScanner {
   #chunkBytes = 0;
   #readAheadBytes = 0;
   #isBorrowed = false;
-  #before: BatchHead | undefined;
+  #previousHeader: BatchHeaderInfo | undefined;
   #nextOffset: number;
   /** True when the next batch should start with `#nextOffset`, unless compaction left a gap. */
   #isNextKnown: boolean;
@@ -65,28 +65,28 @@ export class SegmentScanner {
     const { health, endPosition } = this.#segment;
     this.position += this.sizeBytes;
     this.sizeBytes = 0;
-    if (this.skipped.length > 0) this.skipped = NOTHING;
+    if (this.skipped.length > 0) this.skipped = NO_DAMAGE;
     while (this.position < endPosition) {
-      const damage = health.stretches.length === 0 ? undefined : health.stretchAt(this.position);
+      const damage = health.damagedRanges.length === 0 ? undefined : health.damageAtPosition(this.position);
       if (damage !== undefined) {
         // The damage may have grown since it was added.
         this.skipped = [...this.skipped.filter((other) => other.endPosition <= damage.position), damage];
         this.position = damage.endPosition;
       } else if (health.isChecked(this.position, this.position + 1) ? this.#load() : this.#check()) return true;
-      else this.#noteDamage();
+      else this.#recordDamage();
     }
     return false;
   }
 
   /** Makes a new scan of headers read into `buffer`, in chunks of its size. A long scan then needs fewer system calls. */
-  readingInto(buffer: Buffer): this {
+  withReadBuffer(buffer: Buffer): this {
     this.buffer = buffer;
     this.#readAheadBytes = buffer.length;
     return this;
   }
 
   /** Reads all bytes of the current batch in a scan of headers. */
-  loadWhole(): void {
+  loadFullBatch(): void {
     this.#ensureLoaded(this.sizeBytes);
     this.at = this.position - this.#chunkPosition;
   }
@@ -102,15 +102,15 @@ export class SegmentScanner {
   /** True when the buffer contains the whole next batch. */
   get isNextLoaded(): boolean {
     const at = this.position + this.sizeBytes - this.#chunkPosition;
-    const left = this.#chunkBytes - at;
-    return left >= batch.BATCH_HEADER_SIZE && batch.batchSizeBytes(this.buffer, at) <= left;
+    const remainingBytes = this.#chunkBytes - at;
+    return remainingBytes >= batch.BATCH_HEADER_SIZE && batch.batchSizeBytes(this.buffer, at) <= remainingBytes;
   }
 
   #load(): boolean {
-    const left = this.#segment.endPosition - this.position;
-    if (left < batch.BATCH_HEADER_SIZE || !this.#ensureLoaded(batch.BATCH_HEADER_SIZE)) return false;
+    const remainingBytes = this.#segment.endPosition - this.position;
+    if (remainingBytes < batch.BATCH_HEADER_SIZE || !this.#ensureLoaded(batch.BATCH_HEADER_SIZE)) return false;
     const size = batch.batchSizeBytes(this.buffer, this.position - this.#chunkPosition);
-    if (size < batch.BATCH_HEADER_SIZE || size > left) return false;
+    if (size < batch.BATCH_HEADER_SIZE || size > remainingBytes) return false;
     if (this.#depth === 'whole' && !this.#ensureLoaded(size)) return false;
     this.at = this.position - this.#chunkPosition;
     if (batch.magic(this.buffer, this.at) !== batch.CURRENT_MAGIC) return false;
@@ -143,35 +143,38 @@ export class SegmentScanner {
 
   #check(): boolean {
     const { endPosition, baseOffset, health } = this.#segment;
-    const left = endPosition - this.position;
-    if (left < batch.BATCH_HEADER_SIZE || !this.#ensureLoaded(batch.BATCH_HEADER_SIZE)) return false;
-    const head = headAt(this.buffer, this.position - this.#chunkPosition, left, baseOffset);
-    if (head === undefined || !this.#ensureLoaded(head.sizeBytes)) return false;
+    const remainingBytes = endPosition - this.position;
+    if (remainingBytes < batch.BATCH_HEADER_SIZE || !this.#ensureLoaded(batch.BATCH_HEADER_SIZE)) return false;
+    const header = parseBatchHeader(this.buffer, this.position - this.#chunkPosition, remainingBytes, baseOffset);
+    if (header === undefined || !this.#ensureLoaded(header.sizeBytes)) return false;
     this.at = this.position - this.#chunkPosition;
-    if (head.firstOffset < this.#nextOffset || !batch.hasValidCrc(this.buffer, this.at)) return false;
-    if (this.#before !== undefined && contradicts(this.#before, head)) return false;
-    if (!this.#fitsNext(head)) {
+    if (header.firstOffset < this.#nextOffset || !batch.hasValidCrc(this.buffer, this.at)) return false;
+    if (this.#previousHeader !== undefined && areOutOfOrder(this.#previousHeader, header)) return false;
+    if (!this.#isConsistentWithNext(header)) {
       const expectedOffset = this.#isNextKnown ? this.#nextOffset : undefined;
-      if (isOddOneOut(this.#segment, this.position, head, expectedOffset, this.#before?.leaderEpoch)) return false;
+      if (
+        hasInconsistentHeader(this.#segment, this.position, header, expectedOffset, this.#previousHeader?.leaderEpoch)
+      )
+        return false;
     }
-    health.markChecked(this.position, this.position + head.sizeBytes);
-    this.#before = head;
-    this.#nextOffset = head.lastOffset + 1;
+    health.markChecked(this.position, this.position + header.sizeBytes);
+    this.#previousHeader = header;
+    this.#nextOffset = header.lastOffset + 1;
     this.#isNextKnown = true;
-    this.sizeBytes = head.sizeBytes;
+    this.sizeBytes = header.sizeBytes;
     return true;
   }
 
   // True when the buffer has the next batch's header, and it does not contradict this batch.
-  #fitsNext(head: BatchHead): boolean {
-    const at = this.at + head.sizeBytes;
+  #isConsistentWithNext(header: BatchHeaderInfo): boolean {
+    const at = this.at + header.sizeBytes;
     if (this.#chunkBytes - at < batch.BATCH_HEADER_SIZE) return false;
-    const left = this.#segment.endPosition - this.position - head.sizeBytes;
-    const next = headAt(this.buffer, at, left, this.#segment.baseOffset);
-    return next !== undefined && !contradicts(head, next);
+    const remainingBytes = this.#segment.endPosition - this.position - header.sizeBytes;
+    const next = parseBatchHeader(this.buffer, at, remainingBytes, this.#segment.baseOffset);
+    return next !== undefined && !areOutOfOrder(header, next);
   }
 
-  #noteDamage(): void {
+  #recordDamage(): void {
     const { position } = this;
     const { health, endPosition } = this.#segment;
     const found = findBatchFrom(this.#segment, position + 1, this.#nextOffset);
@@ -179,7 +182,7 @@ export class SegmentScanner {
       position,
       endPosition: found ?? endPosition,
       firstOffset: this.#nextOffset,
-      nextOffset: found === undefined ? undefined : readHead(this.#segment, found)?.firstOffset,
+      nextOffset: found === undefined ? undefined : readBatchHeader(this.#segment, found)?.firstOffset,
     });
   }
 }

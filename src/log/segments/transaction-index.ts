@@ -18,7 +18,7 @@ export interface AbortedTransactionEntry {
 export class TransactionIndex {
   readonly file: PooledFile;
   /** True when the file already existed, so this process did not write its entries. */
-  readonly isFound: boolean;
+  readonly isPreexisting: boolean;
   readonly #pool: FilePool;
   #entries: AbortedTransactionEntry[] | undefined;
   #unwrittenCount = 0;
@@ -26,7 +26,7 @@ export class TransactionIndex {
   constructor(pool: FilePool, path: string, exists: boolean) {
     this.file = new PooledFile(pool, path);
     this.#pool = pool;
-    this.isFound = exists;
+    this.isPreexisting = exists;
     this.#entries = exists ? undefined : [];
   }
 
@@ -69,8 +69,8 @@ export class TransactionIndex {
   }
 
   /** The entries of a preexisting file; none when it is not well-formed. */
-  get foundEntries(): readonly AbortedTransactionEntry[] {
-    return this.isFound && this.#pool.fileSystem.exists(this.file.path) && this.isWellFormed ? this.entries : [];
+  get preexistingEntries(): readonly AbortedTransactionEntry[] {
+    return this.isPreexisting && this.#pool.fileSystem.exists(this.file.path) && this.isWellFormed ? this.entries : [];
   }
 
   /** The position of the first entry whose marker is at or above `offset`. */
@@ -126,15 +126,15 @@ export class TransactionIndex {
 
   /** Removes the transactions whose marker is at or above `offset`. */
   truncateTo(offset: number): void {
-    const kept = this.entries.filter((entry) => entry.lastOffset < offset);
-    if (kept.length === this.entries.length) return;
-    if (kept.length === 0) {
+    const retained = this.entries.filter((entry) => entry.lastOffset < offset);
+    if (retained.length === this.entries.length) return;
+    if (retained.length === 0) {
       this.reset();
       return;
     }
-    this.file.handle().truncate(kept.length * ENTRY_BYTES);
-    this.#unwrittenCount = Math.min(this.#unwrittenCount, kept.length);
-    this.#entries = kept;
+    this.file.handle().truncate(retained.length * ENTRY_BYTES);
+    this.#unwrittenCount = Math.min(this.#unwrittenCount, retained.length);
+    this.#entries = retained;
   }
 
   /** Removes the file, because an empty one would mean that its entries are lost. */

@@ -5,7 +5,7 @@ interface Entry<Log> {
 }
 
 /** The logs that one periodic task must process: those that have changed, and those whose deadline has passed. */
-export class DueLogs<Log> {
+export class DueLogQueue<Log> {
   readonly #changed = new Set<Log>();
   readonly #entries = new Map<Log, Entry<Log>>();
   /** A binary heap with the earliest time first. */
@@ -23,7 +23,7 @@ export class DueLogs<Log> {
     const entry = { log, dueMs, index: this.#heap.length };
     this.#entries.set(log, entry);
     this.#heap.push(entry);
-    this.#settle(entry);
+    this.#sift(entry);
   }
 
   remove(log: Log): void {
@@ -49,10 +49,10 @@ export class DueLogs<Log> {
     if (last === undefined || last === entry) return;
     last.index = entry.index;
     this.#heap[last.index] = last;
-    this.#settle(last);
+    this.#sift(last);
   }
 
-  #settle(entry: Entry<Log>): void {
+  #sift(entry: Entry<Log>): void {
     for (;;) {
       const parent = entry.index === 0 ? undefined : this.#heap[(entry.index - 1) >> 1];
       const left = this.#heap[2 * entry.index + 1];

@@ -3,17 +3,17 @@ import type { DataDirectory } from '../directories/data-directory.ts';
 import type { LogManagerOptions } from '../log-manager-options.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import { DEFAULT_PRODUCER_ID_EXPIRATION_MS } from '../recovery/log-loader.ts';
-import { DueLogs } from './due-logs.ts';
-import { SlicedWork } from './sliced-work.ts';
+import { DueLogQueue } from './due-logs.ts';
+import { TimeSlicedQueue } from './sliced-work.ts';
 
 const DEFAULT_RETENTION_CHECK_INTERVAL_MS = 5 * 60_000;
 const DEFAULT_INITIAL_TASK_DELAY_MS = 30_000;
 const DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS = 60_000;
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS = 5000;
 
-export interface UpkeepHost {
+export interface LogMaintenanceHost {
   /** Runs background work, and logs its error. */
-  attempt(action: string, run: () => void): void;
+  runLoggingErrors(action: string, run: () => void): void;
   forEachDirectory(run: (directory: DataDirectory) => void): void;
 }
 
@@ -21,35 +21,35 @@ export interface UpkeepHost {
  * The periodic log tasks: retention, producer expiration, flushes and checkpoints. Each runs at the interval from
  * Kafka's configs, and processes only the logs that have changed or are due.
  */
-export class LogUpkeep {
+export class LogMaintenance {
   readonly #options: LogManagerOptions;
   readonly #clock: Clock;
-  readonly #host: UpkeepHost;
+  readonly #host: LogMaintenanceHost;
   readonly #timers = new Set<Timer>();
-  readonly #visits: SlicedWork;
-  readonly #retention = new DueLogs<PartitionLog>();
+  readonly #tasks: TimeSlicedQueue;
+  readonly #retention = new DueLogQueue<PartitionLog>();
   /**
    * Ordered by the oldest producer's timestamp instead of a deadline, because `producer.id.expiration.ms` may change.
    */
-  readonly #producers = new DueLogs<PartitionLog>();
+  readonly #producers = new DueLogQueue<PartitionLog>();
   /** Undefined without `log.flush.scheduler.interval.ms`. */
-  readonly #flushes: DueLogs<PartitionLog> | undefined;
+  readonly #flushes: DueLogQueue<PartitionLog> | undefined;
 
-  constructor(options: LogManagerOptions, host: UpkeepHost) {
+  constructor(options: LogManagerOptions, host: LogMaintenanceHost) {
     this.#options = options;
     this.#clock = options.environment.clock;
     this.#host = host;
-    this.#visits = new SlicedWork(this.#clock);
-    this.#flushes = Number.isFinite(options.flushSchedulerIntervalMs) ? new DueLogs() : undefined;
+    this.#tasks = new TimeSlicedQueue(this.#clock);
+    this.#flushes = Number.isFinite(options.flushSchedulerIntervalMs) ? new DueLogQueue() : undefined;
   }
 
-  changed(log: PartitionLog): void {
+  onLogChanged(log: PartitionLog): void {
     this.#retention.add(log);
     this.#producers.add(log);
     this.#flushes?.add(log);
   }
 
-  forget(log: PartitionLog): void {
+  remove(log: PartitionLog): void {
     this.#retention.remove(log);
     this.#producers.remove(log);
     this.#flushes?.remove(log);
@@ -61,7 +61,7 @@ export class LogUpkeep {
     const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
     const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
     this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
-    options.whileDiskIsFull?.(() => {
+    options.setLowSpaceHandler?.(() => {
       if (this.#timers.size > 0) this.#applyRetention();
     });
     const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
@@ -78,7 +78,7 @@ export class LogUpkeep {
   stop(): void {
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
-    this.#visits.clear();
+    this.#tasks.clear();
   }
 
   #repeat(delayMs: number, intervalMs: number, run: () => void): void {
@@ -91,7 +91,7 @@ export class LogUpkeep {
   }
 
   #applyRetention(): void {
-    this.#visitDue(this.#retention, this.#clock.nowMs(), 'cleaning up', (log) => {
+    this.#processDue(this.#retention, this.#clock.nowMs(), 'cleaning up', (log) => {
       // An earlier release, a kill or a full disk may have left segments that have only deleted records.
       log.deleteRecordsBefore(log.logStartOffset);
       log.applyRetention();
@@ -102,32 +102,39 @@ export class LogUpkeep {
   #expireProducers(): void {
     const expirationMs = this.#options.producerIdExpirationMs?.() ?? DEFAULT_PRODUCER_ID_EXPIRATION_MS;
     const expiredUpToMs = this.#clock.nowMs() - expirationMs;
-    this.#visitDue(this.#producers, expiredUpToMs, 'expiring the producers of', (log) => log.removeExpiredProducers());
+    this.#processDue(this.#producers, expiredUpToMs, 'expiring the producers of', (log) =>
+      log.removeExpiredProducers(),
+    );
   }
 
-  #flush(flushes: DueLogs<PartitionLog>): void {
-    this.#visitDue(flushes, this.#clock.nowMs(), 'flushing', (log) => {
+  #flush(flushes: DueLogQueue<PartitionLog>): void {
+    this.#processDue(flushes, this.#clock.nowMs(), 'flushing', (log) => {
       if (log.recoveryPoint >= log.logEndOffset) return Number.POSITIVE_INFINITY;
-      const leftMs = log.config.flushMs - log.unflushedMs;
-      if (leftMs <= 0) log.flushInBackground();
-      return this.#clock.nowMs() + leftMs;
+      const remainingMs = log.config.flushMs - log.unflushedMs;
+      if (remainingMs <= 0) log.flushInBackground();
+      return this.#clock.nowMs() + remainingMs;
     });
   }
 
-  /** @param visit does the work, and returns the time at which the log is due again */
-  #visitDue(logs: DueLogs<PartitionLog>, nowMs: number, action: string, visit: (log: PartitionLog) => number): void {
+  /** @param task does the work, and returns the time at which the log is due again */
+  #processDue(
+    logs: DueLogQueue<PartitionLog>,
+    nowMs: number,
+    action: string,
+    task: (log: PartitionLog) => number,
+  ): void {
     for (const log of logs.take(nowMs)) {
-      this.#visits.add(() => {
+      this.#tasks.add(() => {
         if (log.isClosed) return;
         log.watchChanges();
         // After an error the next round tries again.
         let dueMs = Number.NEGATIVE_INFINITY;
-        this.#host.attempt(`${action} ${log.topicPartition}`, () => {
-          dueMs = visit(log);
+        this.#host.runLoggingErrors(`${action} ${log.topicPartition}`, () => {
+          dueMs = task(log);
         });
         logs.setDue(log, dueMs);
       });
     }
-    this.#visits.run();
+    this.#tasks.run();
   }
 }

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 export const SLICE_MS = 5;
 
 /** Runs jobs in FIFO order, and yields to the event loop every few ms, so that a backlog does not delay clients. */
-export class SlicedWork {
+export class TimeSlicedQueue {
   readonly #clock: Clock;
   #jobs: (() => void)[] = [];
   #next = 0;

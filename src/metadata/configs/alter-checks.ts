@@ -23,7 +23,7 @@ import {
   RESOURCE_TOPIC,
 } from '../metadata-image.ts';
 import type { BrokerConfig } from './broker-config.ts';
-import { changedList, checkDynamicBrokerConfigs } from './config-validation.ts';
+import { applyListOperation, checkDynamicBrokerConfigs } from './config-validation.ts';
 
 export interface AlterCheckContext {
   readonly image: MetadataImage;
@@ -94,11 +94,11 @@ function changedBrokerList(name: string, operation: number, current: string | un
   }
   const definition = BROKER_TABLE.get(name);
   if (definition === undefined) throw new KafkaError('INVALID_CONFIG', `Unknown config name: ${name}`);
-  const verb = operation === OP_APPEND ? 'append' : 'subtract';
+  const operationName = operation === OP_APPEND ? 'append' : 'subtract';
   if (definition.type !== 'LIST') {
-    throw new KafkaError('INVALID_CONFIG', `Config value ${verb} is not allowed for config key: ${name}`);
+    throw new KafkaError('INVALID_CONFIG', `Config value ${operationName} is not allowed for config key: ${name}`);
   }
-  return changedList(current, definition.defaultValue, value, verb);
+  return applyListOperation(current, definition.defaultValue, value, operationName);
 }
 
 function checkLoggers({ resourceName, configs }: AlteredResource, { nodeId, loggerNames }: AlterCheckContext): void {

@@ -1,5 +1,5 @@
 import { configError, KafkaError } from '../../base/kafka-error.ts';
-import { readingSettings } from '../../base/setting-origins.ts';
+import { tagErrorsWithSettings } from '../../base/setting-origins.ts';
 import { type ConfigDefinition, type ConfigValue, readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE, brokerConfigNames, inTopicUnits, LOCAL_BROKER_PROPERTIES } from '../../configs/config-tables.ts';
 import { INTERNAL_REPLICATION, internalMinIsr, internalReplicationFactor } from '../../configs/internal-replication.ts';
@@ -24,7 +24,7 @@ export interface SourcedValue {
 const UNIT_SYNONYM = /^log\..*\.(hours|minutes)$/;
 
 type Properties = ReadonlyMap<string, string>;
-const NOTHING: Properties = new Map();
+const NO_PROPERTIES: Properties = new Map();
 
 /**
  * The configs of one node: server.properties, overridden by the cluster-wide and per-broker dynamic configs. Getters
@@ -33,9 +33,9 @@ const NOTHING: Properties = new Map();
 export class BrokerConfig {
   readonly #static: Map<string, string>;
   readonly #localDefaults: ReadonlySet<string>;
-  #dynamicDefault: Properties = NOTHING;
-  #dynamicBroker: Properties = NOTHING;
-  #shared: Properties = NOTHING;
+  #dynamicDefault: Properties = NO_PROPERTIES;
+  #dynamicBroker: Properties = NO_PROPERTIES;
+  #shared: Properties = NO_PROPERTIES;
   readonly #values = new Map<string, ConfigValue | null>();
 
   /**
@@ -55,11 +55,11 @@ export class BrokerConfig {
     if (listeners !== undefined && !all.has('advertised.listeners')) all.set('advertised.listeners', listeners);
     this.#static = all;
     this.#localDefaults = new Set([...defaults.keys()].filter((name) => !properties.has(name)));
-    refusePlaceholders(all);
+    rejectPlaceholders(all);
     for (const [name, value] of all) {
       const definition = BROKER_TABLE.get(name);
       const names = name === 'node.id' ? [name, 'broker.id'] : [name];
-      if (definition !== undefined) readingSettings(names, () => readConfig(definition, value));
+      if (definition !== undefined) tagErrorsWithSettings(names, () => readConfig(definition, value));
     }
   }
 
@@ -108,7 +108,7 @@ export class BrokerConfig {
 
   /** A copy of these configs with other dynamic configs. */
   withDynamic(dynamicDefault: Properties, dynamicBroker: Properties): BrokerConfig {
-    const changed = new BrokerConfig(this.#static, NOTHING);
+    const changed = new BrokerConfig(this.#static, NO_PROPERTIES);
     changed.updateDynamic(dynamicDefault, dynamicBroker);
     return changed;
   }
@@ -133,9 +133,9 @@ export class BrokerConfig {
 
   /** The effective value of a config; null when it has none. Also accepts `listener.name.<listener>.<config>`. */
   value(name: string): ConfigValue | null {
-    const known = this.#values.get(name);
-    if (known !== undefined) return known;
-    const value = readingSettings([name], () => readConfig(definitionOf(name), this.#text(name)));
+    const cached = this.#values.get(name);
+    if (cached !== undefined) return cached;
+    const value = tagErrorsWithSettings([name], () => readConfig(definitionOf(name), this.#text(name)));
     this.#values.set(name, value);
     return value;
   }
@@ -174,15 +174,15 @@ export class BrokerConfig {
 
   /** A numeric value; -1, 0 and Infinity are returned unchanged. Throws KafkaError INVALID_CONFIG when there is no value. */
   number(name: string): number {
-    return typed(name, this.value(name), 'number');
+    return requireType(name, this.value(name), 'number');
   }
 
   boolean(name: string): boolean {
-    return typed(name, this.value(name), 'boolean');
+    return requireType(name, this.value(name), 'boolean');
   }
 
   string(name: string): string {
-    return typed(name, this.value(name), 'string');
+    return requireType(name, this.value(name), 'string');
   }
 
   stringOrNull(name: string): string | null {
@@ -213,12 +213,12 @@ interface TypeByName {
   string: string;
 }
 
-function typed<T extends keyof TypeByName>(name: string, value: ConfigValue | null, type: T): TypeByName[T] {
+function requireType<T extends keyof TypeByName>(name: string, value: ConfigValue | null, type: T): TypeByName[T] {
   if (value === null) {
     throw new KafkaError('INVALID_CONFIG', `Missing required configuration "${name}" which has no default value.`);
   }
-  const found: string = typeof value;
-  if (found === type) return value as TypeByName[T];
+  const actualType: string = typeof value;
+  if (actualType === type) return value as TypeByName[T];
   throw new RangeError(`config ${name} is not a ${type}`);
 }
 
@@ -238,14 +238,14 @@ function isValid(name: string, value: string): boolean {
 }
 
 /** Rejects `${file:path:key}` and the like (KIP-297). Left as it is, a placeholder would be a password that anybody can guess. */
-function refusePlaceholders(properties: Properties): void {
+function rejectPlaceholders(properties: Properties): void {
   const providers = (properties.get('config.providers') ?? '').split(',').map((name) => name.trim());
   for (const [name, value] of properties) {
     const provider = providers.find((known) => known !== '' && value.includes(`\${${known}:`));
     if (provider === undefined) continue;
-    const remedy = 'write the value into the file, or pass it in a KAFKA_ variable';
+    const hint = 'write the value into the file, or pass it in a KAFKA_ variable';
     throw configError(
-      `${name} needs the config provider ${provider}, and ottla has no config providers; ${remedy}`,
+      `${name} needs the config provider ${provider}, and ottla has no config providers; ${hint}`,
       name,
     );
   }

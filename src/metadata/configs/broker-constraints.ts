@@ -20,7 +20,7 @@ export function checkBrokerConstraints(config: BrokerConfig): void {
   checkNetworkConstraints(config);
 }
 
-function refuseUnless(isMet: boolean, message: string, ...names: readonly string[]): void {
+function requireConfig(isMet: boolean, message: string, ...names: readonly string[]): void {
   if (!isMet) throw configError(`requirement failed: ${message}`, ...names.flatMap(brokerConfigNames));
 }
 
@@ -65,19 +65,19 @@ function checkOrder(config: BrokerConfig, left: string, order: keyof typeof ORDE
 }
 
 function checkLogConstraints(config: BrokerConfig): void {
-  refuseUnless(config.number('log.roll.ms') >= 1, 'log.roll.ms must be greater than or equal to 1', 'log.roll.ms');
-  refuseUnless(
+  requireConfig(config.number('log.roll.ms') >= 1, 'log.roll.ms must be greater than or equal to 1', 'log.roll.ms');
+  requireConfig(
     config.number('log.roll.jitter.ms') >= 0,
     'log.roll.jitter.ms must be greater than or equal to 0',
     'log.roll.jitter.ms',
   );
   // Any negative value means unlimited.
-  refuseUnless(
+  requireConfig(
     config.number('log.retention.ms') !== 0,
     'log.retention.ms must be unlimited (-1) or, greater than or equal to 1',
     'log.retention.ms',
   );
-  refuseUnless(
+  requireConfig(
     config.number('log.cleaner.dedupe.buffer.size') / config.number('log.cleaner.threads') >
       MIN_DEDUPE_BYTES_PER_CLEANER,
     'log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.',
@@ -90,7 +90,7 @@ function checkLogConstraints(config: BrokerConfig): void {
 function checkCordonedLogDirs(config: BrokerConfig): void {
   const cordoned = config.list('cordoned.log.dirs');
   if (cordoned.includes('*')) {
-    refuseUnless(
+    requireConfig(
       cordoned.length === 1,
       'When cordoned.log.dirs is set to *, it must not contain other values',
       'cordoned.log.dirs',
@@ -99,7 +99,7 @@ function checkCordonedLogDirs(config: BrokerConfig): void {
   }
   const logDirs = config.list(config.value('log.dirs') === null ? 'log.dir' : 'log.dirs');
   const unknown = cordoned.filter((dir) => !logDirs.includes(dir));
-  refuseUnless(
+  requireConfig(
     unknown.length === 0,
     `All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : ${unknown.join(', ')}`,
     'cordoned.log.dirs',
@@ -110,13 +110,13 @@ function checkCordonedLogDirs(config: BrokerConfig): void {
 
 function checkReplicationConstraints(config: BrokerConfig): void {
   const fetchWaitMaxMs = config.number('replica.fetch.wait.max.ms');
-  refuseUnless(
+  requireConfig(
     fetchWaitMaxMs <= config.number('replica.socket.timeout.ms'),
     'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts',
     'replica.socket.timeout.ms',
     'replica.fetch.wait.max.ms',
   );
-  refuseUnless(
+  requireConfig(
     fetchWaitMaxMs <= config.number('replica.lag.time.max.ms'),
     'replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent ' +
       'changes in ISR',
@@ -127,7 +127,7 @@ function checkReplicationConstraints(config: BrokerConfig): void {
 
 function checkNetworkConstraints(config: BrokerConfig): void {
   const queuedMaxBytes = config.number('queued.max.request.bytes');
-  refuseUnless(
+  requireConfig(
     queuedMaxBytes <= 0 || queuedMaxBytes >= config.number('socket.request.max.bytes'),
     'queued.max.request.bytes must be larger or equal to socket.request.max.bytes',
     'queued.max.request.bytes',
@@ -136,7 +136,7 @@ function checkNetworkConstraints(config: BrokerConfig): void {
   checkConnectionsPerIp(config);
   const delayMs = config.number('connection.failed.authentication.delay.ms');
   const maxIdleMs = config.number('connections.max.idle.ms');
-  refuseUnless(
+  requireConfig(
     maxIdleMs < 0 || delayMs < maxIdleMs,
     `connection.failed.authentication.delay.ms=${delayMs} should always be less than ` +
       `connections.max.idle.ms=${maxIdleMs} to prevent failed authentication responses from timing out`,
@@ -163,12 +163,12 @@ function checkConnectionsPerIp(config: BrokerConfig): void {
     if (!/^[+-]?\d+$/.test(count)) throw configError(`For input string: "${count}"`, name);
     return override.slice(0, colon).trim();
   });
-  refuseUnless(
+  requireConfig(
     config.number('max.connections.per.ip') !== 0 || addresses.length > 0,
     `max.connections.per.ip can be set to zero only if ${name} property is set.`,
     'max.connections.per.ip',
     name,
   );
-  const wrong = addresses.filter((address) => !VALID_HOST.test(address));
-  if (wrong.length > 0) throw configError(`${name} contains invalid addresses : ${wrong.join(',')}`, name);
+  const invalid = addresses.filter((address) => !VALID_HOST.test(address));
+  if (invalid.length > 0) throw configError(`${name} contains invalid addresses : ${invalid.join(',')}`, name);
 }

@@ -122,8 +122,8 @@ const SESSION_AND_HEARTBEAT: readonly (readonly [session: string, heartbeat: str
 export function groupConfigValue(name: string, configs: Properties, broker: BrokerConfig): ConfigValue | null {
   const definition = GROUP_TABLE.get(name);
   if (definition === undefined) throw new RangeError(`there is no group config ${name}`);
-  const own = configs.get(name);
-  if (own !== undefined || definition.brokerName === undefined) return readConfig(definition, own);
+  const override = configs.get(name);
+  if (override !== undefined || definition.brokerName === undefined) return readConfig(definition, override);
   const value = broker.value(definition.brokerName);
   // group.streams.assignors is a list; its first element is the default of streams.assignor.name.
   return definition.type !== 'LIST' && value !== null && typeof value === 'object' ? (value[0] ?? null) : value;
@@ -135,10 +135,10 @@ export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): vo
     if (!GROUP_TABLE.has(name)) throw configError(`Unknown group config name: ${name}`);
   }
   for (const name of GROUP_TABLE.keys()) groupConfigValue(name, configs, broker);
-  const ownNumber = (name: string): number | undefined =>
+  const numericOverride = (name: string): number | undefined =>
     configs.has(name) ? Number(groupConfigValue(name, configs, broker)) : undefined;
   for (const [name, minName, maxName] of GROUP_RANGES) {
-    const value = ownNumber(name);
+    const value = numericOverride(name);
     const min = broker.number(minName);
     const max = broker.number(maxName);
     if (value !== undefined && (value < min || value > max)) {
@@ -146,12 +146,12 @@ export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): vo
     }
   }
   for (const [name, maxName] of GROUP_MAXIMA) {
-    const value = ownNumber(name);
+    const value = numericOverride(name);
     const max = broker.number(maxName);
     if (value !== undefined && value > max) throw configError(`${name} must be less than or equal to ${max}`);
   }
   for (const [name, minName] of GROUP_MINIMA) {
-    const value = ownNumber(name);
+    const value = numericOverride(name);
     const min = broker.number(minName);
     if (value !== undefined && value < min) throw configError(`${name} must be greater than or equal to ${min}`);
   }
@@ -239,17 +239,17 @@ const THREAD_COUNTS = new Set([
  */
 export function checkDynamicBrokerConfigs(configs: Properties, isPerBroker: boolean, broker: BrokerConfig): void {
   const names = [...configs.keys()];
-  refuseNames(
+  rejectNames(
     names.filter((name) => BROKER_TABLE.has(name) && !isDynamic(name)),
     'Cannot update these configs dynamically',
   );
-  refuseNames(
+  rejectNames(
     names.filter((name) => KEY_STORE_CONFIGS.has(name)),
     'These security configs can be dynamically updated only per-listener using the listener prefix',
   );
   for (const [name, text] of configs) checkBrokerValue(name, text, broker);
   if (!isPerBroker) {
-    refuseNames(
+    rejectNames(
       names.filter(isPerBrokerOnly),
       'Cannot update these configs at default cluster level, broker id must be specified',
     );
@@ -269,8 +269,8 @@ function asInvalidRequest(check: () => void): void {
   }
 }
 
-function refuseNames(names: readonly string[], why: string): void {
-  if (names.length > 0) throw new KafkaError('INVALID_REQUEST', `${why}: [${names.join(', ')}]`);
+function rejectNames(names: readonly string[], reason: string): void {
+  if (names.length > 0) throw new KafkaError('INVALID_REQUEST', `${reason}: [${names.join(', ')}]`);
 }
 
 function checkBrokerValue(name: string, text: string, broker: BrokerConfig): void {
@@ -308,8 +308,8 @@ function checkCleanerThreads(value: number, current: number): void {
   }
 }
 
-function invalidDynamic(why: string): KafkaError {
-  const exception = `org.apache.kafka.common.config.ConfigException: ${why}`;
+function invalidDynamic(reason: string): KafkaError {
+  const exception = `org.apache.kafka.common.config.ConfigException: ${reason}`;
   return configError(`Invalid value ${exception} for configuration Invalid dynamic configuration`);
 }
 
@@ -317,7 +317,7 @@ function invalidDynamic(why: string): KafkaError {
  * The value of a list config after an append or a subtraction; `current` is undefined when the resource has no value of
  * its own. Elements are split at commas and not trimmed, as in Kafka's controller.
  */
-export function changedList(
+export function applyListOperation(
   current: string | undefined,
   defaultValue: string | null | undefined,
   elements: string,

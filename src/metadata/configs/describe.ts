@@ -55,7 +55,7 @@ const TYPE_CODES: Readonly<Record<ConfigType, number>> = {
 };
 const TYPE_UNKNOWN = 0;
 
-function described(
+function describeConfig(
   name: string,
   definition: ConfigDefinition | undefined,
   value: string | null,
@@ -64,14 +64,14 @@ function described(
   readOnly: boolean,
 ): DescribedConfig {
   const isHidden = isSensitive(definition);
-  const shown = includeSynonyms ? sources : [];
+  const synonyms = includeSynonyms ? sources : [];
   return {
     name,
     value: isHidden ? null : value,
     readOnly,
     configSource: sources[0]?.source ?? SOURCE_DEFAULT,
     isSensitive: isHidden,
-    synonyms: shown.map((source) => ({ ...source, value: isHidden ? null : source.value })),
+    synonyms: synonyms.map((source) => ({ ...source, value: isHidden ? null : source.value })),
     configType: definition === undefined ? TYPE_UNKNOWN : TYPE_CODES[definition.type],
     documentation: null,
   };
@@ -86,57 +86,57 @@ function sourcesFrom(name: string, broker: BrokerConfig): SourcedValue[] {
 
 function selectDefinitions(
   table: ReadonlyMap<string, ConfigDefinition>,
-  own: Properties,
+  overrides: Properties,
   names: ReadonlySet<string> | undefined,
 ) {
   return [...table.values()].filter(
-    ({ name, internal }) => (!internal || own.has(name)) && (names === undefined || names.has(name)),
+    ({ name, internal }) => (!internal || overrides.has(name)) && (names === undefined || names.has(name)),
   );
 }
 
 /** @param names the requested configs; undefined for all */
 export function describeTopicConfigs(
-  own: Properties,
+  overrides: Properties,
   broker: BrokerConfig,
   names: ReadonlySet<string> | undefined,
   includeSynonyms: boolean,
 ): DescribedConfig[] {
-  const topic = new TopicConfig(own, broker);
-  return selectDefinitions(TOPIC_TABLE, own, names).map((definition) => {
+  const topic = new TopicConfig(overrides, broker);
+  return selectDefinitions(TOPIC_TABLE, overrides, names).map((definition) => {
     const { name, brokerName } = definition;
     const value = topic.text(name);
     const sources = brokerName === undefined ? [] : sourcesFrom(brokerName, broker);
-    if (own.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_TOPIC });
-    return described(name, definition, value, sources, includeSynonyms, false);
+    if (overrides.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_TOPIC });
+    return describeConfig(name, definition, value, sources, includeSynonyms, false);
   });
 }
 
 export function describeGroupConfigs(
-  own: Properties,
+  overrides: Properties,
   broker: BrokerConfig,
   names: ReadonlySet<string> | undefined,
   includeSynonyms: boolean,
 ): DescribedConfig[] {
-  return selectDefinitions(GROUP_TABLE, own, names).map((definition) => {
+  return selectDefinitions(GROUP_TABLE, overrides, names).map((definition) => {
     const { name, brokerName, defaultValue, type } = definition;
-    const value = configText(groupConfigValue(name, own, broker), type, own.get(name));
+    const value = configText(groupConfigValue(name, overrides, broker), type, overrides.get(name));
     const fallback = typeof defaultValue === 'string' ? [{ name, value: defaultValue, source: SOURCE_DEFAULT }] : [];
     const sources = brokerName === undefined ? fallback : sourcesFrom(brokerName, broker);
-    if (own.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_GROUP });
-    return described(name, definition, value, sources, includeSynonyms, false);
+    if (overrides.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_GROUP });
+    return describeConfig(name, definition, value, sources, includeSynonyms, false);
   });
 }
 
 export function describeClientMetricsConfigs(
-  own: Properties,
+  overrides: Properties,
   names: ReadonlySet<string> | undefined,
   includeSynonyms: boolean,
 ): DescribedConfig[] {
-  return selectDefinitions(CLIENT_METRICS_TABLE, own, names).map((definition) => {
+  return selectDefinitions(CLIENT_METRICS_TABLE, overrides, names).map((definition) => {
     const { name, type } = definition;
-    const value = configText(readConfig(definition, own.get(name)), type, own.get(name));
-    const sources = own.has(name) ? [{ name, value: value ?? '', source: SOURCE_CLIENT_METRICS }] : [];
-    return described(name, definition, value, sources, includeSynonyms, false);
+    const value = configText(readConfig(definition, overrides.get(name)), type, overrides.get(name));
+    const sources = overrides.has(name) ? [{ name, value: value ?? '', source: SOURCE_CLIENT_METRICS }] : [];
+    return describeConfig(name, definition, value, sources, includeSynonyms, false);
   });
 }
 
@@ -146,13 +146,15 @@ export function describeBrokerConfigs(
   names: ReadonlySet<string> | undefined,
   includeSynonyms: boolean,
 ): DescribedConfig[] {
-  const set = broker.allProperties();
-  const shown = selectDefinitions(BROKER_TABLE, set, names).map(({ name }) => name);
-  const others = [...set.keys()].filter((name) => !BROKER_TABLE.has(name) && (names === undefined || names.has(name)));
-  return [...shown, ...others].sort().map((name) => {
+  const properties = broker.allProperties();
+  const knownNames = selectDefinitions(BROKER_TABLE, properties, names).map(({ name }) => name);
+  const others = [...properties.keys()].filter(
+    (name) => !BROKER_TABLE.has(name) && (names === undefined || names.has(name)),
+  );
+  return [...knownNames, ...others].sort().map((name) => {
     const definition = BROKER_TABLE.get(name) ?? BROKER_TABLE.get(withoutListenerPrefix(name) ?? '');
     const sources = sourcesFrom(name, broker);
-    return described(
+    return describeConfig(
       name,
       definition,
       brokerText(definition, sources[0]?.value),
@@ -174,11 +176,11 @@ export function describeDefaultBrokerConfigs(
   names: ReadonlySet<string> | undefined,
   includeSynonyms: boolean,
 ): DescribedConfig[] {
-  const set = [...broker.dynamicDefaultProperties].filter(([name]) => names === undefined || names.has(name));
-  return set.map(([name, value]) => {
+  const properties = [...broker.dynamicDefaultProperties].filter(([name]) => names === undefined || names.has(name));
+  return properties.map(([name, value]) => {
     const definition = BROKER_TABLE.get(name);
     const sources = sourcesFrom(name, broker).filter(({ source }) => source === SOURCE_DYNAMIC_DEFAULT_BROKER);
-    return described(name, definition, value, sources, includeSynonyms, !isDynamic(name));
+    return describeConfig(name, definition, value, sources, includeSynonyms, !isDynamic(name));
   });
 }
 

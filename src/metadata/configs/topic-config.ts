@@ -37,8 +37,8 @@ const BROKER_NAMES: ReadonlyMap<string, readonly string[]> = new Map(
  * server.properties, else Kafka's default. Brokers have several names for some configs; hours and minutes are converted.
  */
 export function effectiveTopicConfig(name: string, topicProperties: Properties, broker: BrokerLayers): EffectiveConfig {
-  const own = topicProperties.get(name);
-  if (own !== undefined) return { value: own, source: SOURCE_TOPIC };
+  const override = topicProperties.get(name);
+  if (override !== undefined) return { value: override, source: SOURCE_TOPIC };
   const layers: readonly [Properties, number][] = [
     [broker.dynamicBrokerProperties, SOURCE_DYNAMIC_BROKER],
     [broker.dynamicDefaultProperties, SOURCE_DYNAMIC_DEFAULT_BROKER],
@@ -77,8 +77,8 @@ export class TopicConfig {
   }
 
   value(name: string): ConfigValue | null {
-    const known = this.#values.get(name);
-    if (known !== undefined) return known;
+    const cached = this.#values.get(name);
+    if (cached !== undefined) return cached;
     const definition = TOPIC_TABLE.get(name);
     if (definition === undefined) throw new RangeError(`there is no topic config ${name}`);
     const value = readConfig(definition, this.effective(name).value);

@@ -31,14 +31,14 @@ export class BrokerSessions {
 
   /** Called when a broker has registered or was read from the log. */
   register(id: number, epoch: number, fenced: boolean): void {
-    const known = this.#sessions.get(id);
-    const isSame = known !== undefined && known.epoch === epoch;
+    const existing = this.#sessions.get(id);
+    const isSame = existing !== undefined && existing.epoch === epoch;
     this.#sessions.set(id, {
       epoch,
       fenced,
-      lastContactMs: isSame ? known.lastContactMs : undefined,
-      metadataOffset: isSame ? known.metadataOffset : -1,
-      controlledShutdownOffset: isSame && !fenced ? known.controlledShutdownOffset : -1,
+      lastContactMs: isSame ? existing.lastContactMs : undefined,
+      metadataOffset: isSame ? existing.metadataOffset : -1,
+      controlledShutdownOffset: isSame && !fenced ? existing.controlledShutdownOffset : -1,
     });
   }
 
@@ -47,7 +47,7 @@ export class BrokerSessions {
   }
 
   /** Restarts the broker's session after a contact. */
-  contact(id: number): void {
+  recordContact(id: number): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.lastContactMs = this.#clock.monotonicMs();
   }

@@ -22,7 +22,7 @@ import {
   supportsDirectoryAssignment,
 } from '../record-versions.ts';
 import type { BrokerRegistration } from '../registrations.ts';
-import type { ControllerState, Decision } from './controller-state.ts';
+import type { ControllerResult, ControllerState } from './controller-state.ts';
 import {
   cleanUpIncarnation,
   directoriesOffline,
@@ -59,7 +59,7 @@ function isReserved(directoryId: Uuid): boolean {
 export function decideBrokerRegistration(
   state: ControllerState,
   request: BrokerRegistrationRequest,
-): Decision<BrokerRegistrationResponseInput> {
+): ControllerResult<BrokerRegistrationResponseInput> {
   const { brokerId, incarnationId } = request;
   if (request.clusterId !== state.clusterId) {
     throw new KafkaError(
@@ -69,13 +69,13 @@ export function decideBrokerRegistration(
   }
   const existing = state.image.brokers.get(brokerId);
   const isSame = existing?.incarnationId === incarnationId;
-  const isOurs = brokerId === state.nodeId && incarnationId === state.ownIncarnationId();
+  const isLocalBroker = brokerId === state.nodeId && incarnationId === state.localIncarnationId();
   // -2 means "never registered"; previousBrokerEpoch never has this value.
   const wasCleanShutdown = (existing?.epoch ?? -2) === request.previousBrokerEpoch;
   // Kafka waits for the end of the old session even after a clean shutdown. ottla does not: the previous epoch proves
   // that the old incarnation has ended, because only its own directory contains that epoch.
-  const isNewcomer = !isSame && !isOurs && !wasCleanShutdown;
-  if (existing !== undefined && isNewcomer && state.sessions.hasValidSession(brokerId, existing.epoch)) {
+  const mayBeDuplicate = !isSame && !isLocalBroker && !wasCleanShutdown;
+  if (existing !== undefined && mayBeDuplicate && state.sessions.hasValidSession(brokerId, existing.epoch)) {
     throw new KafkaError(
       'DUPLICATE_BROKER_REGISTRATION',
       'Another broker is registered with that broker id. If the broker was recently restarted this should ' +
@@ -110,14 +110,14 @@ export function decideBrokerRegistration(
 }
 
 function checkLogDirs(state: ControllerState, { brokerId, logDirs }: BrokerRegistrationRequest): void {
-  const refuse = (message: string): KafkaError => new KafkaError('INVALID_REGISTRATION', message);
-  if (logDirs.length === 0) throw refuse('No directories specified in request');
-  if (logDirs.some(isReserved)) throw refuse('Reserved directory ID in request');
-  if (new Set(logDirs).size !== logDirs.length) throw refuse('Duplicate directory ID in request');
+  const invalidRegistration = (message: string): KafkaError => new KafkaError('INVALID_REGISTRATION', message);
+  if (logDirs.length === 0) throw invalidRegistration('No directories specified in request');
+  if (logDirs.some(isReserved)) throw invalidRegistration('Reserved directory ID in request');
+  if (new Set(logDirs).size !== logDirs.length) throw invalidRegistration('Duplicate directory ID in request');
   for (const directory of logDirs) {
     for (const other of state.image.brokers.values()) {
       if (other.id !== brokerId && other.directories.includes(directory)) {
-        throw refuse(`Broker ${other.id} is already registered with directory ${directory}`);
+        throw invalidRegistration(`Broker ${other.id} is already registered with directory ${directory}`);
       }
     }
   }
@@ -136,12 +136,12 @@ function checkFeatures(state: ControllerState, { features }: BrokerRegistrationR
   for (const { name, minSupportedVersion, maxSupportedVersion } of features) {
     check(name, minSupportedVersion, maxSupportedVersion);
   }
-  const named = new Set(features.map(({ name }) => name));
-  if (!named.has(METADATA_VERSION)) {
+  const featureNames = new Set(features.map(({ name }) => name));
+  if (!featureNames.has(METADATA_VERSION)) {
     throw new KafkaError('INVALID_REGISTRATION', `Request features do not contain '${METADATA_VERSION}'`);
   }
   for (const [name, level] of state.image.features) {
-    if (level !== 0 && !named.has(name)) check(name, 0, 0);
+    if (level !== 0 && !featureNames.has(name)) check(name, 0, 0);
   }
 }
 
@@ -149,7 +149,7 @@ function checkFeatures(state: ControllerState, { features }: BrokerRegistrationR
 export function decideControllerRegistration(
   state: ControllerState,
   request: ControllerRegistrationRequest,
-): Decision<Record<string, never>> {
+): ControllerResult<Record<string, never>> {
   if (!supportsControllerRegistration(state.image.metadataVersion)) {
     throw new KafkaError(
       'UNSUPPORTED_VERSION',
@@ -162,7 +162,10 @@ export function decideControllerRegistration(
 }
 
 /** UnregisterBroker. Throws KafkaError BROKER_ID_NOT_REGISTERED. */
-export function decideUnregisterBroker(state: ControllerState, brokerId: number): Decision<Record<string, never>> {
+export function decideUnregisterBroker(
+  state: ControllerState,
+  brokerId: number,
+): ControllerResult<Record<string, never>> {
   const broker = state.image.brokers.get(brokerId);
   if (broker === undefined) {
     throw new KafkaError('BROKER_ID_NOT_REGISTERED', `Broker ID ${brokerId} is not currently registered`);
@@ -179,7 +182,7 @@ type NextState = 'fenced' | 'unfenced' | 'controlledShutdown' | 'shutdownNow';
 export function decideBrokerHeartbeat(
   state: ControllerState,
   request: BrokerHeartbeatRequest,
-): Decision<BrokerHeartbeatResponseInput> {
+): ControllerResult<BrokerHeartbeatResponseInput> {
   const { brokerId, brokerEpoch, currentMetadataOffset } = request;
   const broker = checkBrokerEpoch(state, brokerId, brokerEpoch);
   const registrationOffset = state.registrationOffsets.get(brokerId) ?? broker.epoch;
@@ -194,7 +197,7 @@ export function decideBrokerHeartbeat(
     else records.push(...fenceBroker(state, brokerId, brokerEpoch));
   }
   const isFenced = next === 'fenced' || next === 'shutdownNow';
-  state.sessions.contact(brokerId);
+  state.sessions.recordContact(brokerId);
   state.sessions.touch(brokerId, isFenced, currentMetadataOffset);
   if (next === 'controlledShutdown') {
     // The offset of the last record that moves leaderships away from the broker.
@@ -222,8 +225,8 @@ function nextState(
   }
   if (hasLeaderships(state, brokerId)) return 'controlledShutdown';
   // Every active broker must have read the new leaderships; otherwise clients would find no leader.
-  const isKnownToAll = state.sessions.controlledShutdownOffset(brokerId) <= state.sessions.lowestActiveOffset();
-  return isKnownToAll ? 'shutdownNow' : 'controlledShutdown';
+  const isPropagated = state.sessions.controlledShutdownOffset(brokerId) <= state.sessions.lowestActiveOffset();
+  return isPropagated ? 'shutdownNow' : 'controlledShutdown';
 }
 
 function hasLeaderships(state: ControllerState, brokerId: number): boolean {
@@ -244,9 +247,11 @@ function directoryRecords(
     records.push(...directoriesOffline(state, broker.id, brokerEpoch, offlineLogDirs));
   }
   if (supportsCordonedLogDirs(metadataVersion) && cordonedLogDirs !== null) {
-    const known = broker.cordonedDirectories;
+    const current = broker.cordonedDirectories;
     const isSame =
-      known !== null && known.length === cordonedLogDirs.length && cordonedLogDirs.every((id) => known.includes(id));
+      current !== null &&
+      current.length === cordonedLogDirs.length &&
+      cordonedLogDirs.every((id) => current.includes(id));
     if (!isSame) records.push(registrationChange(broker.id, brokerEpoch, { cordonedLogDirs }));
   }
   return records;
@@ -256,7 +261,7 @@ function directoryRecords(
 export function decideUnregisterController(
   state: ControllerState,
   controllerId: number,
-): Decision<Record<string, never>> {
+): ControllerResult<Record<string, never>> {
   if (!state.image.controllers.has(controllerId)) {
     throw new KafkaError('CONTROLLER_ID_NOT_REGISTERED', `Controller ID ${controllerId} is not currently registered.`);
   }

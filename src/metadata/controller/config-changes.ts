@@ -4,7 +4,7 @@ import { BROKER_TABLE, CLIENT_METRICS_TABLE, GROUP_TABLE } from '../../configs/c
 import { METADATA_VERSION, metadataVersionName } from '../../configs/features.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import {
-  changedList,
+  applyListOperation,
   checkClientMetricsConfigs,
   checkGroupConfigs,
   checkTopicConfigs,
@@ -13,7 +13,7 @@ import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS, RESOURCE_GROUP, RESOURCE_TOPI
 import { type MetadataRecord, type MetadataRecordOf, metadataRecord } from '../metadata-record.ts';
 import { supportsCordonedLogDirs } from '../record-versions.ts';
 import { checkTopicName } from '../topic-name.ts';
-import { addRecords, apiError, type ControllerState, type Decision, isElrEnabled } from './controller-state.ts';
+import { addRecords, apiError, type ControllerResult, type ControllerState, isElrEnabled } from './controller-state.ts';
 import { checkSchemasPolicy } from './topics/schemas-topic.ts';
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
@@ -65,24 +65,24 @@ export function decideConfigChange(
   // A broker config is written even if its value is the same: the broker then reloads the file it names (KAFKA-14136).
   const isWritten = ({ name, value }: ConfigChange): boolean =>
     resourceType === RESOURCE_BROKER || (existing.get(name) ?? null) !== value;
-  const written = [...request.changes.filter(isWritten), ...deleted];
-  const after = new Map(existing);
-  for (const change of written) {
+  const effectiveChanges = [...request.changes.filter(isWritten), ...deleted];
+  const newConfigs = new Map(existing);
+  for (const change of effectiveChanges) {
     checkSpecialConfig(state, resourceType, resourceName, change, existing.get(CORDONED), request.isForwarded);
-    if (change.value === null) after.delete(change.name);
-    else if (change.value.length > MAX_VALUE_LENGTH) throw tooLong();
-    else after.set(change.name, change.value);
+    if (change.value === null) newConfigs.delete(change.name);
+    else if (change.value.length > MAX_VALUE_LENGTH) throw valueTooLongError();
+    else newConfigs.set(change.name, change.value);
   }
-  checkResource(state, resourceType, resourceName, after, existing);
+  checkResource(state, resourceType, resourceName, newConfigs, existing);
   if (!request.isNew) checkExists(state, resourceType, resourceName);
-  if (resourceType === RESOURCE_TOPIC) checkSchemasPolicy(resourceName, after);
-  const records: MetadataRecord[] = written.map(({ name, value }) =>
+  if (resourceType === RESOURCE_TOPIC) checkSchemasPolicy(resourceName, newConfigs);
+  const records: MetadataRecord[] = effectiveChanges.map(({ name, value }) =>
     metadataRecord('ConfigRecord', { resourceType, resourceName, name, value }),
   );
   return [...records, ...clearElrRecords(state, records)];
 }
 
-function tooLong(): KafkaError {
+function valueTooLongError(): KafkaError {
   return new KafkaError(
     'INVALID_CONFIG',
     `The configuration value cannot be added because it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`,
@@ -94,7 +94,7 @@ function checkSpecialConfig(
   resourceType: number,
   resourceName: string,
   { name, value }: ConfigChange,
-  cordonedNow: string | undefined,
+  currentCordoned: string | undefined,
   isForwarded: boolean,
 ): void {
   if (resourceType !== RESOURCE_BROKER) return;
@@ -111,7 +111,7 @@ function checkSpecialConfig(
   }
   // Only the broker knows the paths of its directories. A request that no broker has checked may only remove entries.
   if (isForwarded || value === null || value.trim() === '') return;
-  const current = (cordonedNow ?? '').split(',').map((directory) => directory.trim());
+  const current = (currentCordoned ?? '').split(',').map((directory) => directory.trim());
   if (value.split(',').every((directory) => current.includes(directory.trim()))) return;
   throw configError(
     `When updating ${CORDONED} via controllers,  the new value must be a subset of the current configuration value.`,
@@ -207,7 +207,7 @@ export function decideIncrementalAlterConfigs(
   state: ControllerState,
   request: AlterRequest,
   isForwarded: boolean,
-): Decision<readonly AlterResult[]> {
+): ControllerResult<readonly AlterResult[]> {
   return decideEach(state, request, (resource) => ({ changes: incrementalChanges(state, resource), isForwarded }));
 }
 
@@ -216,13 +216,13 @@ export function decideLegacyAlterConfigs(
   state: ControllerState,
   request: AlterRequest,
   isForwarded: boolean,
-): Decision<readonly AlterResult[]> {
+): ControllerResult<readonly AlterResult[]> {
   return decideEach(state, request, (resource) => {
     const { resourceType, resourceName, configs } = resource;
-    const named = new Set(configs.map(({ name }) => name));
-    const present = [...state.image.configs(resourceType, resourceName).keys()];
+    const requestedNames = new Set(configs.map(({ name }) => name));
+    const existingNames = [...state.image.configs(resourceType, resourceName).keys()];
     const changes = configs.map(({ name, value }) => ({ name, value }));
-    return { changes, implicitlyDeleted: present.filter((name) => !named.has(name)), isForwarded };
+    return { changes, implicitlyDeleted: existingNames.filter((name) => !requestedNames.has(name)), isForwarded };
   });
 }
 
@@ -230,7 +230,7 @@ function decideEach(
   state: ControllerState,
   request: AlterRequest,
   changesOf: (resource: AlteredResource) => ConfigChangeRequest,
-): Decision<readonly AlterResult[]> {
+): ControllerResult<readonly AlterResult[]> {
   const records: MetadataRecord[] = [];
   const keyOf = ({ resourceType, resourceName }: AlteredResource): string => `${resourceType}:${resourceName}`;
   const counts = new Map<string, number>();
@@ -281,7 +281,7 @@ function incrementalChanges(state: ControllerState, resource: AlteredResource): 
           throw new KafkaError('INVALID_CONFIG', `Can't ${operation} to key ${name} because its type is not LIST.`);
         }
         const operation = isAppend ? 'append' : 'subtract';
-        return { name, value: changedList(existing.get(name), definition.defaultValue, value ?? '', operation) };
+        return { name, value: applyListOperation(existing.get(name), definition.defaultValue, value ?? '', operation) };
       }
       default:
         // Kafka sends this error only for the configs of brokers. For other resources it sends UNKNOWN_SERVER_ERROR.

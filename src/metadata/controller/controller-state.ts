@@ -23,7 +23,7 @@ export interface KRaftVersionAccess {
    * Throws KafkaError: INVALID_UPDATE_VERSION while a voter does not support the level; NOT_LEADER_OR_FOLLOWER when
    * this node does not lead in `epoch`.
    */
-  readonly raise: (epoch: number, level: number, isValidationOnly: boolean) => void;
+  readonly upgrade: (epoch: number, level: number, isValidationOnly: boolean) => void;
 }
 
 /** The state against which the controller handles requests. Only the controller changes it, by applying records. */
@@ -49,7 +49,7 @@ export interface ControllerState {
   readonly epoch: number;
   readonly kraftVersion: KRaftVersionAccess;
   /** The incarnation id of the broker in this process; undefined when there is none. */
-  ownIncarnationId(): Uuid | undefined;
+  localIncarnationId(): Uuid | undefined;
 }
 
 /**
@@ -68,7 +68,7 @@ export function addRecords(records: MetadataRecord[], added: readonly MetadataRe
 }
 
 /** The records to write, and the response to send once they are committed. */
-export interface Decision<T> {
+export interface ControllerResult<T> {
   readonly records: readonly MetadataRecord[];
   readonly response: T;
   /** True when all records must be in one batch. The request is rejected when they are too many for it. */
@@ -92,7 +92,7 @@ export function isElrEnabled(image: MetadataImage): boolean {
 }
 
 /** The configs of the controller's node, including uncommitted changes. */
-export function controllerLayers(state: ControllerState): BrokerLayers {
+export function controllerConfigLayers(state: ControllerState): BrokerLayers {
   return {
     dynamicBrokerProperties: state.image.configs(RESOURCE_BROKER, String(state.nodeId)),
     dynamicDefaultProperties: state.image.configs(RESOURCE_BROKER, ''),
@@ -101,8 +101,8 @@ export function controllerLayers(state: ControllerState): BrokerLayers {
 }
 
 function topicConfigText(state: ControllerState, topicName: string, name: string): string {
-  const own = state.image.configs(RESOURCE_TOPIC, topicName);
-  return effectiveTopicConfig(name, own, controllerLayers(state)).value ?? '';
+  const overrides = state.image.configs(RESOURCE_TOPIC, topicName);
+  return effectiveTopicConfig(name, overrides, controllerConfigLayers(state)).value ?? '';
 }
 
 /** min.insync.replicas of the topic, limited to its number of replicas (KIP-966). */

@@ -4,15 +4,15 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import { levelsOutside, METADATA_VERSION, SUPPORTED_FEATURES } from '../../configs/features.ts';
+import { METADATA_VERSION, SUPPORTED_FEATURES, unsupportedFeatureLevels } from '../../configs/features.ts';
 import { bootstrapRecords, bootstrapTransaction } from '../bootstrap.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
 import type { MetadataImage } from '../metadata-image.ts';
 import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../metadata-record.ts';
 import { BrokerSessions } from './broker-sessions.ts';
 import {
+  type ControllerResult,
   type ControllerState,
-  type Decision,
   type KRaftVersionAccess,
   MAX_RECORDS_PER_BATCH,
   TooManyRecordsError,
@@ -97,7 +97,7 @@ export class Controller {
    * @param isInTransaction true when the log ends in an open transaction; it is aborted
    */
   activate(epoch: number, committed: MetadataImage, isInTransaction = false): void {
-    const problems = levelsOutside(SUPPORTED_FEATURES, committed.features);
+    const problems = unsupportedFeatureLevels(SUPPORTED_FEATURES, committed.features);
     if (problems.length > 0) {
       throw new KafkaError(
         'UNSUPPORTED_VERSION',
@@ -125,7 +125,7 @@ export class Controller {
       quorumNodeIds,
       epoch,
       kraftVersion,
-      ownIncarnationId: () => this.#ownIncarnationId,
+      localIncarnationId: () => this.#localIncarnationId,
     };
     this.#state = state;
     this.#startSessions(state.image);
@@ -146,18 +146,18 @@ export class Controller {
     this.#sessions.clear();
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.#sessions.register(id, epoch, fenced);
-      if (!fenced) this.#sessions.contact(id);
+      if (!fenced) this.#sessions.recordContact(id);
     }
   }
 
-  #ownIncarnationId: Uuid | undefined;
+  #localIncarnationId: Uuid | undefined;
 
   /**
    * The incarnation id of the broker in this process, if there is one. The previous incarnation ended with the previous
    * process, so the new one may register before the old session expires.
    */
-  set ownBrokerIncarnationId(incarnationId: Uuid) {
-    this.#ownIncarnationId = incarnationId;
+  set localBrokerIncarnationId(incarnationId: Uuid) {
+    this.#localIncarnationId = incarnationId;
   }
 
   /** Stops the active controller. Requests that wait for a commit fail with NOT_CONTROLLER. */
@@ -193,7 +193,7 @@ export class Controller {
    */
   handle<T>(
     name: string,
-    decide: (state: ControllerState) => Decision<T>,
+    decide: (state: ControllerState) => ControllerResult<T>,
     reply: Callback<T>,
     timeoutMs?: number,
   ): void {
@@ -204,10 +204,10 @@ export class Controller {
     }
     let response: T;
     try {
-      const decision = decide(state);
-      response = decision.response;
-      if (decision.isAtomic && decision.records.length > MAX_RECORDS_PER_BATCH) throw new TooManyRecordsError();
-      if (decision.records.length > 0) this.#appendAndApply(state, decision.records);
+      const result = decide(state);
+      response = result.response;
+      if (result.isAtomic && result.records.length > MAX_RECORDS_PER_BATCH) throw new TooManyRecordsError();
+      if (result.records.length > 0) this.#appendAndApply(state, result.records);
     } catch (error) {
       reply(this.#replyError(name, error));
       return;

@@ -16,7 +16,7 @@ import type { VersionRange } from '../../protocol/versions.ts';
 import { RESOURCE_BROKER } from '../metadata-image.ts';
 import { type MetadataRecord, metadataRecord } from '../metadata-record.ts';
 import { supportsControllerRegistration } from '../record-versions.ts';
-import type { ControllerState, Decision } from './controller-state.ts';
+import type { ControllerResult, ControllerState } from './controller-state.ts';
 
 const FIRST_VERSION_WITH_UPGRADE_TYPE = 1;
 const LAST_VERSION_WITH_FEATURE_RESULTS = 1;
@@ -39,7 +39,7 @@ export function decideUpdateFeatures(
   state: ControllerState,
   request: UpdateFeaturesRequest,
   apiVersion: number,
-): Decision<UpdateFeaturesResponseInput> {
+): ControllerResult<UpdateFeaturesResponseInput> {
   // When a feature appears twice, only its last level counts, as in Kafka.
   const updates = new Map<string, { level: number; upgradeType: number }>();
   for (const { feature, maxVersionLevel, allowDowngrade, upgradeType } of request.featureUpdates) {
@@ -60,7 +60,7 @@ export function decideUpdateFeatures(
   // This step comes last, when no other update can fail: `upgrade` appends its records immediately.
   const kraftUpdate = updates.get(KRAFT_VERSION);
   if (kraftUpdate?.upgradeType === UPGRADE && !request.validateOnly) {
-    state.kraftVersion.raise(state.epoch, kraftUpdate.level, false);
+    state.kraftVersion.upgrade(state.epoch, kraftUpdate.level, false);
   }
   if ((updates.get(ELR_VERSION)?.level ?? 0) > 0) records.unshift(...elrSafetyRecords(state));
   const features = apiVersion <= LAST_VERSION_WITH_FEATURE_RESULTS ? [...updates.keys()] : [];
@@ -70,40 +70,40 @@ export function decideUpdateFeatures(
 }
 
 function updateFeature(state: ControllerState, feature: string, level: number, upgradeType: number): MetadataRecord[] {
-  const refuse = (why: string): KafkaError =>
-    new KafkaError('INVALID_UPDATE_VERSION', `Invalid update version ${level} for feature ${feature}. ${why}`);
+  const invalidUpdate = (detail: string): KafkaError =>
+    new KafkaError('INVALID_UPDATE_VERSION', `Invalid update version ${level} for feature ${feature}. ${detail}`);
   if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
-    throw refuse('The controller does not support the given upgrade type.');
+    throw invalidUpdate('The controller does not support the given upgrade type.');
   }
   const current = currentLevel(state, feature);
-  if (level < 0) throw refuse('A feature version cannot be less than 0.');
+  if (level < 0) throw invalidUpdate('A feature version cannot be less than 0.');
   const reason = reasonNotSupported(state, feature, level);
-  if (reason !== undefined) throw refuse(reason);
+  if (reason !== undefined) throw invalidUpdate(reason);
   if (level < current && upgradeType === UPGRADE) {
-    throw refuse(
+    throw invalidUpdate(
       "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.",
     );
   }
-  if (level > current && upgradeType !== UPGRADE) throw refuse("Can't downgrade to a newer version.");
+  if (level > current && upgradeType !== UPGRADE) throw invalidUpdate("Can't downgrade to a newer version.");
   if (feature === KRAFT_VERSION) {
     if (upgradeType === UPGRADE) return checkKRaftUpgrade(state, level);
-    if (level !== current) throw refuse("Can't downgrade the version of this feature.");
+    if (level !== current) throw invalidUpdate("Can't downgrade the version of this feature.");
     return [];
   }
   if (feature === METADATA_VERSION) checkMetadataDowngrade(current, level, upgradeType);
   if (feature === ELR_VERSION && level > 0 && state.image.metadataVersion < ELR_METADATA_VERSION) {
-    throw refuse(
+    throw invalidUpdate(
       `${feature} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${ELR_METADATA_VERSION}`,
     );
   }
   // Every node supports level 0, so an unknown feature with level 0 is only rejected here.
-  if (!SUPPORTED_FEATURES.has(feature)) throw refuse(`Feature ${feature} not found.`);
+  if (!SUPPORTED_FEATURES.has(feature)) throw invalidUpdate(`Feature ${feature} not found.`);
   return [metadataRecord('FeatureLevelRecord', { name: feature, featureLevel: level })];
 }
 
 // The response waits for the commit of the no-op record. The control records before it are then committed, too.
 function checkKRaftUpgrade(state: ControllerState, level: number): MetadataRecord[] {
-  state.kraftVersion.raise(state.epoch, level, true);
+  state.kraftVersion.upgrade(state.epoch, level, true);
   return [metadataRecord('NoOpRecord', {})];
 }
 
@@ -113,14 +113,14 @@ function currentLevel(state: ControllerState, feature: string): number {
 }
 
 function reasonNotSupported(state: ControllerState, feature: string, level: number): string | undefined {
-  const check = (who: string, range: VersionRange): string | undefined => {
+  const check = (nodeName: string, range: VersionRange): string | undefined => {
     if (level >= range.min && level <= range.max) return undefined;
     return range.max === 0
-      ? `${who} does not support this feature.`
-      : `${who} only supports versions ${range.min}-${range.max}`;
+      ? `${nodeName} does not support this feature.`
+      : `${nodeName} only supports versions ${range.min}-${range.max}`;
   };
-  const own = check(`Local controller ${state.nodeId}`, SUPPORTED_FEATURES.get(feature) ?? DISABLED);
-  if (own !== undefined) return own;
+  const localReason = check(`Local controller ${state.nodeId}`, SUPPORTED_FEATURES.get(feature) ?? DISABLED);
+  if (localReason !== undefined) return localReason;
   for (const { id, supportedFeatures } of state.image.brokers.values()) {
     const reason = check(`Broker ${id}`, supportedFeatures.get(feature) ?? DISABLED);
     if (reason !== undefined) return reason;
@@ -131,20 +131,22 @@ function reasonNotSupported(state: ControllerState, feature: string, level: numb
     const reason = check(`Controller ${id}`, supportedFeatures.get(feature) ?? DISABLED);
     if (reason !== undefined) return reason;
   }
-  const absent = state.quorumNodeIds().find((id) => id !== state.nodeId && !state.image.controllers.has(id));
-  return absent === undefined ? undefined : `controller ${absent} has not registered, and may not support this feature`;
+  const unregisteredId = state.quorumNodeIds().find((id) => id !== state.nodeId && !state.image.controllers.has(id));
+  return unregisteredId === undefined
+    ? undefined
+    : `controller ${unregisteredId} has not registered, and may not support this feature`;
 }
 
 function checkMetadataDowngrade(current: number, level: number, upgradeType: number): void {
   if (level > LATEST_METADATA_VERSION || level >= current) return;
   if (!LEVELS_THAT_CHANGED_RECORDS.some((changed) => changed > level && changed <= current)) return;
-  const why =
+  const detail =
     upgradeType === UNSAFE_DOWNGRADE
       ? 'Unsafe metadata downgrade is not supported in this version.'
       : 'Refusing to perform the requested downgrade because it might delete metadata information.';
   throw new KafkaError(
     'INVALID_UPDATE_VERSION',
-    `Unsupported metadata.version downgrade from ${current} to ${level}. ${why}`,
+    `Unsupported metadata.version downgrade from ${current} to ${level}. ${detail}`,
   );
 }
 

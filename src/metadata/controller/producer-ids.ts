@@ -5,7 +5,7 @@ import type {
 } from '../../protocol/messages/67-allocate-producer-ids.ts';
 import { metadataRecord } from '../metadata-record.ts';
 import { checkBrokerEpoch } from './brokers.ts';
-import type { ControllerState, Decision } from './controller-state.ts';
+import type { ControllerResult, ControllerState } from './controller-state.ts';
 
 /** Number of producer ids that a broker gets at a time. */
 const PRODUCER_ID_BLOCK_SIZE = 1000;
@@ -14,7 +14,7 @@ const PRODUCER_ID_BLOCK_SIZE = 1000;
 export function decideAllocateProducerIds(
   state: ControllerState,
   { brokerId, brokerEpoch }: AllocateProducerIdsRequest,
-): Decision<AllocateProducerIdsResponseInput> {
+): ControllerResult<AllocateProducerIdsResponseInput> {
   checkBrokerEpoch(state, brokerId, brokerEpoch);
   const producerIdStart = state.image.nextProducerId;
   const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK_SIZE;

@@ -6,7 +6,7 @@ import { parseJwt } from '../../security/sasl/jwt.ts';
 import { unsecuredToken } from '../../security/sasl/unsecured-tokens.ts';
 import { configError, namedError, withReason } from '../errors.ts';
 import type { Settings } from '../settings.ts';
-import { askProvider, providerUrl } from './identity-provider.ts';
+import { fetchFromProvider, providerUrl } from './identity-provider.ts';
 
 type Options = ReadonlyMap<string, string>;
 
@@ -50,17 +50,17 @@ export async function bearerToken(
 }
 
 /** Makes the next authentication request a new token. */
-export function forgetToken(settings: Settings): void {
+export function invalidateToken(settings: Settings): void {
   tokens.delete(settings);
 }
 
 async function providerToken(settings: Settings, options: Options, clock: Clock, signal: AbortSignal): Promise<string> {
-  const known = tokens.get(settings);
-  if (known !== undefined && clock.nowMs() < known.staleAtMs) return known.token;
+  const cached = tokens.get(settings);
+  if (cached !== undefined && clock.nowMs() < cached.staleAtMs) return cached.token;
   const url = providerUrl(ENDPOINT, settings.string(ENDPOINT));
   const isFile = url.protocol === 'file:';
   const number = (name: string, byDefault: number): number => Number(settings.string(name) || byDefault);
-  const answer = await askProvider({
+  const response = await fetchFromProvider({
     url,
     ...(isFile ? {} : { post: clientCredentials(settings, options) }),
     timeoutMs:
@@ -76,7 +76,7 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
       'no-token',
     );
   });
-  const token = isFile ? answer.trim() : parseObject(answer)?.['access_token'];
+  const token = isFile ? response.trim() : parseObject(response)?.['access_token'];
   const exp = typeof token === 'string' ? parseJwt(token)?.claims['exp'] : undefined;
   if (typeof token !== 'string' || typeof exp !== 'number') {
     throw withReason(
@@ -86,8 +86,8 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
   }
   // A file is read for each authentication, because another program replaces the token in it.
   if (!isFile) {
-    const usedMs = (exp * 1000 - clock.nowMs()) * number('sasl.login.refresh.window.factor', 0.8);
-    tokens.set(settings, { token, staleAtMs: clock.nowMs() + usedMs });
+    const refreshAfterMs = (exp * 1000 - clock.nowMs()) * number('sasl.login.refresh.window.factor', 0.8);
+    tokens.set(settings, { token, staleAtMs: clock.nowMs() + refreshAfterMs });
   }
   return token;
 }

@@ -8,7 +8,7 @@ import { configError } from '../../base/kafka-error.ts';
 import { readTextFile } from '../../base/text/decode.ts';
 import { connectError, TRY_ALL_ADDRESSES } from '../addresses.ts';
 
-const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_RESPONSE_BYTES = 1024 * 1024;
 
 export interface ProviderRequest {
   readonly url: URL;
@@ -22,7 +22,7 @@ export interface ProviderRequest {
   readonly signal: AbortSignal;
 }
 
-class RefusedError extends Error {}
+class NonRetriableError extends Error {}
 
 /** Reads the URL in a config. Throws KafkaError INVALID_CONFIG. */
 export function providerUrl(name: string, text: string): URL {
@@ -31,16 +31,16 @@ export function providerUrl(name: string, text: string): URL {
 }
 
 /** Returns the response body. Rejects with an Error that names the URL, without its password and its query. */
-export async function askProvider(request: ProviderRequest): Promise<string> {
+export async function fetchFromProvider(request: ProviderRequest): Promise<string> {
   const { url, clock, signal, maxBackoffMs } = request;
   if (url.protocol === 'file:')
-    return readTextFile(fileURLToPath(url), { maxBytes: MAX_ANSWER_BYTES, refusesPipes: true });
+    return readTextFile(fileURLToPath(url), { maxBytes: MAX_RESPONSE_BYTES, rejectsPipes: true });
   for (let pauseMs = Math.max(1, request.backoffMs), pausedMs = 0; ; pauseMs *= 2) {
     try {
-      return await askOnce(request);
+      return await fetchOnce(request);
     } catch (error) {
       pausedMs += pauseMs;
-      if (error instanceof RefusedError || signal.aborted || pausedMs > maxBackoffMs) {
+      if (error instanceof NonRetriableError || signal.aborted || pausedMs > maxBackoffMs) {
         throw new Error(`${url.origin}${url.pathname}: ${messageOf(connectError(error))}`);
       }
     }
@@ -60,34 +60,36 @@ function pause(delayMs: number, clock: Clock, signal: AbortSignal): Promise<void
   });
 }
 
-async function askOnce({ url, post, timeoutMs, clock, signal }: ProviderRequest): Promise<string> {
+async function fetchOnce({ url, post, timeoutMs, clock, signal }: ProviderRequest): Promise<string> {
   const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
   const headers = post && { authorization: post.authorization, 'content-type': 'application/x-www-form-urlencoded' };
-  const sent = request(url, {
+  const httpRequest = request(url, {
     method: post === undefined ? 'GET' : 'POST',
     headers: { accept: 'application/json', ...headers },
     ...TRY_ALL_ADDRESSES,
     agent: false,
     signal,
   });
-  const timer = clock.schedule(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+  const timer = clock.schedule(timeoutMs, () => httpRequest.destroy(new Error(`no answer within ${timeoutMs} ms`)));
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      sent.on('error', reject).on('response', resolve).end(post?.form);
+      httpRequest.on('error', reject).on('response', resolve).end(post?.form);
     });
     const { statusCode = 0 } = response;
-    const mayPass = statusCode >= 500 || statusCode === 408 || statusCode === 429;
-    if (statusCode >= 300) throw new (mayPass ? Error : RefusedError)(`the answer has the status ${statusCode}`);
+    const isRetriable = statusCode >= 500 || statusCode === 408 || statusCode === 429;
+    if (statusCode >= 300)
+      throw new (isRetriable ? Error : NonRetriableError)(`the answer has the status ${statusCode}`);
     const chunks: Buffer[] = [];
     let sizeBytes = 0;
     for await (const chunk of response) {
       sizeBytes += chunk.length;
-      if (sizeBytes > MAX_ANSWER_BYTES) throw new RefusedError(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
+      if (sizeBytes > MAX_RESPONSE_BYTES)
+        throw new NonRetriableError(`the answer has more than ${MAX_RESPONSE_BYTES} bytes`);
       chunks.push(chunk);
     }
     return Buffer.concat(chunks).toString();
   } finally {
     timer.cancel();
-    sent.destroy();
+    httpRequest.destroy();
   }
 }

@@ -24,12 +24,12 @@ export function readJaasFile(javaOptions: string | undefined, warn?: (message: s
   } catch (error) {
     throw configError(`the JAAS file in KAFKA_OPTS cannot be read: ${messageOf(error)}`, []);
   }
-  const { text, encoding, hadMark } = decoded;
+  const { text, encoding, hadBom } = decoded;
   const file = parseJaasFile(text, path, systemProperties);
   const hasLatin1 = (module: LoginModule): boolean => /\P{ASCII}/u.test([...module.options].join());
   if (
     encoding.startsWith('UTF-16') ||
-    hadMark ||
+    hadBom ||
     (encoding === 'Latin-1' && [...file.sections.values()].flat().some(hasLatin1))
   ) {
     const form = encoding === 'UTF-8' ? 'has a byte order mark' : `is in ${encoding}`;

@@ -3,19 +3,19 @@ import { asError } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
-import { readingSettings, settingsIn } from '../../base/setting-origins.ts';
+import { settingsOfError, tagErrorsWithSettings } from '../../base/setting-origins.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
 import { clientModule, missingSectionText, parseJaasConfig } from '../../security/sasl/jaas.ts';
-import { isSameSecret, MECHANISMS } from '../../security/sasl/mechanism.ts';
+import { constantTimeEquals, MECHANISMS } from '../../security/sasl/mechanism.ts';
 import {
   MIN_ITERATIONS,
-  masked,
   SCRAM_HASHES,
   type ScramHash,
   type ScramKeys,
   scramKeys,
   signature,
+  xorClientSignature,
 } from '../../security/sasl/scram-keys.ts';
 import type { Connection } from '../connection.ts';
 import {
@@ -23,7 +23,7 @@ import {
   disconnectError,
   errorOf,
   namedError,
-  reportWrongSettings,
+  reportInvalidSettings,
   throwIfError,
   withReason,
 } from '../errors.ts';
@@ -35,7 +35,7 @@ const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
 const MAX_ITERATIONS = 1_000_000;
 const CLIENT_SECTION = 'KafkaClient';
 
-interface LoginEnvironment {
+interface SaslEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   /** The options of Java, which may name a JAAS file. It counts when the settings have no `sasl.jaas.config`. */
@@ -47,7 +47,7 @@ interface LoginEnvironment {
 const warned = new WeakSet<Settings>();
 
 /** One authentication on a connection. */
-interface Attempt extends LoginEnvironment {
+interface SaslAttempt extends SaslEnvironment {
   readonly connection: Connection;
   readonly settings: Settings;
   /** The options of the login module. */
@@ -61,18 +61,18 @@ interface Attempt extends LoginEnvironment {
  * its session ends (KIP-368). Rejects with SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE when the
  * listener has no SASL, or INVALID_CONFIG.
  */
-export function authenticate(...login: Parameters<typeof logIn>): Promise<void> {
-  return logIn(...login).catch((error: unknown) => {
-    reportWrongSettings(settingsIn(error));
+export function authenticate(...args: Parameters<typeof runSaslExchange>): Promise<void> {
+  return runSaslExchange(...args).catch((error: unknown) => {
+    reportInvalidSettings(settingsOfError(error));
     throw error;
   });
 }
 
-async function logIn(
+async function runSaslExchange(
   connection: Connection,
   settings: Settings,
   timeoutMs: number,
-  environment: LoginEnvironment,
+  environment: SaslEnvironment,
 ): Promise<void> {
   const { clock, random } = environment;
   const mechanism = settings.string('sasl.mechanism');
@@ -80,20 +80,21 @@ async function logIn(
     if (!warned.has(settings)) environment.logger?.warn(message);
     warned.add(settings);
   });
-  await shakeHands(connection, mechanism, timeoutMs);
+  await sendHandshake(connection, mechanism, timeoutMs);
   let renewAtMs: number | undefined;
   const exchange = async (authBytes: Uint8Array): Promise<Buffer> => {
     const sentAtMs = clock.monotonicMs();
-    const answer = await connection.send(
+    const response = await connection.send(
       saslAuthenticateRequest,
       saslAuthenticateResponse,
       { authBytes },
       { timeoutMs },
     );
-    throwIfError(answer.errorCode, answer.errorMessage);
+    throwIfError(response.errorCode, response.errorMessage);
     // Kafka's clients use 85 to 95 percent of a session.
-    if (answer.sessionLifetimeMs > 0) renewAtMs = sentAtMs + answer.sessionLifetimeMs * (0.85 + random.float() / 10);
-    return answer.authBytes;
+    if (response.sessionLifetimeMs > 0)
+      renewAtMs = sentAtMs + response.sessionLifetimeMs * (0.85 + random.float() / 10);
+    return response.authBytes;
   };
   const attempt = { clock, random, connection, settings, options, exchange };
   if (mechanism === 'PLAIN')
@@ -123,7 +124,7 @@ export function loginOptions(
   warn?: (message: string) => void,
 ) {
   const text = settings.string('sasl.jaas.config');
-  if (text !== '') return readingSettings(['sasl.jaas.config'], () => parseJaasConfig(text)).options;
+  if (text !== '') return tagErrorsWithSettings(['sasl.jaas.config'], () => parseJaasConfig(text)).options;
   const file = readJaasFile(javaOptions, warn);
   const module = clientModule(file?.sections.get(CLIENT_SECTION) ?? [], mechanism);
   if (module === undefined)
@@ -131,7 +132,7 @@ export function loginOptions(
   return module.options;
 }
 
-async function shakeHands(connection: Connection, mechanism: string, timeoutMs: number): Promise<void> {
+async function sendHandshake(connection: Connection, mechanism: string, timeoutMs: number): Promise<void> {
   const bounds = { timeoutMs, minVersion: FIRST_VERSION_WITH_SASL_AUTHENTICATE };
   const handshake = await connection.send(saslHandshakeRequest, saslHandshakeResponse, { mechanism }, bounds);
   const error = errorOf(handshake.errorCode);
@@ -141,14 +142,14 @@ async function shakeHands(connection: Connection, mechanism: string, timeoutMs: 
     error.errorName === 'ILLEGAL_SASL_STATE'
       ? `Unexpected handshake request with client mechanism ${mechanism}, ${enabled}`
       : `Client SASL mechanism '${mechanism}' not enabled in the server, ${enabled}`;
-  const refusal = namedError(
+  const rejection = namedError(
     error.errorName === 'ILLEGAL_SASL_STATE' ? error.errorName : 'UNSUPPORTED_SASL_MECHANISM',
     text,
   );
-  throw handshake.mechanisms.length === 0 ? withReason(refusal, 'takes-no-login') : refusal;
+  throw handshake.mechanisms.length === 0 ? withReason(rejection, 'takes-no-login') : rejection;
 }
 
-function required({ options }: Attempt, option: string): string {
+function required({ options }: SaslAttempt, option: string): string {
   const value = options.get(option);
   if (value === undefined) throw configError(`sasl.jaas.config has no option ${option}`, ['sasl.jaas.config']);
   return value;
@@ -157,18 +158,18 @@ function required({ options }: Attempt, option: string): string {
 /** The last keys of each client or node. They take milliseconds, and all brokers have the same salt for a user. */
 const derivedKeys = new WeakMap<Settings, { readonly input: string; readonly keys: Promise<ScramKeys> }>();
 
-function keysOf(hash: ScramHash, attempt: Attempt, salt: string, iterations: number): Promise<ScramKeys> {
+function keysOf(hash: ScramHash, attempt: SaslAttempt, salt: string, iterations: number): Promise<ScramKeys> {
   const password = required(attempt, 'password');
   const input = `${hash.id},${salt},${iterations},${password}`;
-  const known = derivedKeys.get(attempt.settings);
-  if (known?.input === input) return known.keys;
+  const cached = derivedKeys.get(attempt.settings);
+  if (cached?.input === input) return cached.keys;
   const keys = scramKeys(hash, password, Buffer.from(salt, 'base64'), iterations);
   derivedKeys.set(attempt.settings, { input, keys });
   return keys;
 }
 
 /** SCRAM authentication (RFC 5802, 7677) without channel binding; `tokenauth` is for delegation tokens (KIP-48). */
-async function scram(hash: ScramHash, attempt: Attempt): Promise<void> {
+async function scram(hash: ScramHash, attempt: SaslAttempt): Promise<void> {
   const { options, random, exchange } = attempt;
   const name = required(attempt, 'username').replaceAll('=', '=3D').replaceAll(',', '=2C');
   const nonce = random.bytes(24).toString('base64url');
@@ -184,11 +185,11 @@ async function scram(hash: ScramHash, attempt: Attempt): Promise<void> {
   }
   const { clientKey, storedKey, serverKey } = await keysOf(hash, attempt, attributes.get('s') ?? '', iterations);
   const withoutProof = `c=biws,r=${serverNonce}`;
-  const conversation = `${firstBare},${serverFirst},${withoutProof}`;
-  const proof = masked(hash, clientKey, storedKey, conversation).toString('base64');
-  const last = await exchange(Buffer.from(`${withoutProof},p=${proof}`));
-  const verifier = Buffer.from(scramAttributes(last.toString()).get('v') ?? '', 'base64');
-  if (!isSameSecret(verifier, signature(hash, serverKey, conversation))) {
+  const authMessage = `${firstBare},${serverFirst},${withoutProof}`;
+  const proof = xorClientSignature(hash, clientKey, storedKey, authMessage).toString('base64');
+  const serverFinal = await exchange(Buffer.from(`${withoutProof},p=${proof}`));
+  const verifier = Buffer.from(scramAttributes(serverFinal.toString()).get('v') ?? '', 'base64');
+  if (!constantTimeEquals(verifier, signature(hash, serverKey, authMessage))) {
     throw namedError('SASL_AUTHENTICATION_FAILED', 'Invalid server signature in server final message');
   }
 }
@@ -197,13 +198,13 @@ function scramAttributes(message: string): Map<string, string> {
   return new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]));
 }
 
-async function oauthBearer({ connection, settings, options, clock, exchange }: Attempt): Promise<void> {
-  const { bearerMessage, forgetToken } = await import('./bearer-token.ts');
+async function oauthBearer({ connection, settings, options, clock, exchange }: SaslAttempt): Promise<void> {
+  const { bearerMessage, invalidateToken } = await import('./bearer-token.ts');
   const error = (await exchange(await bearerMessage(settings, options, clock, connection.closeSignal))).toString();
   if (error === '') return;
-  forgetToken(settings);
+  invalidateToken(settings);
   // RFC 7628: the client confirms the error, and the server then fails the authentication.
   const failure = await exchange(Uint8Array.of(1)).then(() => namedError('SASL_AUTHENTICATION_FAILED', error), asError);
-  const isRefusal = failure instanceof KafkaError && failure.errorName === 'SASL_AUTHENTICATION_FAILED';
-  throw isRefusal ? withReason(failure, 'token-refused') : failure;
+  const isRejected = failure instanceof KafkaError && failure.errorName === 'SASL_AUTHENTICATION_FAILED';
+  throw isRejected ? withReason(failure, 'token-refused') : failure;
 }

@@ -1,21 +1,21 @@
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import type { Connector } from '../connector.ts';
 import { tlsReason } from './context.ts';
-import { connectOver, UNTRUSTED } from './handshake.ts';
+import { connectOver, UNTRUSTED_CERT_CODES } from './handshake.ts';
 import { tlsWhenConnected } from './pending-stream.ts';
 
 /** A node that stops also closes connections silently. This many disconnects in a row have another cause. */
-const SUSPICIOUS_COUNT = 3;
+const DISCONNECT_THRESHOLD = 3;
 
 interface Failure {
-  readonly why: string;
+  readonly reason: string;
   readonly count: number;
 }
 
 /** Adds TLS to the connections from this node to one listener of the others, and reports why it fails. */
 export class TlsConnector {
   readonly #options: () => ConnectionOptions;
-  readonly #report: (address: string, why: string) => void;
+  readonly #report: (address: string, reason: string) => void;
   /** The last failure by address, until a connection to it works. */
   readonly #failures = new Map<string, Failure>();
 
@@ -23,12 +23,12 @@ export class TlsConnector {
    * @param options called for each connection, because key stores can be replaced
    * @param report called once for an address and a reason, however often the connection is retried
    */
-  constructor(options: () => ConnectionOptions, report: (address: string, why: string) => void) {
+  constructor(options: () => ConnectionOptions, report: (address: string, reason: string) => void) {
     this.#options = options;
     this.#report = report;
   }
 
-  readonly over =
+  readonly wrap =
     (connector: Connector): Connector =>
     (host, port) => {
       const options = this.#options();
@@ -43,19 +43,19 @@ export class TlsConnector {
   #watch(secure: TLSSocket, address: string): () => void {
     let isSettled = false;
     let isSecure = false;
-    const fail = (why: string, neededCount: number): void => {
+    const fail = (reason: string, neededCount: number): void => {
       if (isSettled) return;
       isSettled = true;
       const last = this.#failures.get(address);
-      const count = last?.why === why ? last.count + 1 : 1;
-      this.#failures.set(address, { why, count });
-      if (count === neededCount) this.#report(address, why);
+      const count = last?.reason === reason ? last.count + 1 : 1;
+      this.#failures.set(address, { reason, count });
+      if (count === neededCount) this.#report(address, reason);
     };
     const closed = (): void => {
-      const why = isSecure
+      const reason = isSecure
         ? "it closes the connection after the handshake; its log says why it rejects this node's certificate"
         : 'it closes the connection during the handshake; its listener may not speak TLS';
-      fail(why, SUSPICIOUS_COUNT);
+      fail(reason, DISCONNECT_THRESHOLD);
     };
     secure.once('secureConnect', () => {
       isSecure = true;
@@ -73,9 +73,9 @@ export class TlsConnector {
 }
 
 function explain(error: NodeJS.ErrnoException): string {
-  if (UNTRUSTED.has(error.code ?? ''))
+  if (UNTRUSTED_CERT_CODES.has(error.code ?? ''))
     return "its certificate is not signed by an authority in this node's trust store";
   if (error.code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return tlsReason(error);
-  const advice = 'add the name to the certificate, or set ssl.endpoint.identification.algorithm to an empty value';
-  return `its certificate is for another host (${error.message.replace(/^[^:]*: /, '').trim()}); ${advice}`;
+  const hint = 'add the name to the certificate, or set ssl.endpoint.identification.algorithm to an empty value';
+  return `its certificate is for another host (${error.message.replace(/^[^:]*: /, '').trim()}); ${hint}`;
 }

@@ -3,14 +3,14 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { settingsIn } from '../../base/setting-origins.ts';
+import { settingsOfError } from '../../base/setting-origins.ts';
 import { readStores } from '../../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
 import type { Settings } from '../settings.ts';
 import { tlsContext, tlsReason } from './context.ts';
 
 /** The codes of a certificate that no trusted authority has signed. */
-export const UNTRUSTED: ReadonlySet<string> = new Set([
+export const UNTRUSTED_CERT_CODES: ReadonlySet<string> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -25,14 +25,14 @@ const NO_PATH =
 const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
 
 export function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
-  if (UNTRUSTED.has(code)) return 'server-certificate-untrusted';
+  if (UNTRUSTED_CERT_CODES.has(code)) return 'server-certificate-untrusted';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'server-certificate-of-other-host';
   return CERTIFICATE_ALERT.test(message) ? 'client-certificate-refused' : undefined;
 }
 
 function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake failed'): TlsError {
-  const why = UNTRUSTED.has(error.code ?? '') ? NO_PATH : tlsReason(error);
-  const cause = new ClientError('javax.net.ssl.SSLHandshakeException', 'SASL_AUTHENTICATION_FAILED', why, false, {
+  const message = UNTRUSTED_CERT_CODES.has(error.code ?? '') ? NO_PATH : tlsReason(error);
+  const cause = new ClientError('javax.net.ssl.SSLHandshakeException', 'SASL_AUTHENTICATION_FAILED', message, false, {
     cause: error,
   });
   return new TlsError(text, { cause, reason: certificateReason(error) });
@@ -110,7 +110,7 @@ export function tlsOptions(settings: Settings): ConnectionOptions {
     const verifies = settings.string('enable.ssl.certificate.verification').toLowerCase() !== 'false';
     return { ...clientOptions(context, settings), rejectUnauthorized: verifies };
   } catch (error) {
-    throw error instanceof KafkaError ? configError(error.message, settingsIn(error)) : error;
+    throw error instanceof KafkaError ? configError(error.message, settingsOfError(error)) : error;
   }
 }
 

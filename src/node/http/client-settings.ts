@@ -9,7 +9,7 @@ import { InProcessStream } from './in-process-stream.ts';
 type ListenerConfig = BrokerView['firstListener'];
 
 /** The address of a listener for clients in the broker's own process. It works whatever the broker advertises. */
-function addressHere(broker: BrokerView, { name, boundHost }: ListenerConfig): NodeAddress {
+function localListenerAddress(broker: BrokerView, { name, boundHost }: ListenerConfig): NodeAddress {
   const isSpecial = ['', '0.0.0.0', '::', 'localhost'].includes(boundHost);
   return { host: isSpecial ? '127.0.0.1' : boundHost, port: broker.port(name) };
 }
@@ -19,17 +19,17 @@ function interBrokerListener({ node }: BrokerView): ListenerConfig | undefined {
 }
 
 /** The properties of the internal clients. They use the inter-broker listener. */
-export function innerProperties(broker: BrokerView): Map<string, string> {
+export function internalClientProperties(broker: BrokerView): Map<string, string> {
   const listener = interBrokerListener(broker);
   const { host, port } =
-    listener === undefined ? { host: '127.0.0.1', port: broker.port() } : addressHere(broker, listener);
+    listener === undefined ? { host: '127.0.0.1', port: broker.port() } : localListenerAddress(broker, listener);
   return new Map([['bootstrap.servers', `${host.includes(':') ? `[${host}]` : host}:${port}`]]);
 }
 
 /**
  * In a secured cluster the clients act as the broker: they reach it in-process, and other brokers with its credentials.
  */
-export function innerEnvironment(
+export function internalClientEnvironment(
   { view: broker, gateway }: GuardedBroker,
   clientId: string,
   clock: Clock,
@@ -48,11 +48,11 @@ export function innerEnvironment(
 
 /** Replaces the address that this broker advertises. */
 function localAddress(node: NodeAddress, broker: BrokerView): NodeAddress {
-  const own = broker.node.listeners.find(
+  const listener = broker.node.listeners.find(
     ({ name, type, advertised }) =>
       type === 'broker' && advertised?.host === node.host && (advertised.port || broker.port(name)) === node.port,
   );
-  return own === undefined ? node : addressHere(broker, own);
+  return listener === undefined ? node : localListenerAddress(broker, listener);
 }
 
 /** Another broker's address on the inter-broker listener; undefined when it is gone. */

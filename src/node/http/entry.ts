@@ -10,7 +10,7 @@ import { isLoopback, schemeOf } from '../../http/addresses.ts';
 import type { ContainerAccess } from '../containers.ts';
 import type { HttpService, HttpServiceOptions, ServedBroker } from './service.ts';
 
-const PAGE_IS_OFF =
+const WEB_UI_DISABLED =
   'The web UI is disabled, because other machines can reach this port. Start the broker with --page to enable it.';
 const REGISTRY_IS_LOCAL =
   'The schema registry and the metrics are served only to this machine; --schema-registry PORT exposes them without the web UI.';
@@ -20,9 +20,9 @@ const NODE_BACKLOG = 511;
 
 export interface HttpOptions {
   /** True to serve HTTP also on listeners that other machines can reach. */
-  readonly isForEverybody: boolean;
+  readonly allowsRemote: boolean;
   /** True to serve only the broker's diagnostics and doctor endpoints, and only to this machine. */
-  readonly isOnlyForTools?: boolean;
+  readonly isDiagnosticsOnly?: boolean;
   /** Host names that browsers may use for this broker, beside those of this machine. */
   readonly allowedHosts: readonly string[];
   /** Returns the command that runs ottla in a terminal of the user: `ottla`, or a path to it. */
@@ -41,7 +41,7 @@ export interface RegistryPort {
   readonly isOpen: boolean;
 }
 
-type EntryOptions = HttpOptions &
+type AcceptorOptions = HttpOptions &
   Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground' | 'allowsControl'> & {
     readonly containers?: ContainerAccess | undefined;
   };
@@ -50,10 +50,10 @@ type EntryOptions = HttpOptions &
  * Accepts a broker's HTTP connections and decides which clients are served. The server is loaded on the first
  * connection.
  */
-export class HttpEntry {
+export class HttpAcceptor {
   readonly registryUrls: string[] = [];
   readonly #broker: ServedBroker;
-  readonly #options: EntryOptions;
+  readonly #options: AcceptorOptions;
   readonly #listeners: readonly ListenerInfo[];
   readonly #registryServers: { close(): void }[] = [];
   /** The ports on which other machines get the registry and the metrics, although they do not get the web UI. */
@@ -61,7 +61,7 @@ export class HttpEntry {
   #service: Promise<HttpService> | undefined;
   #isClosed = false;
 
-  constructor(broker: ServedBroker, options: EntryOptions) {
+  constructor(broker: ServedBroker, options: AcceptorOptions) {
     this.#broker = broker;
     this.#options = options;
     this.#listeners = broker.view.node.listeners.filter(({ type }) => type === 'broker');
@@ -74,12 +74,12 @@ export class HttpEntry {
 
   /** The findings of the broker's doctor. They need no {@link open}. */
   async findings(): Promise<readonly Finding[]> {
-    return (await this.#loaded()).findings();
+    return (await this.#ensureLoaded()).findings();
   }
 
   /** The address for a browser on this machine; undefined when no listener serves the web UI. */
   get url(): string | undefined {
-    return this.#urlOf(this.#listeners.find((listener) => this.#servesPage(listener)));
+    return this.#urlOf(this.#listeners.find((listener) => this.#servesWebUi(listener)));
   }
 
   /** The schema registry URL for clients on this machine. */
@@ -96,23 +96,23 @@ export class HttpEntry {
   }
 
   /** With SASL_SSL each client authenticates, and nobody else can read the password. */
-  #servesPage({ securityProtocol, boundHost }: ListenerInfo): boolean {
-    return this.#options.isForEverybody || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
+  #servesWebUi({ securityProtocol, boundHost }: ListenerInfo): boolean {
+    return this.#options.allowsRemote || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
   }
 
   /** Local clients can always use the schema registry, the health checks and the metrics. */
   #accept(connection: Duplex, { listener, principal, remoteAddress, localAddress, localPort }: ConnectionView): void {
-    if (this.#options.isOnlyForTools && !isLoopback(remoteAddress)) {
+    if (this.#options.isDiagnosticsOnly && !isLoopback(remoteAddress)) {
       connection.destroy();
       return;
     }
-    const restriction = this.#servesPage(listener) ? undefined : PAGE_IS_OFF;
+    const restriction = this.#servesWebUi(listener) ? undefined : WEB_UI_DISABLED;
     const isLocal = isLoopback(remoteAddress) || remoteAddress === localAddress;
     if (restriction !== undefined && !isLocal && !this.#publishedPorts.has(localPort)) {
-      refuse(connection, `${PAGE_IS_OFF} ${REGISTRY_IS_LOCAL}`);
+      sendForbidden(connection, `${WEB_UI_DISABLED} ${REGISTRY_IS_LOCAL}`);
       return;
     }
-    this.#loaded().then(
+    this.#ensureLoaded().then(
       (service) => service.accept(connection, { listener, principal, remoteAddress, restriction }),
       (error: unknown) => {
         this.#options.logger.error('the web UI cannot be loaded', error);
@@ -122,7 +122,7 @@ export class HttpEntry {
   }
 
   /** A failed load is tried again at the next request. */
-  #loaded(): Promise<HttpService> {
+  #ensureLoaded(): Promise<HttpService> {
     this.#service ??= this.#load().catch((error: unknown) => {
       this.#service = undefined;
       throw error;
@@ -131,7 +131,7 @@ export class HttpEntry {
   }
 
   async #load(): Promise<HttpService> {
-    const { HttpService: Service, terminalOf } = await import('./service.ts');
+    const { HttpService: Service, commandPrefixOf } = await import('./service.ts');
     if (this.#isClosed) throw new Error('the broker is stopping');
     const { command, allowedHosts, clusterDirectory } = this.#options;
     const { view } = this.#broker;
@@ -143,7 +143,7 @@ export class HttpEntry {
       ...this.#options,
       broker: this.#broker,
       allowedHosts: [...allowedHosts, ...advertised],
-      terminal: terminalOf(view, command(), clusterDirectory),
+      terminal: commandPrefixOf(view, command(), clusterDirectory),
     });
   }
 
@@ -156,7 +156,7 @@ export class HttpEntry {
     // The listener for containers gives every client the web UI, so it must not serve a port that other machines reach.
     const listeners = this.#listeners.filter(({ name }) => name !== CONTAINER_LISTENER || isLoopback(host));
     const open = isOpen ? listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') : undefined;
-    const listener = open ?? this.#bestProtectedListener(listeners);
+    const listener = open ?? this.#mostSecureListener(listeners);
     const onStream = (socket: AcceptedStream): void => {
       if (listener === undefined) socket.destroy();
       else this.#broker.gateway.adoptSocket(listener.name, socket);
@@ -184,7 +184,7 @@ export class HttpEntry {
    * Prefers SASL, then TLS. The inter-broker listener may have other users, so it is chosen only when it is the only
    * listener, or the only secured one and reachable from other machines.
    */
-  #bestProtectedListener(listeners: readonly ListenerInfo[]): ListenerInfo | undefined {
+  #mostSecureListener(listeners: readonly ListenerInfo[]): ListenerInfo | undefined {
     const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {
       if (securityProtocol === 'PLAINTEXT') return 4;
       const rank = securityProtocol === 'SSL' ? 1 : 0;
@@ -201,7 +201,7 @@ export class HttpEntry {
   }
 }
 
-function refuse(connection: Duplex, reason: string): void {
+function sendForbidden(connection: Duplex, reason: string): void {
   connection.on('error', () => {});
   const body = `${reason}\n`;
   connection.end(

@@ -64,7 +64,7 @@ export class InProcessStream extends Duplex {
         this.#next();
       });
     const disconnect = (reason: string): void => void this.destroy(new Error(reason));
-    const sink = { send: (chunks: Uint8Array[]) => finish(Buffer.concat(chunks)), nothing: finish, disconnect };
+    const sink = { send: (chunks: Uint8Array[]) => finish(Buffer.concat(chunks)), noResponse: finish, disconnect };
     try {
       this.#handleFrame(frame, sink, this.#link);
     } catch (error) {

@@ -1,51 +1,51 @@
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
-import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
-import { type Answer, type CheckedRequest, HttpError, type RequestHead } from '../../http/answer.ts';
+import { SCHEMA_LOOKUP, SERIALIZER_HINT } from '../../doctor/rules/permissions.ts';
+import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } from '../../http/answer.ts';
 import { sendRequest } from '../../http/client.ts';
-import { type AccessRule, asksForJson, type Mount } from '../../http/mount.ts';
-import type { PageContext } from '../../page/context.ts';
+import { type AccessRule, acceptsJson, type Mount } from '../../http/mount.ts';
+import type { WebUiContext } from '../../page/context.ts';
 import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
 
 const FORWARDED = 'x-ottla-forwarded';
-const PASS_ON_TIMEOUT_MS = 10_000;
+const FORWARD_TIMEOUT_MS = 10_000;
 /** The registry's path prefixes. */
 const REGISTRY_PATH =
   /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|dek-registry|v1\/metadata)(?:\/|$)/;
 /** These POST requests only find and compare schemas. */
-const READING_POST = /^(?:\/contexts\/[^/]+)?\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
+const READ_ONLY_POST = /^(?:\/contexts\/[^/]+)?\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
 
 /** True for a request that is not known to only read. */
 export function isSchemaChange({ method, path }: RequestHead): boolean {
-  return method !== 'GET' && method !== 'HEAD' && !(method === 'POST' && READING_POST.test(path));
+  return method !== 'GET' && method !== 'HEAD' && !(method === 'POST' && READ_ONLY_POST.test(path));
 }
 
 const ACCESS: AccessRule = {
   name: 'registry',
-  denialOf(request, { name, lacks, remedy }) {
+  denialOf(request, { name, lacks, aclHint }) {
     // The response to a change can quote stored schemas, so a change needs READ too.
     const isChange = isSchemaChange(request);
     const missing = isChange ? lacks('TOPIC', SCHEMAS_TOPIC, 'READ', 'WRITE') : lacks('TOPIC', SCHEMAS_TOPIC, 'READ');
     if (missing.length === 0) return undefined;
     const text = isChange
-      ? `${name} may not change schemas: that needs READ and WRITE on the topic ${SCHEMAS_TOPIC}. ${remedy('--operation', 'Read', '--operation', 'Write', '--topic', SCHEMAS_TOPIC)}`
-      : `${name} may not read schemas: that needs READ on the topic ${SCHEMAS_TOPIC}. ${SERIALIZER_ADVICE} ${remedy('--operation', 'Read', '--topic', SCHEMAS_TOPIC)}`;
+      ? `${name} may not change schemas: that needs READ and WRITE on the topic ${SCHEMAS_TOPIC}. ${aclHint('--operation', 'Read', '--operation', 'Write', '--topic', SCHEMAS_TOPIC)}`
+      : `${name} may not read schemas: that needs READ on the topic ${SCHEMAS_TOPIC}. ${SERIALIZER_HINT} ${aclHint('--operation', 'Read', '--topic', SCHEMAS_TOPIC)}`;
     return { text, request: isChange ? 'a change of schemas' : SCHEMA_LOOKUP, missing };
   },
 };
 
 /** The schema registry as a mount. It has its own router. */
-export function registry(context: PageContext): Mount {
+export function schemaRegistryMount(context: WebUiContext): Mount {
   return {
     // Schema Registry clients request `/` as a liveness check.
-    owns: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && asksForJson(request)),
+    owns: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && acceptsJson(request)),
     access: ACCESS,
-    handler: { answer: (request) => registryAnswer(request, context) },
+    handler: { handle: (request) => handleRegistryRequest(request, context) },
   };
 }
 
-async function registryAnswer(message: CheckedRequest, context: PageContext): Promise<Answer> {
+async function handleRegistryRequest(message: CheckedRequest, context: WebUiContext): Promise<HttpResult> {
   const { method, path, query, headers } = message;
   if (context.broker === undefined) {
     if (isSchemaChange(message)) {
@@ -54,7 +54,8 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
         'Only the schema registry of this Kafka can change its schemas; this web UI only shows them.',
       );
     }
-    if (context.outsideRegistry !== undefined) return outsideAnswer(message, await context.outsideRegistry());
+    if (context.externalRegistry !== undefined)
+      return proxyToExternalRegistry(message, await context.externalRegistry());
     // Fail fast when the cluster is down; the registry's own timeout is too long for a UI.
     await describeCluster(await context.admin());
   }
@@ -65,16 +66,19 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
 }
 
 /** Proxies the requests of the Schemas screen. No other request may use the user's credentials for that registry. */
-async function outsideAnswer({ method, path, query }: CheckedRequest, { client, place }: HttpSource): Promise<Answer> {
+async function proxyToExternalRegistry(
+  { method, path, query }: CheckedRequest,
+  { client, displayName }: HttpSource,
+): Promise<HttpResult> {
   const isPlain = /^\/(?:subjects|schemas)(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[^/\\]+)*$/i.test(path);
   if (method !== 'GET' || !isPlain)
-    throw new HttpError(403, `This web UI only shows the subjects and schemas of ${place}.`);
+    throw new HttpError(403, `This web UI only shows the subjects and schemas of ${displayName}.`);
   const { status, body } = await client.get(query.size === 0 ? path : `${path}?${query}`);
   return { content: body, contentType: 'application/vnd.schemaregistry.v1+json', status };
 }
 
 /** Loads the schema registry. In a cluster, the node that leads the registry's topic gets the requests that change something. */
-export async function openRegistry(context: PageContext): Promise<SchemaRegistry> {
+export async function openRegistry(context: WebUiContext): Promise<SchemaRegistry> {
   const { SchemaRegistry: Registry } = await import('../../registry/index.ts');
   const { clientProperties, clientEnvironment, logger, broker } = context;
   return new Registry({
@@ -82,15 +86,15 @@ export async function openRegistry(context: PageContext): Promise<SchemaRegistry
     clientEnvironment,
     nodeId: broker?.node.nodeId,
     logger,
-    ...(broker === undefined ? {} : { passOn: (nodeId, message) => passOn(context, nodeId, message) }),
+    ...(broker === undefined ? {} : { forwardRequest: (nodeId, message) => forward(context, nodeId, message) }),
   });
 }
 
 /**
  * Forwards a request to another broker's registry with this broker's credentials; the user was already authorized here.
  */
-async function passOn(
-  { broker, httpOf }: PageContext,
+async function forward(
+  { broker, httpOf }: WebUiContext,
   nodeId: number,
   { method, path, query, body }: RegistryRequest,
 ): Promise<RegistryResponse> {
@@ -101,6 +105,6 @@ async function passOn(
     path: query.size === 0 ? path : `${path}?${query}`,
     headers: { [FORWARDED]: String(broker?.node.nodeId) },
     body,
-    timeoutMs: PASS_ON_TIMEOUT_MS,
+    timeoutMs: FORWARD_TIMEOUT_MS,
   });
 }

@@ -10,21 +10,21 @@ import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Finding } from '../../doctor/types.ts';
-import { HttpError, REFUSAL_HEADER, type RequestHead } from '../../http/answer.ts';
-import { Guard, type GuardedBroker } from '../../http/guard.ts';
+import { HttpError, REJECTION_HEADER, type RequestHead } from '../../http/answer.ts';
+import { type GuardedBroker, HttpGuard } from '../../http/guard.ts';
 import type { Mount, Peer } from '../../http/mount.ts';
 import { HttpServer } from '../../http/server.ts';
 import { type CommandPrefix, commandLine } from '../../inspect/words.ts';
-import { pageAccess } from '../../page/access.ts';
-import { pageFiles } from '../../page/assets.ts';
-import type { RegistryAccess } from '../../registry/sources/http-client.ts';
-import type { Site } from './site.ts';
+import { webUiAccess } from '../../page/access.ts';
+import { webUiAssets } from '../../page/assets.ts';
+import type { RegistryConnection } from '../../registry/sources/http-client.ts';
+import type { HttpApp } from './site.ts';
 
-const ONLY_FOR_TOOLS =
+const DIAGNOSTICS_ONLY =
   'This broker serves no web UI, schema registry or test calls over HTTP. Start it with startBroker({ page: true }) to get them.';
 
 /** True for the two read-only requests that `ottla doctor`, `groups` and `topics` send. */
-function isQuestionOfTools({ method, path }: RequestHead): boolean {
+function isDiagnosticsRequest({ method, path }: RequestHead): boolean {
   if (method === 'POST') return path === '/_/steer/account';
   return method === 'GET' && /^\/_\/doctor(?:\/groups\/[^/]+)?$/.test(path);
 }
@@ -46,9 +46,9 @@ export interface HttpServiceOptions {
   /** Pins those clients to one cluster. */
   readonly guard?: ClusterGuard;
   /** The schema registry of that Kafka; without it, schemas come from the topic `_schemas`. */
-  readonly schemaRegistry?: RegistryAccess | undefined;
+  readonly schemaRegistry?: RegistryConnection | undefined;
   /** True to compute record counts from offsets, without fetching records from that cluster. */
-  readonly isGuest?: boolean;
+  readonly isMetadataOnly?: boolean;
   readonly terminal: CommandPrefix;
   /** Returns the name of the instance or profile, for the header of the web UI. */
   readonly name?: (() => string | undefined) | undefined;
@@ -58,7 +58,7 @@ export interface HttpServiceOptions {
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
   /** True to reject all requests except those for the broker's diagnostics and doctor. */
-  readonly isOnlyForTools?: boolean;
+  readonly isDiagnosticsOnly?: boolean;
 }
 
 /**
@@ -69,19 +69,19 @@ export class HttpService {
   readonly #options: HttpServiceOptions;
   readonly #server: HttpServer;
   readonly #files: Mount;
-  #site: Promise<Site> | undefined;
+  #app: Promise<HttpApp> | undefined;
 
   constructor(options: HttpServiceOptions) {
     const { clock, logger, allowedHosts, broker, terminal } = options;
     this.#options = options;
-    const access = pageAccess(terminal, broker?.view.bootstrapServers ?? terminal.bootstrapServers);
+    const access = webUiAccess(terminal, broker?.view.bootstrapServers ?? terminal.bootstrapServers);
     // Send the file before loading the rest.
-    this.#files = pageFiles(access, () => clock.schedule(0, () => void this.#loadSite().catch(() => {}), true));
+    this.#files = webUiAssets(access, () => clock.schedule(0, () => void this.#loadApp().catch(() => {}), true));
     this.#server = new HttpServer({
       clock,
       logger,
       allowedHosts: new Set(allowedHosts.map((name) => name.toLowerCase())),
-      guard: broker && new Guard(broker, options, (...words) => commandLine(terminal, ...words)),
+      guard: broker && new HttpGuard(broker, options, (...args) => commandLine(terminal, ...args)),
       mountOf: (request) => this.#mountOf(request),
     });
   }
@@ -92,31 +92,35 @@ export class HttpService {
   }
 
   async findings(): Promise<readonly Finding[]> {
-    return (await this.#loadSite()).findings();
+    return (await this.#loadApp()).findings();
   }
 
   close(): void {
     this.#server.close();
-    this.#site?.then((site) => site.close()).catch(() => {});
+    this.#app?.then((app) => app.close()).catch(() => {});
   }
 
   async #mountOf(request: RequestHead): Promise<Mount> {
-    if (this.#options.isOnlyForTools && !isQuestionOfTools(request))
-      throw new HttpError(403, ONLY_FOR_TOOLS, { [REFUSAL_HEADER]: 'restricted' });
-    return this.#files.owns(request) ? this.#files : (await this.#loadSite()).mountOf(request);
+    if (this.#options.isDiagnosticsOnly && !isDiagnosticsRequest(request))
+      throw new HttpError(403, DIAGNOSTICS_ONLY, { [REJECTION_HEADER]: 'restricted' });
+    return this.#files.owns(request) ? this.#files : (await this.#loadApp()).mountOf(request);
   }
 
-  #loadSite(): Promise<Site> {
-    this.#site ??= import('./site.ts').then(({ Site: LoadedSite }) => new LoadedSite(this.#options));
-    return this.#site;
+  #loadApp(): Promise<HttpApp> {
+    this.#app ??= import('./site.ts').then(({ HttpApp: LoadedApp }) => new LoadedApp(this.#options));
+    return this.#app;
   }
 }
 
 /** The bootstrap servers and client config file for the commands that a broker suggests in its responses. */
-export function terminalOf(broker: BrokerView, command: string, clusterDirectory: string | undefined): CommandPrefix {
+export function commandPrefixOf(
+  broker: BrokerView,
+  command: string,
+  clusterDirectory: string | undefined,
+): CommandPrefix {
   const { node, bootstrapServers, firstListener, isSecured } = broker;
   // `--user` and `--tls` write this file for a broker or its cluster.
-  const written = join(clusterDirectory ?? node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
+  const generatedFile = join(clusterDirectory ?? node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
   const withFile = (file: string, address = bootstrapServers): CommandPrefix => ({
     command,
     bootstrapServers: address,
@@ -124,8 +128,8 @@ export function terminalOf(broker: BrokerView, command: string, clusterDirectory
   });
   // The file of a compose project works only at the launcher's own listener.
   if (clusterDirectory !== undefined && node.listeners.some(({ name }) => name === INTERNAL_LISTENER))
-    return withFile(written, `localhost:${broker.port(INTERNAL_LISTENER)}`);
-  if (isSecured && existsSync(written)) return withFile(written);
+    return withFile(generatedFile, `localhost:${broker.port(INTERNAL_LISTENER)}`);
+  if (isSecured && existsSync(generatedFile)) return withFile(generatedFile);
   // The broker is secured by the user's own properties, so the user must provide the file.
   if (firstListener.securityProtocol !== 'PLAINTEXT') return withFile('client.properties');
   return { command, bootstrapServers, options: [] };

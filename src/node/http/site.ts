@@ -1,37 +1,37 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
-import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
+import { WEB_UI_CLIENT_ID } from '../../base/own-clients.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/own-defaults.ts';
 import { READ_ONLY_SETTING } from '../../client/read-only.ts';
-import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
+import { ALL_ALLOWED, getAuthorizedOperations } from '../../client/refusals/allowed.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { HttpError, type RequestHead } from '../../http/answer.ts';
 import type { Mount } from '../../http/mount.ts';
 import { setMetadataOnly } from '../../inspect/metadata-only.ts';
-import { pageAccess } from '../../page/access.ts';
-import { hasController, type PageContext } from '../../page/context.ts';
-import { Diagnoses } from '../../page/doctor.ts';
+import { webUiAccess } from '../../page/access.ts';
+import { hasController, type WebUiContext } from '../../page/context.ts';
+import { DiagnosisCache } from '../../page/doctor.ts';
 import type { HttpSource, RecordDecoder, SchemaRegistry } from '../../registry/index.ts';
-import type { RegistryAccess } from '../../registry/sources/http-client.ts';
-import { SourceFailure } from '../../registry/sources/source.ts';
-import { innerEnvironment, innerProperties, interBrokerAddress } from './client-settings.ts';
+import type { RegistryConnection } from '../../registry/sources/http-client.ts';
+import { SchemaSourceError } from '../../registry/sources/source.ts';
+import { interBrokerAddress, internalClientEnvironment, internalClientProperties } from './client-settings.ts';
 import { MOUNTS } from './mounts.ts';
 import { isSchemaChange, openRegistry } from './registry.ts';
 import type { HttpServiceOptions } from './service.ts';
 
 /** Short, so that the user soon sees that an external cluster is down or that there is no controller. */
 const TIMEOUT_MS = 8000;
-const TIMEOUT_OF_OTHER_KAFKA_MS = 4000;
+const EXTERNAL_TIMEOUT_MS = 4000;
 /** The time that controllers get to elect a new leader. */
 const ELECTION_MS = 5000;
 const POLL_MS = 100;
 
-const NO_ANSWER = 'The cluster did not respond in time. It may have no active controller. See Doctor.';
-const SILENT_BROKER = 'The broker does not respond.';
+const NO_RESPONSE = 'The cluster did not respond in time. It may have no active controller. See Doctor.';
+const UNRESPONSIVE_BROKER = 'The broker does not respond.';
 const NO_CONTROLLER = 'The cluster has no active controller, so nothing can be changed. See Doctor.';
 
 /** Schema Registry clients probe paths that only newer registries have, and need this response to fall back. */
@@ -42,44 +42,44 @@ const NOT_FOUND = {
 };
 
 /** Web UI queries that use POST because they are too large for a URL. */
-const READING_POST = /^\/_\/(?:records\/transactions|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
+const READ_ONLY_POST = /^\/_\/(?:records\/transactions|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
 
 /** True for a request that is known to change nothing. */
-function isReading(request: RequestHead): boolean {
-  return !isSchemaChange(request) || (request.method === 'POST' && READING_POST.test(request.path));
+function isReadOnly(request: RequestHead): boolean {
+  return !isSchemaChange(request) || (request.method === 'POST' && READ_ONLY_POST.test(request.path));
 }
 
 /** The mounts, with the Kafka clients and the schema registry that they share. */
-export class Site {
-  readonly #context: PageContext;
+export class HttpApp {
+  readonly #context: WebUiContext;
   readonly #mounts: readonly Mount[];
   readonly #unknownPaths: Mount;
-  readonly #closing: (() => void)[] = [];
+  readonly #closeCallbacks: (() => void)[] = [];
   readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
-  #outsideRegistry: Promise<HttpSource> | undefined;
-  #diagnoses: Diagnoses | undefined;
+  #externalRegistry: Promise<HttpSource> | undefined;
+  #diagnoses: DiagnosisCache | undefined;
   readonly #isMetadataOnly: boolean;
 
   constructor(options: HttpServiceOptions) {
-    const { clock, random, logger, broker, terminal, schemaRegistry } = options;
-    this.#isMetadataOnly = options.isGuest === true;
-    const properties = options.clientProperties ?? (broker === undefined ? [] : innerProperties(broker.view));
-    const clientProperties = new Map([['client.id', PAGE_CLIENT_ID], ...properties]);
+    const { clock, random, logger, broker, terminal: commandPrefix, schemaRegistry } = options;
+    this.#isMetadataOnly = options.isMetadataOnly === true;
+    const properties = options.clientProperties ?? (broker === undefined ? [] : internalClientProperties(broker.view));
+    const clientProperties = new Map([['client.id', WEB_UI_CLIENT_ID], ...properties]);
     const clientEnvironment = {
       isInBackground: options.isInBackground,
       guard: options.guard,
       clock,
       random,
       logger: silentLogger,
-      ...(broker === undefined ? {} : innerEnvironment(broker, PAGE_CLIENT_ID, clock)),
+      ...(broker === undefined ? {} : internalClientEnvironment(broker, WEB_UI_CLIENT_ID, clock)),
     };
     this.#context = {
       clock,
       random,
       logger,
       broker: broker?.view,
-      own: broker && {
+      localBroker: broker && {
         operations: broker.operations,
         allowsControl: options.allowsControl === true,
         findings: () => this.findings(),
@@ -90,55 +90,56 @@ export class Site {
       },
       clientProperties,
       clientEnvironment,
-      bootstrapServers: broker?.view.bootstrapServers ?? terminal.bootstrapServers,
-      terminal,
+      bootstrapServers: broker?.view.bootstrapServers ?? commandPrefix.bootstrapServers,
+      commandPrefix,
       name: () => options.name?.(),
       clusterDirectory: options.clusterDirectory,
       admin: () => this.#sharedClient(),
-      reader: () => this.#sharedClient('reader'),
-      allowed: async () => (broker === undefined ? allowedTo(await this.#sharedClient()) : ALL_ALLOWED),
-      controller: () => this.#clientOfController(),
+      fetchClient: () => this.#sharedClient('reader'),
+      permissions: async () =>
+        broker === undefined ? getAuthorizedOperations(await this.#sharedClient()) : ALL_ALLOWED,
+      controller: () => this.#controllerClient(),
       registry: () => this.#sharedRegistry(),
-      outsideRegistry: schemaRegistry && (() => this.#sharedSource(schemaRegistry)),
+      externalRegistry: schemaRegistry && (() => this.#sharedSource(schemaRegistry)),
       decoder: () => this.#decoder(),
-      onClose: (run) => void this.#closing.push(run),
+      onClose: (run) => void this.#closeCallbacks.push(run),
     };
     this.#mounts = MOUNTS.map((mount) => mount(this.#context));
     // A path that no mount owns gets the strictest rule.
-    const access = pageAccess(terminal, this.#context.bootstrapServers);
-    this.#unknownPaths = { owns: () => true, access, handler: { answer: () => NOT_FOUND } };
+    const access = webUiAccess(commandPrefix, this.#context.bootstrapServers);
+    this.#unknownPaths = { owns: () => true, access, handler: { handle: () => NOT_FOUND } };
   }
 
   /** Runs the doctor, bypassing its cache. */
   async findings(): Promise<readonly Finding[]> {
-    this.#diagnoses ??= new Diagnoses(this.#context);
+    this.#diagnoses ??= new DiagnosisCache(this.#context);
     return (await this.#diagnoses.diagnosis(true)).findings;
   }
 
   close(): void {
-    for (const run of this.#closing) run();
-    for (const opened of [...this.#clients.values(), this.#registry, this.#outsideRegistry])
+    for (const run of this.#closeCallbacks) run();
+    for (const opened of [...this.#clients.values(), this.#registry, this.#externalRegistry])
       opened?.then((it) => it.close()).catch(() => {});
   }
 
-  #sharedClient(use: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
+  #sharedClient(purpose: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
     const { clientProperties, clientEnvironment, broker } = this.#context;
-    const timeoutMs = String(broker === undefined ? TIMEOUT_OF_OTHER_KAFKA_MS : TIMEOUT_MS);
+    const timeoutMs = String(broker === undefined ? EXTERNAL_TIMEOUT_MS : TIMEOUT_MS);
     const timeouts = { 'request.timeout.ms': timeoutMs, 'default.api.timeout.ms': timeoutMs };
-    const properties = withOwnDefaults(Object.entries(timeouts), clientProperties);
-    return getOrInsert(this.#clients, use, () =>
+    const properties = withClientDefaults(Object.entries(timeouts), clientProperties);
+    return getOrInsert(this.#clients, purpose, () =>
       KafkaClient.create('admin', properties, clientEnvironment).then(
         (client) => (this.#isMetadataOnly ? setMetadataOnly(client) : client),
         (error) => {
           // The broker's host name may resolve later.
-          this.#clients.delete(use);
+          this.#clients.delete(purpose);
           throw error;
         },
       ),
     );
   }
 
-  async #clientOfController(): Promise<KafkaClient> {
+  async #controllerClient(): Promise<KafkaClient> {
     const client = await this.#sharedClient();
     // The broker would queue the change, and apply it long after the user saw it fail.
     if (!(await pollUntil(client.polling(ELECTION_MS, POLL_MS), () => hasController(this.#context))))
@@ -151,49 +152,49 @@ export class Site {
     return this.#registry;
   }
 
-  #sharedSource(access: RegistryAccess): Promise<HttpSource> {
+  #sharedSource(access: RegistryConnection): Promise<HttpSource> {
     const { clock } = this.#context;
-    this.#outsideRegistry ??= import('../../registry/index.ts').then(
+    this.#externalRegistry ??= import('../../registry/index.ts').then(
       (registry) => new registry.HttpSource(access, clock),
     );
-    return this.#outsideRegistry;
+    return this.#externalRegistry;
   }
 
   async #decoder(): Promise<RecordDecoder> {
-    const source = await this.#context.outsideRegistry?.();
+    const source = await this.#context.externalRegistry?.();
     if (source === undefined) return (await this.#sharedRegistry()).decoder;
     return new (await import('../../registry/index.ts')).RecordDecoder(source);
   }
 
   mountOf(head: RequestHead): Mount {
     const mount = this.#mounts.find(({ owns }) => owns(head)) ?? this.#unknownPaths;
-    const answer: Mount['handler']['answer'] = async (request) => {
+    const handle: Mount['handler']['handle'] = async (request) => {
       const profile = this.#context.clientProperties.get(READ_ONLY_SETTING);
-      if (profile !== undefined && !isReading(request))
+      if (profile !== undefined && !isReadOnly(request))
         throw new HttpError(
           403,
           `The profile ${JSON.stringify(profile)} is read-only, so the web UI cannot change anything.`,
         );
       try {
-        return await mount.handler.answer(request);
+        return await mount.handler.handle(request);
       } catch (error) {
-        if (error instanceof SourceFailure) throw new HttpError(502, error.message);
+        if (error instanceof SchemaSourceError) throw new HttpError(502, error.message);
         if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
-        if (request.method !== 'GET') throw new HttpError(503, await this.#reasonForNoChange());
-        throw this.#context.broker === undefined ? new HttpError(503, SILENT_BROKER) : error;
+        if (request.method !== 'GET') throw new HttpError(503, await this.#timeoutReason());
+        throw this.#context.broker === undefined ? new HttpError(503, UNRESPONSIVE_BROKER) : error;
       }
     };
-    return { ...mount, handler: { answer } };
+    return { ...mount, handler: { handle } };
   }
 
   /** The reason why the cluster has not made a change in time. */
-  async #reasonForNoChange(): Promise<string> {
+  async #timeoutReason(): Promise<string> {
     const { broker } = this.#context;
-    if (broker !== undefined) return broker.activeController() === undefined ? NO_CONTROLLER : NO_ANSWER;
-    const isThere = await describeCluster(await this.#sharedClient()).then(
+    if (broker !== undefined) return broker.activeController() === undefined ? NO_CONTROLLER : NO_RESPONSE;
+    const isReachable = await describeCluster(await this.#sharedClient()).then(
       () => true,
       () => false,
     );
-    return isThere ? NO_ANSWER : SILENT_BROKER;
+    return isReachable ? NO_RESPONSE : UNRESPONSIVE_BROKER;
   }
 }

@@ -1,11 +1,11 @@
 /** Translates startup options for the cluster launcher. */
 import type { NodeFlags } from '../../cluster/layout.ts';
 import type { ClusterPlan } from '../../cluster/spec/plan.ts';
-import type { SecurityChoice } from '../../security/setup/choice.ts';
+import type { SecurityFlags } from '../../security/setup/choice.ts';
 import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
 
 /** The security options that the user set explicitly. */
-export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityChoice> {
+export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityFlags> {
   return {
     ...(noUsers === true && { users: [] }),
     ...(users !== undefined && { users }),
@@ -16,8 +16,8 @@ export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial
 
 /** The given options that the cluster passes on to its nodes. */
 export function nodeFlagsOf(options: Readonly<Partial<Record<keyof StartOptions, unknown>>>): NodeFlags {
-  const given = START_OPTIONS.filter(([name, { isForNodes }]) => isForNodes && options[name] !== undefined);
-  return Object.fromEntries(given.map(([name, option]) => [flagOf(option), options[name] as NodeFlags[string]]));
+  const forwarded = START_OPTIONS.filter(([name, { isForNodes }]) => isForNodes && options[name] !== undefined);
+  return Object.fromEntries(forwarded.map(([name, option]) => [flagOf(option), options[name] as NodeFlags[string]]));
 }
 
 export function planOf(options: StartOptions): ClusterPlan {

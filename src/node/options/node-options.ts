@@ -2,15 +2,15 @@ import { unsyncedFileSystem } from '../../base/system/files/file-system.ts';
 import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
 import { lenienciesOf } from '../../configs/leniencies.ts';
 import { NO_SECURITY } from '../../security/setup/choice.ts';
-import type { AllowedWeakening } from '../security/directory-protection.ts';
+import type { AllowedDowngrade } from '../security/directory-protection.ts';
 import type { SecurityRequest } from '../security/prepare.ts';
 import type { NodeOptions } from '../start-node.ts';
 import { securityOf } from './cluster-plan.ts';
 import type { StartOptions } from './table.ts';
 
 /** The settings in which `ottla serve` and `startBroker` differ. */
-interface OwnChoices extends Omit<NodeOptions, 'security'> {
-  readonly security: Pick<AllowedWeakening, 'namesListeners' | 'wording'> &
+interface CallerOptions extends Omit<NodeOptions, 'security'> {
+  readonly security: Pick<AllowedDowngrade, 'hasExplicitListeners' | 'optionStyle'> &
     Pick<SecurityRequest, 'ownListener' | 'repeatedUsers'>;
 }
 
@@ -20,11 +20,11 @@ export function otherHostsOf({ allowedHosts = [], containers }: StartOptions): r
 }
 
 /** Converts startup options to NodeOptions. Used for every node, including those of a cluster. */
-export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptions {
+export function nodeOptionsOf(options: StartOptions, caller: CallerOptions): NodeOptions {
   const { clusterId, directoryId, initialControllers, topics = [], noUsers = false, tls, acls } = options;
-  const { ownListener, repeatedUsers, ...wording } = own.security;
+  const { ownListener, repeatedUsers, ...downgradeContext } = caller.security;
   return {
-    ...own,
+    ...caller,
     clusterId,
     directoryId,
     initialControllers,
@@ -35,13 +35,13 @@ export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptio
     containers: options.containers === true ? { port: options.containersPort } : undefined,
     security: {
       choice: { ...NO_SECURITY, ...securityOf(options) },
-      weakening: { noUsers, noTls: tls === false, noAcls: acls === false, ...wording },
+      downgrade: { noUsers, noTls: tls === false, noAcls: acls === false, ...downgradeContext },
       otherHosts: otherHostsOf(options),
       ownListener,
       repeatedUsers,
     },
     environment: {
-      ...own.environment,
+      ...caller.environment,
       leniencies: lenienciesOf(options.likeKafka),
       controllerAddresses: options.controllersAt ?? [],
       ...(options.unsynced === true && { fileSystem: unsyncedFileSystem }),

@@ -29,7 +29,7 @@ export interface CommonOptions {
 /** `cluster` is `ottla cluster start`, and `compose` is `ottla compose up`. */
 export type StartCommand = 'serve' | 'cluster' | 'exec' | 'compose';
 export type StartFunction = 'startBroker' | 'startCluster';
-export type Starter = StartCommand | StartFunction;
+export type StartEntryPoint = StartCommand | StartFunction;
 
 /** The types of values, after a command line or the library has read them. */
 interface Values {
@@ -66,27 +66,27 @@ interface Details {
   /** True when a cluster persists the option, and passes it to each node's `ottla serve`. */
   readonly isForNodes?: true;
   /** With OTTLA_USE, an option that a test relies on is rejected. One that does not change its result is ignored with a warning. */
-  readonly withRealKafka?: 'refused' | 'ignored';
+  readonly onExternalCluster?: 'refused' | 'ignored';
   /** True when errors must not echo an invalid value, because it may hold a password or a key. */
   readonly mayBeSecret?: true;
   /** Appended to the library's error for an invalid value. */
-  readonly advice?: string;
+  readonly hint?: string;
 }
 
 export interface StartOption<Type extends ValueType = ValueType> extends Details {
   readonly type: Type;
   /** The flag in commander's notation. It is empty for an option that only the library has. */
   readonly flag: string;
-  readonly takenBy: readonly Starter[];
+  readonly acceptedBy: readonly StartEntryPoint[];
 }
 
 function option<Type extends ValueType>(
   type: Type,
   flag: string,
-  takenBy: readonly Starter[],
+  acceptedBy: readonly StartEntryPoint[],
   details: Details = {},
 ): StartOption<Type> {
-  return { type, flag, takenBy, ...details };
+  return { type, flag, acceptedBy, ...details };
 }
 
 const LIBRARY = ['startBroker', 'startCluster'] as const;
@@ -97,36 +97,36 @@ const ALL = [...ALL_BUT_COMPOSE, 'compose'] as const;
 const TABLE = {
   brokers: option('count', '--brokers <n>', ['cluster', 'exec', 'startCluster'], {
     help: { cluster: 'Number of brokers (default: 3)', exec: 'Number of brokers (default: 1)' },
-    withRealKafka: 'ignored',
+    onExternalCluster: 'ignored',
   }),
   controllers: option('countFromZero', '--controllers <n>', ['cluster', 'startCluster'], {
     help: 'Number of dedicated controllers (default: 0, the brokers are controllers too)',
-    withRealKafka: 'ignored',
+    onExternalCluster: 'ignored',
   }),
   replicationFactor: option('count', '--rf <n>', ['cluster', 'startCluster'], {
     help: 'Default replication factor (default: 3, or the number of brokers)',
-    withRealKafka: 'ignored',
+    onExternalCluster: 'ignored',
   }),
   port: option('port', '--port <port>', ['serve', 'cluster', ...LIBRARY], {
     help: {
       serve: 'Port to listen on; 0 picks a free one (default: 9092)',
       cluster: 'Port of the first broker; 0 picks free ones (default: 9092)',
     },
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
   }),
   host: option('text', '--host <host>', ['serve', 'startBroker'], {
     help: 'Address to listen on; 0.0.0.0 for all (default: 127.0.0.1)',
-    withRealKafka: 'ignored',
+    onExternalCluster: 'ignored',
   }),
   // `ottla cluster` and `ottla compose` have a --data-dir of their own, for all their subcommands.
-  dataDir: option('text', '--data-dir <dir>', ['serve', ...LIBRARY], { withRealKafka: 'refused' }),
+  dataDir: option('text', '--data-dir <dir>', ['serve', ...LIBRARY], { onExternalCluster: 'refused' }),
   ephemeral: option('switch', '--ephemeral', ['serve', ...LIBRARY], {
     help: 'Use a temporary data directory, deleted on exit',
   }),
   configFile: option('text', '--config <file>', ['serve'], { help: 'Read broker configs from a server.properties' }),
   config: option('properties', '--override <broker-config>', ALL_BUT_COMPOSE, {
     help: 'Set a broker config as KEY=VALUE; repeatable',
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
   }),
   topics: option('topics', '--topic <name>', ['serve', 'exec', ...LIBRARY], {
     help: 'Create a topic at startup, as NAME[:PARTITIONS[:RF[:KEY=VALUE,...]]]; repeatable',
@@ -136,7 +136,7 @@ const TABLE = {
   }),
   faults: option('faults', '--fault <json>', ['serve', 'cluster', 'exec'], {
     help: 'Inject a fault, such as {"api":"Produce","delayMs":2000}; repeatable',
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
   }),
   allowControl: option('switch', '--allow-control', ['serve', 'cluster', 'compose', ...LIBRARY], {
     help: 'Let tests clear data, inject faults and force actions on persistent data',
@@ -150,7 +150,7 @@ const TABLE = {
 
   users: option('users', '--user <name[:password]>', ALL_BUT_COMPOSE, {
     help: 'Require SASL authentication and add this user; repeatable. Asks for a missing password (default: OTTLA_USERS=name:password,...)',
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
     mayBeSecret: true,
   }),
   noUsers: option('switch', '--no-users', ['serve', 'cluster', 'compose', ...LIBRARY], {
@@ -164,7 +164,7 @@ const TABLE = {
   tls: option('switch', '--tls', ALL_BUT_COMPOSE, {
     help: 'Require TLS, with a generated certificate that is kept with the data',
     off: { serve: 'Turn off TLS', cluster: 'Turn off TLS' },
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
     mayBeSecret: true,
   }),
   acls: option('acls', '--acls', ALL_BUT_COMPOSE, {
@@ -174,14 +174,14 @@ const TABLE = {
       cluster: 'Turn off ACLs',
       compose: 'Start although the data had ACLs, and the file has no authorizer',
     },
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
     mayBeSecret: true,
   }),
 
   containers: option('switch', '--containers', ALL, {
     help: 'Accept clients in containers, at host.docker.internal',
     off: { cluster: 'Turn off --containers', compose: 'Turn off --containers' },
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
   }),
   containersPort: option('port', '--containers-port <port>', ['serve', 'cluster', 'exec'], {
     help: 'Port for containers; 0 picks a free one (default: a fixed broker port + 20000, else 0)',
@@ -196,7 +196,7 @@ const TABLE = {
       serve: 'Turn off the web UI, schema registry and metrics',
       cluster: 'Turn off the web UI, schema registry and metrics',
     },
-    withRealKafka: 'ignored',
+    onExternalCluster: 'ignored',
   }),
   allowedHosts: option('texts', '--allowed-host <name>', ['serve'], {
     help: 'Allow this host name for the web UI; repeatable',
@@ -206,13 +206,13 @@ const TABLE = {
     preset: '8081',
   }),
   schemaRegistry: option('switch', '', ['startBroker'], {
-    withRealKafka: 'refused',
-    advice: 'the registry is served on the broker port',
+    onExternalCluster: 'refused',
+    hint: 'the registry is served on the broker port',
   }),
 
   clusterId: option('text', '--cluster-id <id>', ['serve', 'startBroker'], {
     help: 'Cluster ID of a new data directory (default: random)',
-    withRealKafka: 'refused',
+    onExternalCluster: 'refused',
   }),
   directoryId: option('text', '--directory-id <id>', ['serve'], {
     help: 'Directory ID of a new data directory, which identifies a quorum voter (default: random)',
@@ -234,7 +234,7 @@ const TABLE = {
     },
   }),
   logger: option('logger', '', ['startBroker']),
-  keepAlive: option('switch', '', ['startBroker'], { withRealKafka: 'ignored' }),
+  keepAlive: option('switch', '', ['startBroker'], { onExternalCluster: 'ignored' }),
   onFatal: option('callback', '', ['startBroker']),
 
   /** The address of the registry's own ports. The image gives it, because `--host` would replace the listeners. */
@@ -269,8 +269,8 @@ export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'us
 
 export const START_OPTIONS = Object.entries(TABLE) as [OptionName, StartOption][];
 
-export function optionsTakenBy(starter: Starter): [OptionName, StartOption][] {
-  return START_OPTIONS.filter(([, { takenBy }]) => takenBy.includes(starter));
+export function optionsAcceptedBy(entryPoint: StartEntryPoint): [OptionName, StartOption][] {
+  return START_OPTIONS.filter(([, { acceptedBy }]) => acceptedBy.includes(entryPoint));
 }
 
 /** The flag without its value, such as `--port`. */
@@ -281,8 +281,13 @@ export function flagOf({ flag }: StartOption): string {
 /**
  * The options that are set, but rejected or ignored on an external cluster. False, 0 and an empty list count as unset.
  */
-export function unfitForRealKafka(options: StartOptions, how: 'refused' | 'ignored'): [OptionName, StartOption][] {
-  const asks = (value: unknown): boolean =>
+export function unsupportedOnExternalCluster(
+  options: StartOptions,
+  handling: 'refused' | 'ignored',
+): [OptionName, StartOption][] {
+  const isSet = (value: unknown): boolean =>
     Boolean(typeof value === 'object' ? Object.keys(value ?? {}).length : value);
-  return START_OPTIONS.filter(([name, { withRealKafka }]) => withRealKafka === how && asks(options[name]));
+  return START_OPTIONS.filter(
+    ([name, { onExternalCluster }]) => onExternalCluster === handling && isSet(options[name]),
+  );
 }

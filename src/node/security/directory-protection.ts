@@ -9,7 +9,7 @@ import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-re
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 
-export interface Protection {
+export interface SecurityFeatures {
   /** True when clients must authenticate, with SASL or a certificate: on some listener, and on all of them. */
   readonly login: boolean;
   readonly loginEverywhere: boolean;
@@ -18,7 +18,7 @@ export interface Protection {
 }
 
 /** The content of ottla-security.json. */
-export interface SecurityState extends Protection {
+export interface SecurityState extends SecurityFeatures {
   readonly nodePassword: string;
   /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
   readonly userNames: readonly string[];
@@ -27,19 +27,19 @@ export interface SecurityState extends Protection {
 }
 
 /** The security features that the user has explicitly turned off. */
-export interface AllowedWeakening {
+export interface AllowedDowngrade {
   readonly noUsers: boolean;
   readonly noTls: boolean;
   readonly noAcls: boolean;
   /**
    * True when the user set `listeners`. As in Kafka, properties may then override security that properties configured.
    */
-  readonly namesListeners: boolean;
+  readonly hasExplicitListeners: boolean;
   /** Says whether messages name the flags of a command or the options of the library. */
-  readonly wording: 'command' | 'library';
+  readonly optionStyle: 'command' | 'library';
 }
 
-const WORDS = {
+const OPTION_NAMES = {
   command: {
     users: '--user',
     tls: '--tls',
@@ -59,7 +59,7 @@ const WORDS = {
 } as const;
 
 /** Throws KafkaError INVALID_CONFIG for a damaged file, and KAFKA_STORAGE_ERROR for one that cannot be read. */
-export function readState(fileSystem: FileSystem, directory: string): SecurityState | undefined {
+export function readSecurityState(fileSystem: FileSystem, directory: string): SecurityState | undefined {
   const path = join(directory, SECURITY_FILE_NAMES.state);
   let text: string;
   try {
@@ -87,11 +87,11 @@ export function readState(fileSystem: FileSystem, directory: string): SecuritySt
   } catch {
     // The parser's message would quote the password.
   }
-  const remedy = 'Remove it; then check the users with: ottla users';
-  throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${remedy}`);
+  const hint = 'Remove it; then check the users with: ottla users';
+  throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${hint}`);
 }
 
-export function writeState(fileSystem: FileSystem, directory: string, state: SecurityState): void {
+export function writeSecurityState(fileSystem: FileSystem, directory: string, state: SecurityState): void {
   const path = join(directory, SECURITY_FILE_NAMES.state);
   try {
     fileSystem.writeFileAtomically(path, `${JSON.stringify(state)}\n`, OWNER_ONLY);
@@ -101,33 +101,33 @@ export function writeState(fileSystem: FileSystem, directory: string, state: Sec
 }
 
 /** @param ownListener a listener that only ottla itself uses */
-export function protectionOf(
-  { node, requiresLogin }: Pick<BrokerView, 'node' | 'requiresLogin'>,
+export function securityFeaturesOf(
+  { node, requiresAuthentication }: Pick<BrokerView, 'node' | 'requiresAuthentication'>,
   ownListener: string | undefined,
-): Protection {
+): SecurityFeatures {
   const type = node.roles.has('broker') ? 'broker' : 'controller';
   const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
   return {
-    login: listeners.some(requiresLogin),
-    loginEverywhere: listeners.length > 0 && listeners.every(requiresLogin),
+    login: listeners.some(requiresAuthentication),
+    loginEverywhere: listeners.length > 0 && listeners.every(requiresAuthentication),
     tls: listeners.some(({ securityProtocol }) => securityProtocol.endsWith('SSL')),
     acls: node.authorizer !== undefined,
   };
 }
 
 /** The security features to record after startup. A feature is dropped only when the user turned it off explicitly. */
-export function remembered(
-  before: Protection | undefined,
-  now: Protection,
-  { noUsers, noTls, noAcls }: AllowedWeakening,
-): Protection {
-  const kept = (name: keyof Protection, isGivenUp: boolean): boolean =>
-    now[name] || (before?.[name] === true && !isGivenUp);
+export function featuresToRecord(
+  before: SecurityFeatures | undefined,
+  current: SecurityFeatures,
+  { noUsers, noTls, noAcls }: AllowedDowngrade,
+): SecurityFeatures {
+  const isRetained = (name: keyof SecurityFeatures, isTurnedOff: boolean): boolean =>
+    current[name] || (before?.[name] === true && !isTurnedOff);
   return {
-    login: kept('login', noUsers),
-    loginEverywhere: kept('loginEverywhere', noUsers),
-    tls: kept('tls', noTls || noUsers),
-    acls: kept('acls', noAcls || noUsers),
+    login: isRetained('login', noUsers),
+    loginEverywhere: isRetained('loginEverywhere', noUsers),
+    tls: isRetained('tls', noTls || noUsers),
+    acls: isRetained('acls', noAcls || noUsers),
   };
 }
 
@@ -135,29 +135,34 @@ export function remembered(
  * Compares the configured security features with those recorded in the directory. Throws KafkaError INVALID_CONFIG when
  * authentication or ACLs are missing without an explicit opt-out. Returns a warning for a lesser downgrade.
  */
-export function checkProtection(
+export function checkSecurityDowngrade(
   directory: string,
   before: SecurityState,
-  now: Protection,
-  weakening: AllowedWeakening,
+  current: SecurityFeatures,
+  downgrade: AllowedDowngrade,
 ): string | undefined {
-  const words = WORDS[weakening.wording];
-  const wanted = remembered(before, now, weakening);
-  const lostLogin = wanted.login !== now.login || wanted.loginEverywhere !== now.loginEverywhere;
-  const lostAcls = wanted.acls !== now.acls;
-  const lostTls = wanted.tls !== now.tls;
-  if (!lostLogin && !lostAcls && !lostTls) return undefined;
-  const users = weakening.wording === 'command' ? before.userNames.map((name) => `--user ${name}`) : [words.users];
-  const options = [...(lostLogin ? users : []), ...(lostTls ? [words.tls] : []), ...(lostAcls ? [words.acls] : [])];
+  const optionNames = OPTION_NAMES[downgrade.optionStyle];
+  const expected = featuresToRecord(before, current, downgrade);
+  const lostAuthentication = expected.login !== current.login || expected.loginEverywhere !== current.loginEverywhere;
+  const lostAcls = expected.acls !== current.acls;
+  const lostTls = expected.tls !== current.tls;
+  if (!lostAuthentication && !lostAcls && !lostTls) return undefined;
+  const users =
+    downgrade.optionStyle === 'command' ? before.userNames.map((name) => `--user ${name}`) : [optionNames.users];
+  const options = [
+    ...(lostAuthentication ? users : []),
+    ...(lostTls ? [optionNames.tls] : []),
+    ...(lostAcls ? [optionNames.acls] : []),
+  ];
   const missing = before.isByProperties
     ? 'the properties that it had'
-    : options.join(weakening.wording === 'command' ? ' ' : ', ');
-  const [loss, permission] = lostLogin
-    ? ['authentication, and now anyone who can reach the port would have full access', words.noUsers]
+    : options.join(downgrade.optionStyle === 'command' ? ' ' : ', ');
+  const [loss, optOut] = lostAuthentication
+    ? ['authentication, and now anyone who can reach the port would have full access', optionNames.noUsers]
     : lostAcls
-      ? ['ACLs, and now every user would have full access', words.noAcls]
-      : ['TLS, and now the traffic is not encrypted', words.noTls];
-  const text = `${directory} was served with ${loss}. Add ${missing}, or ${permission} if this is intended`;
-  if ((before.isByProperties && weakening.namesListeners) || !(lostLogin || lostAcls)) return text;
+      ? ['ACLs, and now every user would have full access', optionNames.noAcls]
+      : ['TLS, and now the traffic is not encrypted', optionNames.noTls];
+  const text = `${directory} was served with ${loss}. Add ${missing}, or ${optOut} if this is intended`;
+  if ((before.isByProperties && downgrade.hasExplicitListeners) || !(lostAuthentication || lostAcls)) return text;
   throw new KafkaError('INVALID_CONFIG', text);
 }

@@ -7,13 +7,13 @@ import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerEnvironment } from '../../broker/index.ts';
 import { dataDirsOf } from '../../configs/log-dirs.ts';
-import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
-import type { AllowedWeakening } from './directory-protection.ts';
+import { isSecured, type SecurityFlags } from '../../security/setup/choice.ts';
+import type { AllowedDowngrade } from './directory-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';
 
 export interface SecurityRequest {
-  readonly choice: SecurityChoice;
-  readonly weakening: AllowedWeakening;
+  readonly choice: SecurityFlags;
+  readonly downgrade: AllowedDowngrade;
   /** The users of `choice` who keep the credentials that the metadata log has for them, or stay deleted. */
   readonly repeatedUsers?: readonly string[] | undefined;
   /** More names for the certificate than those of the listeners. */
@@ -34,19 +34,19 @@ export async function prepareSecurity(
   environment: SecurityEnvironment,
 ): Promise<SecuredBroker | undefined> {
   const { state, server } = SECURITY_FILE_NAMES;
-  const hadSome = dataDirsOf(properties).some((directory) =>
+  const wasSecured = dataDirsOf(properties).some((directory) =>
     [state, server].some((name) => environment.fileSystem.exists(join(directory, name))),
   );
-  const mayHaveSome =
+  const mayBeSecured =
     Boolean(properties.get('authorizer.class.name')) ||
     /SASL|SSL/i.test(`${properties.get('listeners')} ${properties.get('listener.security.protocol.map')}`);
-  if (!isSecured(request.choice) && !hadSome && !mayHaveSome) return undefined;
+  if (!isSecured(request.choice) && !wasSecured && !mayBeSecured) return undefined;
   const { secureBroker } = await import('./secure-broker.ts');
   return secureBroker(properties, request, environment);
 }
 
 /** The warning for a broker that is less secure than its data directory was before; undefined when there is none. */
-export function protectionWarning(
+export function securityDowngradeWarning(
   { node, hasAcls }: BrokerView,
   secured: SecuredBroker | undefined,
 ): string | undefined {

@@ -1,29 +1,34 @@
 /** `--user`, `--tls` and `--acls` for a single broker. Loaded only for a broker that is or was secured. */
 import { join, resolve } from 'node:path';
 import { configError } from '../../base/kafka-error.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import {
+  GENERATED_FILE_HEADER,
+  isUserFile,
+  OWNER_ONLY,
+  SECURITY_FILE_NAMES,
+} from '../../base/system/files/safe-removal.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
 import { dataDirsOf, hasMetadataRecords } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
-import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
-import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
+import { ensureCertificates } from '../../security/certificates/kept-certificates.ts';
+import { isSecured, makeNodePassword, validateSecurityFlags } from '../../security/setup/choice.ts';
 import {
-  type Access,
   checkClientFiles,
   clientFilesIn,
-  OPEN_ACCESS,
+  type ListenerSecurity,
+  UNSECURED_LISTENER,
   writeClientFiles,
 } from '../../security/setup/client-settings.ts';
 import { hostsOf, securedProperties } from '../../security/setup/node-properties.ts';
 import {
-  checkProtection,
-  protectionOf,
-  readState,
-  remembered,
+  checkSecurityDowngrade,
+  featuresToRecord,
+  readSecurityState,
   type SecurityState,
-  writeState,
+  securityFeaturesOf,
+  writeSecurityState,
 } from './directory-protection.ts';
 import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 
@@ -31,9 +36,9 @@ export interface SecuredBroker {
   /** These options replace those of the broker. */
   readonly options: Pick<BrokerServerOptions, 'properties' | 'userChanges' | 'beforeOpening' | 'beforeServing'>;
   /** The settings for the clients of the started broker; undefined when none of the three options is used. */
-  accessOf(server: BrokerServer): Access | undefined;
+  accessOf(server: BrokerServer): ListenerSecurity | undefined;
   /** Throws KafkaError INVALID_CONFIG for a start without the authentication or ACLs that the directory had. */
-  check(view: Pick<BrokerView, 'node' | 'requiresLogin'>): void;
+  check(view: Pick<BrokerView, 'node' | 'requiresAuthentication'>): void;
   /** The warning for a started broker that is less protected than before. */
   warning(): string | undefined;
 }
@@ -43,16 +48,16 @@ export interface SecuredBroker {
  * directory, because another broker may be running there. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR.
  */
 export function secureBroker(
-  given: ReadonlyMap<string, string>,
-  { choice, weakening, otherHosts = [], ownListener, repeatedUsers = [] }: SecurityRequest,
+  userProperties: ReadonlyMap<string, string>,
+  { choice, downgrade, otherHosts = [], ownListener, repeatedUsers = [] }: SecurityRequest,
   environment: SecurityEnvironment,
 ): SecuredBroker {
-  checkChoice(choice);
+  validateSecurityFlags(choice);
   const hasOptions = isSecured(choice);
-  if (hasOptions) checkIsAlone(given);
+  if (hasOptions) checkIsStandalone(userProperties);
   const { fileSystem, clock, random } = environment;
   const { users } = choice;
-  const directories = dataDirsOf(given).map((path) => resolve(path));
+  const directories = dataDirsOf(userProperties).map((path) => resolve(path));
   const [directory = ''] = directories;
   const inDirectory = <T>(run: () => T): T => {
     try {
@@ -64,61 +69,66 @@ export function secureBroker(
   // The order of the directories may have changed.
   const stateDirectory =
     directories.find((path) => fileSystem.exists(join(path, SECURITY_FILE_NAMES.state))) ?? directory;
-  const former = readState(fileSystem, stateDirectory);
-  const nodePassword = former?.nodePassword ?? makeNodePassword(random);
+  const previous = readSecurityState(fileSystem, stateDirectory);
+  const nodePassword = previous?.nodePassword ?? makeNodePassword(random);
   const certificates = inDirectory(() => {
     if (hasOptions) checkClientFiles(fileSystem, directory);
     if (users.length > 0) makePrivateDirectories(environment, directories);
     if (!choice.tls) return undefined;
     fileSystem.makeDirectory(directory);
-    const hosts = [...hostsOf(given), ...otherHosts];
-    return keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
+    const hosts = [...hostsOf(userProperties), ...otherHosts];
+    return ensureCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
   });
-  const properties = hasOptions ? securedProperties(given, { ...choice, nodePassword, certificates }) : given;
+  const properties = hasOptions
+    ? securedProperties(userProperties, { ...choice, nodePassword, certificates })
+    : userProperties;
   const names = users.map(({ name }) => name);
-  const storedNames = former?.userNames ?? [];
+  const storedNames = previous?.userNames ?? [];
   const droppedNames = users.length === 0 ? [] : storedNames.filter((name) => !names.includes(name));
-  let stored = former;
-  const remember = (state: SecurityState): void => {
+  let stored = previous;
+  const saveState = (state: SecurityState): void => {
     const isNeeded = stored !== undefined || state.login || state.tls || state.acls;
-    if (isNeeded && JSON.stringify(state) !== JSON.stringify(stored)) writeState(fileSystem, stateDirectory, state);
+    if (isNeeded && JSON.stringify(state) !== JSON.stringify(stored))
+      writeSecurityState(fileSystem, stateDirectory, state);
     stored = state;
   };
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
-    const now = protectionOf(server.view, ownListener);
-    const isByProperties = users.length === 0 && (now.login || now.acls || (former?.isByProperties ?? !choice.tls));
-    return { nodePassword, userNames, ...remembered(former, now, weakening), isByProperties };
+    const features = securityFeaturesOf(server.view, ownListener);
+    const isByProperties =
+      users.length === 0 && (features.login || features.acls || (previous?.isByProperties ?? !choice.tls));
+    return { nodePassword, userNames, ...featuresToRecord(previous, features, downgrade), isByProperties };
   };
   let warning: string | undefined;
   const check: SecuredBroker['check'] = (view) => {
-    warning = former && checkProtection(stateDirectory, former, protectionOf(view, ownListener), weakening);
+    warning =
+      previous && checkSecurityDowngrade(stateDirectory, previous, securityFeaturesOf(view, ownListener), downgrade);
   };
   const beforeOpening = (server: BrokerServer): void => {
     check(server.view);
     // After a crash, the next start must know every user that may be in the log.
-    if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
+    if (names.some((name) => !storedNames.includes(name))) saveState(stateOf(server, [...names, ...droppedNames]));
   };
-  const accessOf = ({ view }: BrokerServer): Access => {
+  const accessOf = ({ view }: BrokerServer): ListenerSecurity => {
     const tls = view.firstListener.securityProtocol.endsWith('SSL');
     return { users, tls, caFile: certificates?.caFile };
   };
   const beforeServing = (server: BrokerServer): void => {
     for (const name of droppedNames)
       server.logger.warn(`${name} is no longer given with --user, and can no longer authenticate`);
-    remember(stateOf(server, users.length === 0 ? storedNames : names));
+    saveState(stateOf(server, users.length === 0 ? storedNames : names));
     inDirectory(() => {
-      if (!hasOptions) return openClientFiles(server, directory, environment);
-      const changed = [...properties].filter(([name, value]) => given.get(name) !== value);
-      const head = `${OWN_FILE_MARK} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
+      if (!hasOptions) return resetClientFiles(server, directory, environment);
+      const changed = [...properties].filter(([name, value]) => userProperties.get(name) !== value);
+      const head = `${GENERATED_FILE_HEADER} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
       const path = join(directory, SECURITY_FILE_NAMES.server);
       fileSystem.writeFileAtomically(path, head + propertiesText(Object.fromEntries(changed)), OWNER_ONLY);
       writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers: server.bootstrapServers });
     });
   };
-  const hasMetadata = [directory, given.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
+  const hasMetadata = [directory, userProperties.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
   const toStore = users.filter(
     ({ name }) =>
-      !(hasMetadata && repeatedUsers.includes(name) && (former === undefined || storedNames.includes(name))),
+      !(hasMetadata && repeatedUsers.includes(name) && (previous === undefined || storedNames.includes(name))),
   );
   const userChanges =
     users.length === 0 ? undefined : { users: toStore, clientUser: users[0], droppedNames, storedNames };
@@ -134,15 +144,15 @@ export function secureBroker(
  * Removes the credentials from the generated client config files, since a PLAINTEXT listener would reject tools that
  * still use them.
  */
-function openClientFiles(
+function resetClientFiles(
   { view: { firstListener, bootstrapServers } }: BrokerServer,
   directory: string,
   { fileSystem }: SecurityEnvironment,
 ): void {
-  const isOurs = (path: string): boolean => fileSystem.exists(path) && !isForeignFile(fileSystem, path);
+  const isOurs = (path: string): boolean => fileSystem.exists(path) && !isUserFile(fileSystem, path);
   if (firstListener.securityProtocol !== 'PLAINTEXT') return;
   if (!Object.values(clientFilesIn(directory)).every(isOurs)) return;
-  writeClientFiles(fileSystem, directory, { ...OPEN_ACCESS, bootstrapServers });
+  writeClientFiles(fileSystem, directory, { ...UNSECURED_LISTENER, bootstrapServers });
 }
 
 /** Creates missing data directories with owner-only permissions. */
@@ -159,15 +169,15 @@ function makePrivateDirectories({ fileSystem }: SecurityEnvironment, directories
 }
 
 // Each node would generate its own CA and inter-node password.
-function checkIsAlone(properties: ReadonlyMap<string, string>): void {
+function checkIsStandalone(properties: ReadonlyMap<string, string>): void {
   const hasOthers =
     listOf(properties.get('process.roles') ?? 'broker,controller').length < 2 ||
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!hasOthers) return;
-  const remedy = "use ottla cluster start, or Kafka's own properties (docs/guides/security.md)";
+  const hint = "use ottla cluster start, or Kafka's own properties (docs/guides/security.md)";
   throw configError(
-    `--user and --tls protect a single broker, but this node has others; ${remedy}`,
+    `--user and --tls protect a single broker, but this node has others; ${hint}`,
     'process.roles',
     'controller.quorum.voters',
     'controller.quorum.bootstrap.servers',

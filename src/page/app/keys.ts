@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 /** A keyboard shortcut: one key, or a sequence of two (`g t`). */
 export interface KeyBinding {
   readonly keys: string;
-  readonly does: string;
+  readonly description: string;
   readonly run: () => void;
 }
 
@@ -12,32 +12,32 @@ export interface KeyBinding {
 export const bindings = signal<readonly KeyBinding[]>([]);
 
 /** The time between the two keys of `g t`. */
-const PAIR_MS = 1500;
+const SEQUENCE_TIMEOUT_MS = 1500;
 let firstKey = '';
 let firstKeyMs = 0;
 
 /** Registers shortcuts while the component is mounted. The `?` help dialog lists them. */
-export function useKeys(own: readonly KeyBinding[]): void {
-  const latest = useRef(own);
-  latest.current = own;
+export function useKeys(componentBindings: readonly KeyBinding[]): void {
+  const latest = useRef(componentBindings);
+  latest.current = componentBindings;
   useEffect(() => {
-    const stable = own.map(({ keys, does }) => ({
+    const stable = componentBindings.map(({ keys, description }) => ({
       keys,
-      does,
+      description,
       run: () => latest.current.find((binding) => binding.keys === keys)?.run(),
     }));
     bindings.value = [...stable, ...bindings.value];
     return () => {
       bindings.value = bindings.value.filter((binding) => !stable.includes(binding));
     };
-  }, [own.map(({ keys }) => keys).join()]);
+  }, [componentBindings.map(({ keys }) => keys).join()]);
 }
 
 /** Moves the focus among the elements of a selector. */
-export function moveFocus(selector: string, by: number): void {
+export function moveFocus(selector: string, delta: number): void {
   const elements = [...document.querySelectorAll<HTMLElement>(selector)];
-  const at = document.activeElement instanceof HTMLElement ? elements.indexOf(document.activeElement) : -1;
-  elements[at < 0 ? 0 : at + by]?.focus();
+  const index = document.activeElement instanceof HTMLElement ? elements.indexOf(document.activeElement) : -1;
+  elements[index < 0 ? 0 : index + delta]?.focus();
 }
 
 function isTyping(target: EventTarget | null): boolean {
@@ -55,7 +55,7 @@ export function listenToKeys(): void {
       return;
     }
     if (document.querySelector('dialog[open]') !== null) return;
-    const pair = event.timeStamp - firstKeyMs < PAIR_MS ? `${firstKey} ${event.key}` : event.key;
+    const pair = event.timeStamp - firstKeyMs < SEQUENCE_TIMEOUT_MS ? `${firstKey} ${event.key}` : event.key;
     const found =
       bindings.value.find(({ keys }) => keys === pair) ?? bindings.value.find(({ keys }) => keys === event.key);
     firstKey = event.key;

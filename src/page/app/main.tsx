@@ -2,24 +2,24 @@ import { useSignal } from '@preact/signals';
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { messageOf } from '../../base/errors.ts';
-import type { Diagnosis, Hello } from '../api.ts';
+import type { Diagnosis, ServerInfo } from '../api.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { Dialog } from './parts/basics.tsx';
 import { useDialog } from './parts/hooks.ts';
-import { followLinks, go, parts, query } from './route.ts';
-import { FaultMark } from './screens/faults.tsx';
-import { askEarlyForRecords } from './screens/records/state.ts';
+import { interceptLinkClicks, navigate, pathSegments, query } from './route.ts';
+import { FaultBadge } from './screens/faults.tsx';
+import { prefetchRecords } from './screens/records/state.ts';
 import { SCREENS, screenPath } from './screens.ts';
-import { closeEarly, noControlReason, otherPages, readOnlyReason, request } from './server.ts';
+import { closePrefetchedStream, otherWebUis, readOnlyReason, request, testApiDisabledReason } from './server.ts';
 
-const BADGE_MS = 15_000;
-const SLOW_MS = 1000;
+const BADGE_REFRESH_MS = 15_000;
+const CONNECTING_MESSAGE_DELAY_MS = 1000;
 
 /** The number of problems that the doctor has found, shown on every screen. */
 function useProblemCount(): number {
   const problems = useSignal(0);
   useEffect(() => {
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       if (document.hidden) return;
       const diagnosis = await request<Diagnosis>('GET', '/_/doctor?display').catch(() => undefined);
       if (diagnosis !== undefined) {
@@ -27,8 +27,8 @@ function useProblemCount(): number {
       }
     };
     // The first screen comes before the badge.
-    const first = setTimeout(look, 1500);
-    const timer = setInterval(look, BADGE_MS);
+    const first = setTimeout(poll, 1500);
+    const timer = setInterval(poll, BADGE_REFRESH_MS);
     return () => {
       clearTimeout(first);
       clearInterval(timer);
@@ -43,12 +43,12 @@ function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
   return (
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="keys">
-        {active.map(({ keys, does }) => (
+        {active.map(({ keys, description }) => (
           <div key={keys}>
             <dt>
               <kbd>{keys}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>
@@ -56,19 +56,19 @@ function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
   );
 }
 
-function Brand({ hello }: { readonly hello: Hello }): JSX.Element {
+function Brand({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   return (
     <p class="brand">
       <svg viewBox="0 0 16 16" aria-hidden="true">
         <path d="M2.5 3.5h11M2.5 8h7M2.5 12.5h3" />
       </svg>
-      <strong title={`ottla ${hello.version}`}>ottla</strong>
-      {hello.name !== null && (
-        <span class="instance-name" title={hello.name}>
-          {hello.name}
+      <strong title={`ottla ${serverInfo.version}`}>ottla</strong>
+      {serverInfo.name !== null && (
+        <span class="instance-name" title={serverInfo.name}>
+          {serverInfo.name}
         </span>
       )}
-      {hello.readOnlyProfile !== null && (
+      {serverInfo.readOnlyProfile !== null && (
         <span class="badge neutral" title={readOnlyReason.value}>
           read-only
         </span>
@@ -77,49 +77,54 @@ function Brand({ hello }: { readonly hello: Hello }): JSX.Element {
   );
 }
 
-function App({ hello }: { readonly hello: Hello }): JSX.Element {
+function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const dialog = useDialog<'keys'>();
   const problems = useProblemCount();
-  const screens = SCREENS.filter(({ isShown }) => isShown(hello));
-  const name = screenPath(parts.value);
-  const present = screens.find((screen) => screen.path === name) ?? screens[0];
+  const screens = SCREENS.filter(({ isShown }) => isShown(serverInfo));
+  const name = screenPath(pathSegments.value);
+  const currentScreen = screens.find((screen) => screen.path === name) ?? screens[0];
   useKeys([
-    { keys: '/', does: 'Search', run: () => document.querySelector<HTMLInputElement>('[data-search]')?.focus() },
-    { keys: '?', does: 'Show the shortcuts', run: dialog.opener('keys') },
-    ...screens.map(({ path, title, key }) => ({ keys: `g ${key}`, does: `Go to ${title}`, run: () => go(`/${path}`) })),
+    { keys: '/', description: 'Search', run: () => document.querySelector<HTMLInputElement>('[data-search]')?.focus() },
+    { keys: '?', description: 'Show the shortcuts', run: dialog.opener('keys') },
+    ...screens.map(({ path, title, key }) => ({
+      keys: `g ${key}`,
+      description: `Go to ${title}`,
+      run: () => navigate(`/${path}`),
+    })),
   ]);
-  const Screen = present?.component as ComponentType<{ readonly hello: Hello }>;
+  const Screen = currentScreen?.component as ComponentType<{ readonly serverInfo: ServerInfo }>;
   useEffect(() => {
     // A connection id is meaningless in the title.
-    const names = present?.path === 'clients' ? [] : parts.value.slice(1).filter((part) => part !== '');
-    const instance = (hello.name ?? hello.bootstrapServers) + (hello.readOnlyProfile === null ? '' : ' (read-only)');
-    document.title = [...names.reverse(), present?.title, instance, 'ottla'].join(' · ');
-  }, [parts.value.join('/')]);
+    const names = currentScreen?.path === 'clients' ? [] : pathSegments.value.slice(1).filter((part) => part !== '');
+    const instance =
+      (serverInfo.name ?? serverInfo.bootstrapServers) + (serverInfo.readOnlyProfile === null ? '' : ' (read-only)');
+    document.title = [...names.reverse(), currentScreen?.title, instance, 'ottla'].join(' · ');
+  }, [pathSegments.value.join('/')]);
   return (
     <>
       <header class="bar">
-        <Brand hello={hello} />
+        <Brand serverInfo={serverInfo} />
         <nav aria-label="Screens">
           {screens.map(({ path, title }) => (
             <a
               key={path}
               href={`/${path === 'records' ? '' : path}`}
-              aria-current={path === present?.path ? 'page' : undefined}
+              aria-current={path === currentScreen?.path ? 'page' : undefined}
             >
               {title}
               {path === 'doctor' && problems > 0 && <span class="badge">{problems}</span>}
             </a>
           ))}
         </nav>
-        {hello.isInside && <FaultMark />}
+        {serverInfo.isInside && <FaultBadge />}
 
-        <p class="where" title={`Bootstrap servers: ${hello.bootstrapServers}`}>
-          {hello.bootstrapServers}
+        <p class="where" title={`Bootstrap servers: ${serverInfo.bootstrapServers}`}>
+          {serverInfo.bootstrapServers}
         </p>
       </header>
       <main>
-        {(parts.value[1] ?? '') === '' && <h1 class="unseen">{present?.title}</h1>}
-        <Screen hello={hello} />
+        {(pathSegments.value[1] ?? '') === '' && <h1 class="unseen">{currentScreen?.title}</h1>}
+        <Screen serverInfo={serverInfo} />
       </main>
       {dialog.name === 'keys' && <KeysHelp onClose={dialog.close} />}
     </>
@@ -127,31 +132,35 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 async function start(): Promise<void> {
-  if (screenPath(parts.value) === 'records') askEarlyForRecords(query.value.get('q') ?? '');
+  if (screenPath(pathSegments.value) === 'records') prefetchRecords(query.value.get('q') ?? '');
   // `ottla ui` needs a few seconds to detect that its cluster is unreachable.
-  const slow = setTimeout(() => render(<p class="empty faint">Connecting to the broker…</p>, document.body), SLOW_MS);
+  const connectingTimer = setTimeout(
+    () => render(<p class="empty faint">Connecting to the broker…</p>, document.body),
+    CONNECTING_MESSAGE_DELAY_MS,
+  );
   for (;;) {
     try {
-      const hello = await request<Hello>('GET', '/_/hello');
-      clearTimeout(slow);
-      otherPages.value = hello.otherPages;
-      if (hello.readOnlyProfile !== null) readOnlyReason.value = `The profile ${hello.readOnlyProfile} is read-only.`;
-      if (!hello.allowsControl) noControlReason.value = 'Requires --allow-control at broker start.';
-      followLinks();
+      const serverInfo = await request<ServerInfo>('GET', '/_/hello');
+      clearTimeout(connectingTimer);
+      otherWebUis.value = serverInfo.otherPages;
+      if (serverInfo.readOnlyProfile !== null)
+        readOnlyReason.value = `The profile ${serverInfo.readOnlyProfile} is read-only.`;
+      if (!serverInfo.allowsControl) testApiDisabledReason.value = 'Requires --allow-control at broker start.';
+      interceptLinkClicks();
       listenToKeys();
-      render(<App hello={hello} />, document.body);
+      render(<App serverInfo={serverInfo} />, document.body);
       return;
     } catch (error) {
-      clearTimeout(slow);
+      clearTimeout(connectingTimer);
       render(<p class="lost">{messageOf(error)}</p>, document.body);
     } finally {
-      closeEarly();
+      closePrefetchedStream();
     }
     await new Promise((resolve) => setTimeout(resolve, 2000));
   }
 }
 
 // With credentials in the URL, browsers reject fetch and pushState. They cache the credentials, so reload without them.
-const opened = new URL(document.URL);
-if (opened.username === '' && opened.password === '') void start();
-else location.replace(opened.origin + opened.pathname + opened.search);
+const pageUrl = new URL(document.URL);
+if (pageUrl.username === '' && pageUrl.password === '') void start();
+else location.replace(pageUrl.origin + pageUrl.pathname + pageUrl.search);

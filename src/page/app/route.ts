@@ -1,13 +1,13 @@
 import { computed, signal } from '@preact/signals';
 
 /** All view state is in the URL, so that links, reload and the back button work. */
-const address = signal(new URL(location.href));
+const currentUrl = signal(new URL(location.href));
 
 /** The decoded parts of the path: `/topics/orders/0/12` is `['topics', 'orders', '0', '12']`. */
-export const parts = computed(() => address.value.pathname.split('/').slice(1).map(decoded));
-export const query = computed(() => address.value.searchParams);
+export const pathSegments = computed(() => currentUrl.value.pathname.split('/').slice(1).map(decodeSegment));
+export const query = computed(() => currentUrl.value.searchParams);
 
-function decoded(part: string): string {
+function decodeSegment(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
@@ -16,17 +16,17 @@ function decoded(part: string): string {
 }
 
 /** Builds a URL path from segments: `pathTo('topics', 'orders')`. */
-export function to(...names: readonly (string | number)[]): string {
+export function pathTo(...names: readonly (string | number)[]): string {
   return `/${names.map((name) => encodeURIComponent(name)).join('/')}`;
 }
 
 /** Navigates within the web UI. With `replace`, the current history entry is replaced. */
-export function go(href: string, replace = false): void {
+export function navigate(href: string, replace = false): void {
   const next = new URL(href, location.href);
   if (next.href === location.href) return;
   if (replace) history.replaceState(null, '', next);
   else history.pushState(null, '', next);
-  address.value = next;
+  currentUrl.value = next;
   if (!replace) scrollTo(0, 0);
 }
 
@@ -35,13 +35,13 @@ export function setQuery(name: string, value: string): void {
   const next = new URL(location.href);
   if (value === '') next.searchParams.delete(name);
   else next.searchParams.set(name, value);
-  go(next.href, true);
+  navigate(next.href, true);
 }
 
 /** Makes same-origin links navigate without a page load. */
-export function followLinks(): void {
+export function interceptLinkClicks(): void {
   addEventListener('popstate', () => {
-    address.value = new URL(location.href);
+    currentUrl.value = new URL(location.href);
   });
   addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;
@@ -49,6 +49,6 @@ export function followLinks(): void {
     if (link === null || !isPlain || event.defaultPrevented) return;
     if (link.origin !== location.origin || link.target !== '' || link.hasAttribute('download')) return;
     event.preventDefault();
-    go(link.href);
+    navigate(link.href);
   });
 }

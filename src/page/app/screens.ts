@@ -1,6 +1,6 @@
 import type { ComponentType } from 'preact';
-import type { Hello } from '../api.ts';
-import { later } from './parts/later.tsx';
+import type { ServerInfo } from '../api.ts';
+import { lazy } from './parts/later.tsx';
 import { Doctor } from './screens/doctor.tsx';
 import { Faults } from './screens/faults.tsx';
 import { Records } from './screens/records/records.tsx';
@@ -11,16 +11,16 @@ export interface Screen {
   readonly title: string;
   /** The key after `g` in its shortcut. */
   readonly key: string;
-  readonly component: ComponentType<{ readonly hello: Hello }>;
-  readonly isShown: (hello: Hello) => boolean;
+  readonly component: ComponentType<{ readonly serverInfo: ServerInfo }>;
+  readonly isShown: (serverInfo: ServerInfo) => boolean;
 }
 
-const Flow = later(async () => (await import('./screens/flow/flow.tsx')).Flow);
-const Groups = later(async () => (await import('./screens/groups/groups.tsx')).Groups);
-const Schemas = later(async () => (await import('./screens/schemas/schemas.tsx')).Schemas);
-const Topics = later(async () => (await import('./screens/topics/topics.tsx')).Topics);
-const Clients = later(async () => (await import('./screens/clients/clients.tsx')).Clients);
-const Cluster = later(async () => (await import('./screens/cluster/cluster.tsx')).Cluster);
+const Flow = lazy(async () => (await import('./screens/flow/flow.tsx')).Flow);
+const Groups = lazy(async () => (await import('./screens/groups/groups.tsx')).Groups);
+const Schemas = lazy(async () => (await import('./screens/schemas/schemas.tsx')).Schemas);
+const Topics = lazy(async () => (await import('./screens/topics/topics.tsx')).Topics);
+const Clients = lazy(async () => (await import('./screens/clients/clients.tsx')).Clients);
+const Cluster = lazy(async () => (await import('./screens/cluster/cluster.tsx')).Cluster);
 
 export const SCREENS: readonly Screen[] = [
   { path: 'records', title: 'Records', key: 'r', component: Records, isShown: () => true },

@@ -1,7 +1,7 @@
 import { type ReadonlySignal, signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { messageOf } from '../../base/errors.ts';
-import type { Failure, FaultState, GroupDetail, Hello, Permission, TopicDetail } from '../api.ts';
+import type { ErrorResponse, FaultState, GroupDetail, Permission, ServerInfo, TopicDetail } from '../api.ts';
 
 const RETRY_MS = 2000;
 /** The events that any stream can have. */
@@ -9,14 +9,14 @@ const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
 
 /** The fault injection rules; undefined at first. Every event stream sends them. */
 export const faults = signal<readonly FaultState[] | undefined>(undefined);
-export const livePaths = signal<readonly string[]>([]);
+export const openStreamPaths = signal<readonly string[]>([]);
 
 /** The web UIs of the other brokers, offered when this broker is unreachable. */
-export const otherPages = signal<Hello['otherPages']>([]);
+export const otherWebUis = signal<ServerInfo['otherPages']>([]);
 /** The reason why all changes are disabled; undefined unless the profile is read-only. It is set before the first screen is drawn. */
 export const readOnlyReason = signal<string | undefined>(undefined);
 /** The reason why fault injection and forced actions are disabled; undefined when the broker allows them. */
-export const noControlReason = signal<string | undefined>(undefined);
+export const testApiDisabledReason = signal<string | undefined>(undefined);
 
 /** Calls the web UI's server. Throws an Error with the server's message, and the HTTP status as its cause. */
 export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: unknown): Promise<T> {
@@ -37,41 +37,46 @@ export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path
 /** The error message in a response from the web UI's server or the schema registry. */
 function errorText(text: string): string | undefined {
   try {
-    const answer = JSON.parse(text) as Partial<Failure & { message: string }>;
-    return answer.error ?? answer.message;
+    const body = JSON.parse(text) as Partial<ErrorResponse & { message: string }>;
+    return body.error ?? body.message;
   } catch {
     return undefined;
   }
 }
 
 /** `connecting` only before the first event. `lost`: the broker is unreachable, and the browser is reconnecting. */
-export type Connection = 'connecting' | 'open' | 'lost';
+export type ConnectionState = 'connecting' | 'open' | 'lost';
 
 /** A stream that was opened before its screen is rendered, with the events buffered since. */
-let early:
-  | { readonly path: string; readonly source: EventSource; readonly events: Event[]; readonly keeping: AbortController }
+let prefetched:
+  | {
+      readonly path: string;
+      readonly source: EventSource;
+      readonly events: Event[];
+      readonly buffering: AbortController;
+    }
   | undefined;
 
-/** Opens the stream of the first screen, so that the server works while the browser draws. `useLive` takes it over. */
-export function openEarly(path: string, names: readonly string[]): void {
+/** Opens the stream of the first screen, so that the server works while the browser draws. `useEventStream` takes it over. */
+export function prefetchStream(path: string, names: readonly string[]): void {
   if (document.hidden) return;
-  early = { path, source: new EventSource(path), events: [], keeping: new AbortController() };
-  const { source, events, keeping } = early;
+  prefetched = { path, source: new EventSource(path), events: [], buffering: new AbortController() };
+  const { source, events, buffering } = prefetched;
   for (const name of [...COMMON_EVENTS, ...names])
-    source.addEventListener(name, (event) => events.push(event), { signal: keeping.signal });
+    source.addEventListener(name, (event) => events.push(event), { signal: buffering.signal });
 }
 
 /** Closes that stream if no screen has taken it over. */
-export function closeEarly(): void {
-  early?.source.close();
-  early = undefined;
+export function closePrefetchedStream(): void {
+  prefetched?.source.close();
+  prefetched = undefined;
 }
 
 function openStream(path: string): { readonly source: EventSource; readonly events: readonly Event[] } {
-  const opened = early;
+  const opened = prefetched;
   if (opened?.path !== path) return { source: new EventSource(path), events: [] };
-  early = undefined;
-  opened.keeping.abort();
+  prefetched = undefined;
+  opened.buffering.abort();
   return opened;
 }
 
@@ -83,8 +88,8 @@ type Handlers<E> = { readonly [K in keyof E]?: (data: E[K]) => void };
  * with the complete data, so handlers of first events replace their state.
  * @param path null = no subscription
  */
-export function useLive<E>(path: string | null, handlers: Handlers<E>): ReadonlySignal<Connection> {
-  const connection = useSignal<Connection>('connecting');
+export function useEventStream<E>(path: string | null, handlers: Handlers<E>): ReadonlySignal<ConnectionState> {
+  const connection = useSignal<ConnectionState>('connecting');
   const latest = useRef(handlers);
   latest.current = handlers;
   const names = Object.keys(handlers).join(' ');
@@ -119,16 +124,16 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
       source?.close();
       source = undefined;
     };
-    const follow = (): void => {
+    const onVisibilityChange = (): void => {
       if (document.hidden) close();
       else if (source === undefined) open();
     };
-    document.addEventListener('visibilitychange', follow);
-    follow();
-    livePaths.value = [...livePaths.value, path];
+    document.addEventListener('visibilitychange', onVisibilityChange);
+    onVisibilityChange();
+    openStreamPaths.value = [...openStreamPaths.value, path];
     return () => {
-      livePaths.value = livePaths.value.filter((other) => other !== path);
-      document.removeEventListener('visibilitychange', follow);
+      openStreamPaths.value = openStreamPaths.value.filter((other) => other !== path);
+      document.removeEventListener('visibilitychange', onVisibilityChange);
       close();
     };
   }, [path, names]);
@@ -136,12 +141,12 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
 }
 
 /** The latest event of one name on an event stream; undefined before the first. */
-export function useLatest<T>(
+export function useLatestEvent<T>(
   path: string,
   event: string,
-): { readonly latest: T | undefined; readonly connection: Connection } {
+): { readonly latest: T | undefined; readonly connection: ConnectionState } {
   const latest = useSignal<T | undefined>(undefined);
-  const connection = useLive<Record<string, T>>(path, {
+  const connection = useEventStream<Record<string, T>>(path, {
     [event]: (data) => {
       latest.value = data;
     },
@@ -149,63 +154,63 @@ export function useLatest<T>(
   return { latest: latest.value, connection: connection.value };
 }
 
-export interface AnswerOptions<T> {
+export interface FetchOptions<T> {
   /** Replaces the default GET request. The path is then only the key that triggers a reload. */
   readonly load?: () => Promise<T>;
   /** The polling interval. */
-  readonly everyMs?: number;
+  readonly refreshMs?: number;
   /** Delays the request. It is cancelled if the path changes in the meantime. */
-  readonly afterMs?: number;
+  readonly debounceMs?: number;
   /** Keeps the previous path's value until the new one has loaded. */
-  readonly keepsLast?: boolean;
+  readonly keepPrevious?: boolean;
 }
 
 /**
  * Fetches a path. Failures are retried until one attempt succeeds, and the last value is kept meanwhile.
  * @param path null = fetch nothing
  */
-export function useAnswer<T>(
+export function useFetch<T>(
   path: string | null,
-  options: AnswerOptions<T> = {},
-): { readonly value: T | undefined; readonly problem: string | undefined } {
+  options: FetchOptions<T> = {},
+): { readonly value: T | undefined; readonly errorMessage: string | undefined } {
   const value = useSignal<T | undefined>(undefined);
-  const problem = useSignal<string | undefined>(undefined);
+  const errorMessage = useSignal<string | undefined>(undefined);
   useEffect(() => {
-    problem.value = undefined;
-    if (options.keepsLast !== true || path === null) value.value = undefined;
+    errorMessage.value = undefined;
+    if (options.keepPrevious !== true || path === null) value.value = undefined;
     if (path === null) return undefined;
-    const { load = () => request<T>('GET', path), everyMs, afterMs = 0 } = options;
-    let isShown = true;
-    let hasAnswer = false;
+    const { load = () => request<T>('GET', path), refreshMs, debounceMs = 0 } = options;
+    let isMounted = true;
+    let hasLoaded = false;
     let timer = 0;
-    const ask = async (): Promise<void> => {
-      if (!hasAnswer || !document.hidden) {
+    const poll = async (): Promise<void> => {
+      if (!hasLoaded || !document.hidden) {
         try {
           const next = await load();
-          if (!isShown) return;
+          if (!isMounted) return;
           value.value = next;
-          problem.value = undefined;
-          hasAnswer = true;
+          errorMessage.value = undefined;
+          hasLoaded = true;
         } catch (error) {
-          if (!isShown) return;
-          problem.value = messageOf(error);
+          if (!isMounted) return;
+          errorMessage.value = messageOf(error);
         }
       }
-      const delayMs = problem.value === undefined ? everyMs : RETRY_MS;
-      if (delayMs !== undefined) timer = window.setTimeout(ask, delayMs);
+      const delayMs = errorMessage.value === undefined ? refreshMs : RETRY_MS;
+      if (delayMs !== undefined) timer = window.setTimeout(poll, delayMs);
     };
-    if (afterMs > 0) timer = window.setTimeout(ask, afterMs);
-    else void ask();
+    if (debounceMs > 0) timer = window.setTimeout(poll, debounceMs);
+    else void poll();
     return () => {
-      isShown = false;
+      isMounted = false;
       clearTimeout(timer);
     };
   }, [path]);
-  return { value: value.value, problem: problem.value };
+  return { value: value.value, errorMessage: errorMessage.value };
 }
 
 /** The reason why topics cannot be changed; undefined when they can. */
-export function noTopicChangeReason(hasController: boolean): string | undefined {
+export function topicChangeDisabledReason(hasController: boolean): string | undefined {
   return readOnlyReason.value ?? (hasController ? undefined : 'The cluster has no active controller.');
 }
 

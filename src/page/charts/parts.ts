@@ -1,14 +1,14 @@
 /** Collects the metrics of the last 15 minutes from all brokers of the cluster. */
-import type { BrokerView, RecentLogs, RecentPositions, RecentTopic, Steps } from '../../broker/broker-view.ts';
+import type { BrokerView, RecentLogs, RecentPositions, RecentTopic, StepRange } from '../../broker/broker-view.ts';
 import { sendRequest } from '../../http/client.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 import type { Marker } from './api.ts';
 
 /** A frozen broker must not delay the responses of the others. */
-const PATIENCE_MS = 1500;
+const TIMEOUT_MS = 1500;
 
-export interface Question {
-  readonly steps: Steps;
+export interface HistoryQuery {
+  readonly steps: StepRange;
   readonly topics: readonly string[];
   readonly groupIds: readonly string[];
   /**
@@ -19,7 +19,7 @@ export interface Question {
 }
 
 /** The response of one broker. */
-export interface Part {
+export interface BrokerHistory {
   readonly nodeId: number;
   /** The time at which the broker started. It has no earlier history. */
   readonly startMs: number;
@@ -32,7 +32,7 @@ export interface Part {
   readonly rebalances: readonly Marker[];
 }
 
-export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag }: Question): Part {
+export function localHistory(broker: BrokerView, { steps, topics, groupIds, isForLag }: HistoryQuery): BrokerHistory {
   const { recent } = broker;
   const [groupId = ''] = groupIds;
   return {
@@ -53,16 +53,20 @@ export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag 
 }
 
 /** The histories of the brokers that respond, longest uptime first. */
-export async function allParts(context: PageContext, broker: BrokerView, question: Question): Promise<Part[]> {
-  const body = Buffer.from(JSON.stringify(question));
-  const call = { method: 'POST', path: '/_/curves/part', body, timeoutMs: PATIENCE_MS };
-  const parts = await Promise.all(
-    [...broker.metadata.brokers.keys()].map(async (id): Promise<Part[]> => {
-      if (id === broker.node.nodeId) return [ownPart(broker, question)];
+export async function fetchBrokerHistories(
+  context: WebUiContext,
+  broker: BrokerView,
+  query: HistoryQuery,
+): Promise<BrokerHistory[]> {
+  const body = Buffer.from(JSON.stringify(query));
+  const call = { method: 'POST', path: '/_/curves/part', body, timeoutMs: TIMEOUT_MS };
+  const histories = await Promise.all(
+    [...broker.metadata.brokers.keys()].map(async (id): Promise<BrokerHistory[]> => {
+      if (id === broker.node.nodeId) return [localHistory(broker, query)];
       const target = context.httpOf(id);
       const response = target && (await sendRequest(target, call).catch(() => undefined));
-      return response?.status === 200 ? [JSON.parse(response.body) as Part] : [];
+      return response?.status === 200 ? [JSON.parse(response.body) as BrokerHistory] : [];
     }),
   );
-  return parts.flat().sort((a, b) => a.startMs - b.startMs);
+  return histories.flat().sort((a, b) => a.startMs - b.startMs);
 }

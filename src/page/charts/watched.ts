@@ -2,37 +2,37 @@
 import type { Timer } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { totalsOf } from '../../inspect/account/totals.ts';
-import type { PageContext } from '../context.ts';
-import { accountedPartitions } from '../group-status.ts';
+import type { WebUiContext } from '../context.ts';
+import { partitionsWithLag } from '../group-status.ts';
 import { readGroups } from '../groups/group-summary.ts';
-import { counterOf } from '../record-counts.ts';
+import { recordCounterOf } from '../record-counts.ts';
 import { readTopicStates, type TopicState } from '../topics/topic-state.ts';
 import type { ChartData, Marker } from './api.ts';
 
 /** The limit of topics and groups that are sampled at once. The least recently used one is evicted. */
-const MAX_WATCHES = 20;
-const KEPT_MS = STEP_COUNT * STEP_MS;
+const MAX_SAMPLERS = 20;
+const RETENTION_MS = STEP_COUNT * STEP_MS;
 
 export const ESTIMATE_NOTE =
   'Some values are estimates: they include offsets without a record, such as transaction markers.';
 
 type Kind = 'topic' | 'group';
 
-interface Sight {
+interface Sample {
   /** The records that a topic has gained per second, or the lag of a group; null = unknown. */
   readonly value: number | null;
   readonly isEstimate?: boolean;
   /** The leader of each partition, or the members of a group as one text. Empty = unknown. */
-  readonly holders: readonly (number | string)[];
+  readonly owners: readonly (number | string)[];
 }
 
 interface Point {
   readonly timeMs: number;
   readonly value: number | null;
   readonly isEstimate: boolean | undefined;
-  readonly mark: Marker | undefined;
+  readonly marker: Marker | undefined;
 }
 
 const NOTES: Readonly<Record<Kind, string>> = {
@@ -41,59 +41,59 @@ const NOTES: Readonly<Record<Kind, string>> = {
 };
 
 /** Returns a function that samples a topic. The rate comes from the end offsets of its previous call. */
-function topicSights(context: PageContext, topic: string): () => Promise<Sight> {
+function topicSampler(context: WebUiContext, topic: string): () => Promise<Sample> {
   let last: { readonly state: TopicState; readonly timeMs: number } | undefined;
   return async () => {
     const [state] = await readTopicStates(context, [topic]);
-    const holders = state?.partitions.map(({ leader }) => leader) ?? [];
+    const owners = state?.partitions.map(({ leader }) => leader) ?? [];
     const before = last;
     const timeMs = context.clock.nowMs();
     last = state?.partitions.every(({ hasOffsets }) => hasOffsets) ? { state, timeMs } : undefined;
     if (last === undefined || before?.state.topicId !== last.state.topicId || timeMs <= before.timeMs)
-      return { value: null, holders };
-    const { count, isExact } = counterOf(context).total(
+      return { value: null, owners };
+    const { count, isExact } = recordCounterOf(context).total(
       last.state.partitions.map(({ partition, endOffset }) => {
         return { topic, partition, startOffset: before.state.partitions[partition]?.endOffset ?? 0, endOffset };
       }),
     );
-    return { value: (count * 1000) / (timeMs - before.timeMs), isEstimate: !isExact, holders };
+    return { value: (count * 1000) / (timeMs - before.timeMs), isEstimate: !isExact, owners };
   };
 }
 
-async function seeGroup(context: PageContext, groupId: string): Promise<Sight> {
+async function sampleGroup(context: WebUiContext, groupId: string): Promise<Sample> {
   const [group] = await readGroups(await context.admin(), groupId);
-  if (group?.coordinator === undefined) return { value: null, holders: [] };
-  const partitions = await accountedPartitions(context, group);
+  if (group?.coordinator === undefined) return { value: null, owners: [] };
+  const partitions = await partitionsWithLag(context, group);
   const { lag, isLagEstimate = false } = totalsOf(partitions);
   const members = group.members.map(({ memberId }) => memberId).sort();
   return {
     value: partitions.every(({ log }) => log !== undefined) ? lag : null,
     isEstimate: isLagEstimate,
-    holders: [members.join()],
+    owners: [members.join()],
   };
 }
 
 /** Polls one topic or group every five seconds, until its chart has not been requested for 15 minutes. */
-class Watch {
-  askedMs: number;
-  readonly #context: PageContext;
+class Sampler {
+  lastRequestedMs: number;
+  readonly #context: WebUiContext;
   readonly #kind: Kind;
   readonly #name: string;
-  readonly #see: () => Promise<Sight>;
+  readonly #takeSample: () => Promise<Sample>;
   readonly #points: Point[] = [];
-  readonly #firstLook: Promise<void>;
-  #holders: Sight['holders'] = [];
-  #problem: string | undefined;
+  readonly #firstPoll: Promise<void>;
+  #owners: Sample['owners'] = [];
+  #errorMessage: string | undefined;
   #timer: Timer | undefined;
   isStopped = false;
 
-  constructor(context: PageContext, kind: Kind, name: string) {
+  constructor(context: WebUiContext, kind: Kind, name: string) {
     this.#context = context;
     this.#kind = kind;
     this.#name = name;
-    this.#see = kind === 'topic' ? topicSights(context, name) : () => seeGroup(context, name);
-    this.askedMs = context.clock.monotonicMs();
-    this.#firstLook = this.#look();
+    this.#takeSample = kind === 'topic' ? topicSampler(context, name) : () => sampleGroup(context, name);
+    this.lastRequestedMs = context.clock.monotonicMs();
+    this.#firstPoll = this.#poll();
   }
 
   stop(): void {
@@ -102,72 +102,77 @@ class Watch {
   }
 
   async charts(): Promise<ChartData> {
-    await this.#firstLook;
+    await this.#firstPoll;
     const points = this.#points;
     const values = points.map(({ value }) => value);
     return {
       timesMs: points.map(({ timeMs }) => timeMs),
       values: this.#kind === 'topic' ? { recordsIn: values } : { lag: values },
-      marks: points.flatMap(({ mark }) => mark ?? []),
+      marks: points.flatMap(({ marker }) => marker ?? []),
       notes: [
         NOTES[this.#kind],
         ...(points.some(({ isEstimate }) => isEstimate) ? [ESTIMATE_NOTE] : []),
-        ...(this.#problem === undefined ? [] : [this.#problem]),
+        ...(this.#errorMessage === undefined ? [] : [this.#errorMessage]),
       ],
     };
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { clock } = this.#context;
-    let sight: Sight = { value: null, holders: [] };
+    let sample: Sample = { value: null, owners: [] };
     try {
-      sight = await this.#see();
-      this.#problem = undefined;
+      sample = await this.#takeSample();
+      this.#errorMessage = undefined;
     } catch (error) {
-      this.#problem = `The offsets could not be read: ${messageOf(error)}`;
+      this.#errorMessage = `The offsets could not be read: ${messageOf(error)}`;
     }
     const timeMs = clock.nowMs();
     const points = this.#points;
-    points.push({ timeMs, value: sight.value, isEstimate: sight.isEstimate, mark: this.#markOf(sight, timeMs) });
-    while (points.length > STEP_COUNT + 1 || (points[0]?.timeMs ?? timeMs) < timeMs - KEPT_MS) points.shift();
-    if (sight.holders.length > 0) this.#holders = sight.holders;
-    if (clock.monotonicMs() - this.askedMs > KEPT_MS) this.stop();
-    if (!this.isStopped) this.#timer = clock.schedule(STEP_MS, () => void this.#look(), true);
+    points.push({
+      timeMs,
+      value: sample.value,
+      isEstimate: sample.isEstimate,
+      marker: this.#markerFor(sample, timeMs),
+    });
+    while (points.length > STEP_COUNT + 1 || (points[0]?.timeMs ?? timeMs) < timeMs - RETENTION_MS) points.shift();
+    if (sample.owners.length > 0) this.#owners = sample.owners;
+    if (clock.monotonicMs() - this.lastRequestedMs > RETENTION_MS) this.stop();
+    if (!this.isStopped) this.#timer = clock.schedule(STEP_MS, () => void this.#poll(), true);
   }
 
-  #markOf({ holders }: Sight, timeMs: number): Marker | undefined {
-    const changeCount = holders.filter((holder, at) => holder !== (this.#holders[at] ?? holder)).length;
+  #markerFor({ owners }: Sample, timeMs: number): Marker | undefined {
+    const changeCount = owners.filter((owner, at) => owner !== (this.#owners[at] ?? owner)).length;
     if (changeCount === 0) return undefined;
     return this.#kind === 'topic'
-      ? { timeMs, kind: 'failover', text: `the leader of ${counted(changeCount, 'partition')} has changed` }
+      ? { timeMs, kind: 'failover', text: `the leader of ${pluralize(changeCount, 'partition')} has changed` }
       : { timeMs, kind: 'rebalance', text: `the members of group ${this.#name} have changed` };
   }
 }
 
 /** Samples the topics and groups whose charts were requested. */
-export class WatchedCharts {
-  readonly #context: PageContext;
+export class SampledCharts {
+  readonly #context: WebUiContext;
   /** Least recently used first. */
-  readonly #watches = new Map<string, Watch>();
+  readonly #samplers = new Map<string, Sampler>();
 
-  constructor(context: PageContext) {
+  constructor(context: WebUiContext) {
     this.#context = context;
     context.onClose(() => {
-      for (const watch of this.#watches.values()) watch.stop();
+      for (const sampler of this.#samplers.values()) sampler.stop();
     });
   }
 
-  of(kind: Kind, name: string): Promise<ChartData> {
+  get(kind: Kind, name: string): Promise<ChartData> {
     const key = `${kind} ${name}`;
-    const known = this.#watches.get(key);
-    const watch = known === undefined || known.isStopped ? new Watch(this.#context, kind, name) : known;
-    watch.askedMs = this.#context.clock.monotonicMs();
-    this.#watches.delete(key);
-    this.#watches.set(key, watch);
-    for (const [oldKey, old] of [...this.#watches].slice(0, -MAX_WATCHES)) {
+    const existing = this.#samplers.get(key);
+    const sampler = existing === undefined || existing.isStopped ? new Sampler(this.#context, kind, name) : existing;
+    sampler.lastRequestedMs = this.#context.clock.monotonicMs();
+    this.#samplers.delete(key);
+    this.#samplers.set(key, sampler);
+    for (const [oldKey, old] of [...this.#samplers].slice(0, -MAX_SAMPLERS)) {
       old.stop();
-      this.#watches.delete(oldKey);
+      this.#samplers.delete(oldKey);
     }
-    return watch.charts();
+    return sampler.charts();
   }
 }

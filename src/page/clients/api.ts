@@ -22,7 +22,7 @@ export interface ApplicationSummary {
 /**
  * GET /_/clients/CONNECTION-ID/requests?from=NUMBER. The broker decodes the requests for some seconds after each call.
  */
-export interface RequestsAnswer {
+export interface RequestLogResponse {
   /** null: the connection is closed. */
   readonly client: ClientSummary | null;
   readonly requests: readonly WireRequest[];
@@ -31,7 +31,7 @@ export interface RequestsAnswer {
 }
 
 /** A connection's produce or fetch activity on one topic. */
-export interface TopicUse {
+export interface TopicActivity {
   readonly topic: string;
   readonly recordsPerSecond: number;
   /** Set while the rate is 0, but was measured too briefly to call the client idle. */
@@ -40,7 +40,7 @@ export interface TopicUse {
   readonly idleMs: number;
 }
 
-export interface TopicRead extends TopicUse {
+export interface TopicFetchActivity extends TopicActivity {
   readonly partitions: readonly {
     readonly partition: number;
     /** The records after the client's last fetch offset. */
@@ -54,7 +54,7 @@ export interface TopicRead extends TopicUse {
 }
 
 /** A connection as its broker sees it. */
-export interface SeenConnection {
+export interface ObservedConnection {
   readonly summary: ClientSummary;
   readonly host: string;
   readonly isClosed: boolean;
@@ -65,11 +65,11 @@ export interface SeenConnection {
   /** The group for which it has committed without being a member. A tool that resets offsets does that, too. */
   readonly committedGroup: string | null;
   readonly transactionalId: string | null;
-  readonly writes: readonly TopicUse[];
-  readonly reads: readonly TopicRead[];
+  readonly writes: readonly TopicActivity[];
+  readonly reads: readonly TopicFetchActivity[];
 }
 
 /** GET /_/connections. With `?errors`, the broker looks for errors in its responses for some seconds. */
-export interface ConnectionsAnswer {
-  readonly connections: readonly SeenConnection[];
+export interface ConnectionsResponse {
+  readonly connections: readonly ObservedConnection[];
 }

@@ -8,11 +8,11 @@
  * are instances of one application.
  */
 import { getOrInsert, groupBy } from '../../base/get-or-insert.ts';
-import type { SeenConnection } from './api.ts';
-import { chosenName, withoutRole } from './names.ts';
+import type { ObservedConnection } from './api.ts';
+import { applicationNameOf, withoutRole } from './names.ts';
 
 /** A member of a group, as its coordinator describes it. */
-export interface KnownMember {
+export interface MemberInfo {
   readonly groupId: string;
   readonly clientId: string;
   readonly host: string;
@@ -21,7 +21,7 @@ export interface KnownMember {
 }
 
 /** A connection with the application name from its client id. */
-export interface Client extends SeenConnection {
+export interface NamedConnection extends ObservedConnection {
   /** Empty for a default client id. */
   readonly name: string;
 }
@@ -30,29 +30,35 @@ export interface Application {
   readonly id: string;
   readonly name: string;
   readonly groups: readonly string[];
-  readonly clients: readonly Client[];
+  readonly clients: readonly NamedConnection[];
 }
 
-type Part = readonly Client[];
+type ConnectionSet = readonly NamedConnection[];
 
-export function distinct(names: Iterable<string>): string[] {
+export function distinctNames(names: Iterable<string>): string[] {
   return [...new Set(names)].filter((name) => name !== '').sort();
 }
 
-const groupsOf = (part: Part): string[] => distinct(part.flatMap(({ groups }) => groups));
-const writesOf = (part: Part): string[] => distinct(part.flatMap(({ writes }) => writes.map(({ topic }) => topic)));
-const readsOf = (part: Part): string[] => distinct(part.flatMap(({ reads }) => reads.map(({ topic }) => topic)));
-export const programsOf = (part: Part): string[] => distinct(part.map(({ process }) => process?.program ?? ''));
-const keyOf = (...facts: unknown[]): string => JSON.stringify(facts);
+const groupsOf = (set: ConnectionSet): string[] => distinctNames(set.flatMap(({ groups }) => groups));
+const producedTopicsOf = (set: ConnectionSet): string[] =>
+  distinctNames(set.flatMap(({ writes }) => writes.map(({ topic }) => topic)));
+const consumedTopicsOf = (set: ConnectionSet): string[] =>
+  distinctNames(set.flatMap(({ reads }) => reads.map(({ topic }) => topic)));
+export const programsOf = (set: ConnectionSet): string[] =>
+  distinctNames(set.map(({ process }) => process?.program ?? ''));
+const keyOf = (...fields: unknown[]): string => JSON.stringify(fields);
 
 /** Identifies the client's process or, when that is unknown, approximates it by host, user and library. */
-function placeOf({ process, host, summary }: Client): string {
+function originOf({ process, host, summary }: NamedConnection): string {
   return process?.key ?? keyOf(host, summary.user, summary.software);
 }
 
 /** Merges the sets that share a key, transitively (union-find). */
-function joinBy(parts: readonly Part[], keysOf: (part: Part) => readonly string[]): Part[] {
-  const parents = parts.map((_, i) => i);
+function mergeByKey(
+  sets: readonly ConnectionSet[],
+  keysOf: (set: ConnectionSet) => readonly string[],
+): ConnectionSet[] {
+  const parents = sets.map((_, i) => i);
   const rootOf = (start: number): number => {
     let root = start;
     while (parents[root] !== root) root = parents[root] ?? root;
@@ -60,28 +66,31 @@ function joinBy(parts: readonly Part[], keysOf: (part: Part) => readonly string[
     return root;
   };
   const owners = new Map<string, number>();
-  parts.forEach((part, i) => {
-    for (const key of keysOf(part)) parents[rootOf(i)] = rootOf(getOrInsert(owners, key, () => i));
+  sets.forEach((set, i) => {
+    for (const key of keysOf(set)) parents[rootOf(i)] = rootOf(getOrInsert(owners, key, () => i));
   });
-  return sortInto(parts, (_, i) => String(rootOf(i))).map((same) => same.flat());
+  return bucketBy(sets, (_, i) => String(rootOf(i))).map((bucket) => bucket.flat());
 }
 
-function sortInto(parts: readonly Part[], keyOfPart: (part: Part, i: number) => string): Part[][] {
-  const found = new Map<string, Part[]>();
-  for (const [i, part] of parts.entries()) getOrInsert(found, keyOfPart(part, i), () => []).push(part);
+function bucketBy(
+  sets: readonly ConnectionSet[],
+  bucketKeyOf: (set: ConnectionSet, i: number) => string,
+): ConnectionSet[][] {
+  const found = new Map<string, ConnectionSet[]>();
+  for (const [i, set] of sets.entries()) getOrInsert(found, bucketKeyOf(set, i), () => []).push(set);
   return [...found.values()];
 }
 
 /** The keys that a connection shares only with connections of the same application instance. */
-function keysOfClient(client: Client): string[] {
+function keysOfClient(client: NamedConnection): string[] {
   const { name, process, groups, transactionalId, summary } = client;
-  const place = placeOf(client);
-  const keys = groups.map((groupId) => keyOf('group', place, groupId));
-  if (transactionalId !== null) keys.push(keyOf('transaction', place, transactionalId));
-  if (name !== '' || process !== null) return [...keys, keyOf('name', place, name)];
+  const origin = originOf(client);
+  const keys = groups.map((groupId) => keyOf('group', origin, groupId));
+  if (transactionalId !== null) keys.push(keyOf('transaction', origin, transactionalId));
+  if (name !== '' || process !== null) return [...keys, keyOf('name', origin, name)];
   if (keys.length > 0) return keys;
   // Any process on the host may have this client id, so consumers and producers stay apart.
-  return [keyOf('work', place, summary.clientId, readsOf([client]), writesOf([client]))];
+  return [keyOf('work', origin, summary.clientId, consumedTopicsOf([client]), producedTopicsOf([client]))];
 }
 
 /**
@@ -89,20 +98,20 @@ function keysOfClient(client: Client): string[] {
  * visible, as after a coordinator failure, the members' client ids are matched instead.
  */
 function withGroups(
-  connections: readonly SeenConnection[],
-  members: readonly KnownMember[],
+  connections: readonly ObservedConnection[],
+  members: readonly MemberInfo[],
   groupTopics: ReadonlyMap<string, readonly string[]>,
-): Client[] {
+): NamedConnection[] {
   const byClient = groupBy(members, ({ host, clientId }) => keyOf(host, clientId));
   const seenGroups = new Set(connections.flatMap(({ groups }) => groups));
   return connections.map((connection) => {
     const { summary, host, reads, writes, committedGroup, process } = connection;
-    const client = { ...connection, name: chosenName(summary.clientId, summary.software) };
+    const client = { ...connection, name: applicationNameOf(summary.clientId, summary.software) };
     if (client.groups.length > 0) return client;
     if (committedGroup !== null && reads.length > 0) return { ...client, groups: [committedGroup] };
     if (reads.length === 0 && (client.name === '' || writes.length === 0)) return client;
     const isIdentified = process !== null || client.name !== '';
-    const fitting = (byClient.get(keyOf(host, summary.clientId)) ?? []).filter(({ groupId, partitions }) => {
+    const candidates = (byClient.get(keyOf(host, summary.clientId)) ?? []).filter(({ groupId, partitions }) => {
       if (isIdentified && seenGroups.has(groupId)) return false;
       const isInput = ({ topic }: { readonly topic: string }): boolean =>
         groupTopics.get(groupId)?.includes(topic) === true;
@@ -113,91 +122,102 @@ function withGroups(
       );
     });
     // With several candidates, the group is ambiguous. Each of them gets its edge in the flow graph anyway.
-    const [first] = distinct(fitting.map(({ groupId }) => groupId));
+    const [first] = distinctNames(candidates.map(({ groupId }) => groupId));
     return first === undefined ? client : { ...client, groups: [first] };
   });
 }
 
 /** Merges differently named sets of one origin, unless one of them consumes what another produces. */
-function joinUnlessPipeline(parts: readonly Part[], topicsOf: (part: Part) => string[]): readonly Part[] {
-  const readers = new Map<string, Part[]>();
-  for (const part of parts) for (const topic of topicsOf(part)) getOrInsert(readers, topic, () => []).push(part);
-  const feedsOther = (part: Part): boolean =>
-    writesOf(part).some((topic) => readers.get(topic)?.some((reader) => reader !== part));
-  return parts.some(feedsOther) ? parts : [parts.flat()];
+function mergeUnlessPipeline(
+  sets: readonly ConnectionSet[],
+  topicsOf: (set: ConnectionSet) => string[],
+): readonly ConnectionSet[] {
+  const consumers = new Map<string, ConnectionSet[]>();
+  for (const set of sets) for (const topic of topicsOf(set)) getOrInsert(consumers, topic, () => []).push(set);
+  const feedsOther = (set: ConnectionSet): boolean =>
+    producedTopicsOf(set).some((topic) => consumers.get(topic)?.some((consumer) => consumer !== set));
+  return sets.some(feedsOther) ? sets : [sets.flat()];
 }
 
-function nameOf(part: Part): string {
-  const names = distinct(part.map(({ name }) => name));
-  const [stem, otherStem] = distinct(names.map(withoutRole));
+function nameOf(set: ConnectionSet): string {
+  const names = distinctNames(set.map(({ name }) => name));
+  const [stem, otherStem] = distinctNames(names.map(withoutRole));
   if (names.length === 1) return names[0] ?? '';
   if (stem !== undefined && otherStem === undefined) return stem;
-  const groups = groupsOf(part).filter((groupId) => !/^(?:console|perf)-consumer-\d+$/.test(groupId));
-  const ids = distinct(part.map(({ summary }) => summary.clientId));
-  const [program] = programsOf(part);
+  const groups = groupsOf(set).filter((groupId) => !/^(?:console|perf)-consumer-\d+$/.test(groupId));
+  const ids = distinctNames(set.map(({ summary }) => summary.clientId));
+  const [program] = programsOf(set);
   const tool = ids.find((id) => /^(?:console|ottla|perf)-/.test(id));
-  const fallback = stem ?? tool ?? program ?? groups[0] ?? ids[0] ?? `unnamed client at ${part[0]?.host}`;
+  const fallback = stem ?? tool ?? program ?? groups[0] ?? ids[0] ?? `unnamed client at ${set[0]?.host}`;
   return groups.length === 1 ? (groups[0] ?? '') : fallback;
 }
 
 /** Merges the sets of each process or host that have different names but are one application. */
-function joinNames(parts: readonly Part[], topicsOf: (part: Part) => string[]): Part[] {
-  const stemKey = (part: Part, i: number): string => {
-    const named = part.find(({ name }) => name !== '');
-    return named === undefined ? String(i) : keyOf(placeOf(named), withoutRole(named.name));
+function mergeRelatedNames(
+  sets: readonly ConnectionSet[],
+  topicsOf: (set: ConnectionSet) => string[],
+): ConnectionSet[] {
+  const stemKey = (set: ConnectionSet, i: number): string => {
+    const named = set.find(({ name }) => name !== '');
+    return named === undefined ? String(i) : keyOf(originOf(named), withoutRole(named.name));
   };
-  const byStem = sortInto(parts, stemKey).flatMap((same) => joinUnlessPipeline(same, topicsOf));
-  return sortInto(byStem, ([first], i) => first?.process?.key ?? String(i)).flatMap((ofProcess) => {
-    const working = ofProcess.filter((part) => topicsOf(part).length + writesOf(part).length > 0);
-    const [reader, otherReader] = working.filter((part) => topicsOf(part).length > 0);
-    const isOneStep = reader !== undefined && otherReader === undefined && writesOf(reader).length === 0;
-    return working.length === 1 || isOneStep ? joinUnlessPipeline(ofProcess, topicsOf) : ofProcess;
+  const byStem = bucketBy(sets, stemKey).flatMap((bucket) => mergeUnlessPipeline(bucket, topicsOf));
+  return bucketBy(byStem, ([first], i) => first?.process?.key ?? String(i)).flatMap((ofProcess) => {
+    const active = ofProcess.filter((set) => topicsOf(set).length + producedTopicsOf(set).length > 0);
+    const [consumer, otherConsumer] = active.filter((set) => topicsOf(set).length > 0);
+    const isSingleStage =
+      consumer !== undefined && otherConsumer === undefined && producedTopicsOf(consumer).length === 0;
+    return active.length === 1 || isSingleStage ? mergeUnlessPipeline(ofProcess, topicsOf) : ofProcess;
   });
 }
 
 /**
  * Merges each closed set into a running one with its client id that produces to its topics, as an earlier run of it.
  */
-function joinEarlierRuns(parts: readonly Part[]): Part[] {
-  const idsOf = (part: Part): string[] => distinct(part.map(({ name, summary }) => name || summary.clientId));
-  const hasEnded = (part: Part): boolean => part.every(({ isClosed }) => isClosed);
-  const running = parts.filter((part) => !hasEnded(part)).map((part) => [...part]);
-  const byId = new Map<string, { readonly part: Client[]; readonly topics: ReadonlySet<string> }[]>();
-  for (const part of running) {
-    const entry = { part, topics: new Set(writesOf(part)) };
-    for (const id of idsOf(part)) getOrInsert(byId, id, () => []).push(entry);
+function mergeEarlierRuns(sets: readonly ConnectionSet[]): ConnectionSet[] {
+  const idsOf = (set: ConnectionSet): string[] =>
+    distinctNames(set.map(({ name, summary }) => name || summary.clientId));
+  const hasEnded = (set: ConnectionSet): boolean => set.every(({ isClosed }) => isClosed);
+  const running = sets.filter((set) => !hasEnded(set)).map((set) => [...set]);
+  const byId = new Map<string, { readonly part: NamedConnection[]; readonly topics: ReadonlySet<string> }[]>();
+  for (const set of running) {
+    const entry = { part: set, topics: new Set(producedTopicsOf(set)) };
+    for (const id of idsOf(set)) getOrInsert(byId, id, () => []).push(entry);
   }
-  const alone = parts.filter(hasEnded).filter((part) => {
-    const written = writesOf(part);
-    const later = idsOf(part)
+  const unmatched = sets.filter(hasEnded).filter((set) => {
+    const written = producedTopicsOf(set);
+    const successor = idsOf(set)
       .flatMap((id) => byId.get(id) ?? [])
       .find(({ topics }) => written.length > 0 && written.every((topic) => topics.has(topic)));
-    later?.part.push(...part);
-    return later === undefined;
+    successor?.part.push(...set);
+    return successor === undefined;
   });
-  return [...running, ...alone];
+  return [...running, ...unmatched];
 }
 
 /** @param groupTopics the topics of each group, also those that its members do not fetch at the moment */
 export function findApplications(
-  connections: readonly SeenConnection[],
-  members: readonly KnownMember[],
+  connections: readonly ObservedConnection[],
+  members: readonly MemberInfo[],
   groupTopics: ReadonlyMap<string, readonly string[]>,
 ): Application[] {
-  const topicsOf = (part: Part): string[] =>
-    distinct([...readsOf(part), ...groupsOf(part).flatMap((groupId) => groupTopics.get(groupId) ?? [])]);
+  const topicsOf = (set: ConnectionSet): string[] =>
+    distinctNames([...consumedTopicsOf(set), ...groupsOf(set).flatMap((groupId) => groupTopics.get(groupId) ?? [])]);
   const single = withGroups(connections, members, groupTopics).map((client) => [client]);
-  const programs = joinNames(
-    joinBy(single, (part) => part.flatMap(keysOfClient)),
+  const programs = mergeRelatedNames(
+    mergeByKey(single, (set) => set.flatMap(keysOfClient)),
     topicsOf,
   );
-  const instances = joinBy(programs, (part) => {
-    const groups = groupsOf(part);
-    return groups.length > 0 ? groups : [keyOf(nameOf(part), part[0]?.summary.user, readsOf(part), writesOf(part))];
+  const instances = mergeByKey(programs, (set) => {
+    const groups = groupsOf(set);
+    return groups.length > 0
+      ? groups
+      : [keyOf(nameOf(set), set[0]?.summary.user, consumedTopicsOf(set), producedTopicsOf(set))];
   });
-  const firstMs = (part: Part): number => part.reduce((ms, { summary }) => Math.min(ms, summary.connectedMs), Infinity);
+  const firstMs = (set: ConnectionSet): number =>
+    set.reduce((ms, { summary }) => Math.min(ms, summary.connectedMs), Infinity);
   const counts = new Map<string, number>();
-  return joinEarlierRuns(instances)
+  return mergeEarlierRuns(instances)
     .sort((a, b) => firstMs(a) - firstMs(b))
     .map((clients) => {
       const name = nameOf(clients);

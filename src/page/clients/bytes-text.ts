@@ -1,4 +1,4 @@
-import { counted } from '../../base/text/counts.ts';
+import { pluralize } from '../../base/text/counts.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 
@@ -7,24 +7,25 @@ import * as batch from '../../records/record-batch.ts';
  * decompressed.
  * @param chunks the bytes of the field in order. A batch never spans two of them.
  */
-export function bytesText(parts: readonly Buffer[]): string {
-  const size = `${parts.reduce((sum, { length }) => sum + length, 0)} bytes`;
+export function bytesText(chunks: readonly Buffer[]): string {
+  const size = `${chunks.reduce((sum, { length }) => sum + length, 0)} bytes`;
   const codecs = new Set<string>();
   let count = 0;
-  for (const bytes of parts) {
+  for (const bytes of chunks) {
     // A fetch may end with a partial batch.
-    for (let at = 0; isBatch(bytes, at); at += batch.batchSizeBytes(bytes, at)) {
-      count += batch.recordCount(bytes, at);
-      codecs.add(codecName(batch.codecId(bytes, at)));
+    for (let position = 0; isBatch(bytes, position); position += batch.batchSizeBytes(bytes, position)) {
+      count += batch.recordCount(bytes, position);
+      codecs.add(codecName(batch.codecId(bytes, position)));
     }
   }
   codecs.delete('none');
-  return count === 0 ? size : [counted(count, 'record', String), ...codecs, size].join(', ');
+  return count === 0 ? size : [pluralize(count, 'record', String), ...codecs, size].join(', ');
 }
 
 /** True when a complete batch begins at a position. */
-export function isBatch(bytes: Buffer, at: number): boolean {
-  if (bytes.length - at < batch.BATCH_HEADER_SIZE || batch.magic(bytes, at) !== batch.CURRENT_MAGIC) return false;
-  const sizeBytes = batch.batchSizeBytes(bytes, at);
-  return sizeBytes >= batch.BATCH_HEADER_SIZE && at + sizeBytes <= bytes.length;
+export function isBatch(bytes: Buffer, position: number): boolean {
+  if (bytes.length - position < batch.BATCH_HEADER_SIZE || batch.magic(bytes, position) !== batch.CURRENT_MAGIC)
+    return false;
+  const sizeBytes = batch.batchSizeBytes(bytes, position);
+  return sizeBytes >= batch.BATCH_HEADER_SIZE && position + sizeBytes <= bytes.length;
 }

@@ -1,13 +1,13 @@
 import { isLoopback } from '../../http/addresses.ts';
 import type { ClientSummary, ClientsEvent } from '../api.ts';
-import type { ApplicationSummary, SeenConnection } from './api.ts';
+import type { ApplicationSummary, ObservedConnection } from './api.ts';
 import { programsOf } from './applications.ts';
-import { firstOf } from './client-summaries.ts';
-import type { Findings } from './survey.ts';
+import { limitNames } from './client-summaries.ts';
+import type { ClientsSnapshot } from './survey.ts';
 
 /** The limit of connections that the screen lists. */
 const MAX_CLIENTS = 500;
-const OWN_NAMES = { broker: 'brokers', page: 'ottla web UI and tools' } as const;
+const INTERNAL_NAMES = { broker: 'brokers', page: 'ottla web UI and tools' } as const;
 
 type Entry = Omit<ApplicationSummary, 'connections'> & { readonly clients: readonly ClientSummary[] };
 
@@ -15,18 +15,18 @@ function compare(a: string, b: string): number {
   return a === b ? 0 : a < b ? -1 : 1;
 }
 
-function instanceOf({ process, host }: SeenConnection): string {
+function instanceOf({ process, host }: ObservedConnection): string {
   if (process?.pid !== undefined) return `${process.program}, process ${process.pid}`;
   return isLoopback(host) ? 'on this machine' : `at ${host}`;
 }
 
 /** The applications with their open connections: those with errors first, then by name, ottla's own last. */
-export function listClients({ applications, connections, silentBrokers }: Findings): ClientsEvent {
+export function listClients({ applications, connections, unresponsiveBrokers }: ClientsSnapshot): ClientsEvent {
   const entries = applications.map(({ id, name, groups, clients }): Entry => {
     const open = clients.filter(({ isClosed }) => !isClosed);
     // Consumers read on one connection and talk to the coordinator on another one.
     const summaries = open.map(({ summary }) =>
-      summary.groups.length === 0 && summary.reads.length > 0 ? { ...summary, groups: firstOf(groups) } : summary,
+      summary.groups.length === 0 && summary.reads.length > 0 ? { ...summary, groups: limitNames(groups) } : summary,
     );
     return { id, name, kind: 'client', programs: programsOf(open), clients: summaries };
   });
@@ -34,27 +34,30 @@ export function listClients({ applications, connections, silentBrokers }: Findin
   entries.sort((a, b) => hasErrors(b) - hasErrors(a) || compare(a.name, b.name) || compare(a.id, b.id));
   for (const kind of ['broker', 'page'] as const) {
     const clients = connections.flatMap(({ summary, isClosed }) => (summary.kind === kind && !isClosed ? summary : []));
-    entries.push({ id: kind, name: OWN_NAMES[kind], kind, programs: [], clients });
+    entries.push({ id: kind, name: INTERNAL_NAMES[kind], kind, programs: [], clients });
   }
   const running = entries.filter(({ clients }) => clients.length > 0);
   // One application with very many connections must not push the others out.
-  const share = Math.max(10, Math.floor(MAX_CLIENTS / running.length));
+  const limitPerApplication = Math.max(10, Math.floor(MAX_CLIENTS / running.length));
   const total = running.reduce((sum, { clients }) => sum + clients.length, 0);
   const instances = new Map(
-    connections.map((seen) => [`${seen.summary.nodeId} ${seen.summary.connectionId}`, instanceOf(seen)]),
+    connections.map((connection) => [
+      `${connection.summary.nodeId} ${connection.summary.connectionId}`,
+      instanceOf(connection),
+    ]),
   );
   const listed: ClientSummary[] = [];
   const summaries = running.flatMap(({ clients, ...entry }): ApplicationSummary[] => {
-    const shown = clients
+    const visible = clients
       .toSorted((a, b) => b.errorCount - a.errorCount || a.nodeId - b.nodeId || compare(a.connectionId, b.connectionId))
-      .slice(0, total <= MAX_CLIENTS ? total : Math.min(share, MAX_CLIENTS - listed.length));
-    listed.push(...shown);
-    const own = shown.map(({ nodeId, connectionId }) => ({
+      .slice(0, total <= MAX_CLIENTS ? total : Math.min(limitPerApplication, MAX_CLIENTS - listed.length));
+    listed.push(...visible);
+    const references = visible.map(({ nodeId, connectionId }) => ({
       nodeId,
       connectionId,
       instance: instances.get(`${nodeId} ${connectionId}`) ?? '',
     }));
-    return own.length === 0 ? [] : [{ ...entry, connections: own }];
+    return references.length === 0 ? [] : [{ ...entry, connections: references }];
   });
-  return { clients: listed, applications: summaries, more: total - listed.length, silentBrokers };
+  return { clients: listed, applications: summaries, more: total - listed.length, silentBrokers: unresponsiveBrokers };
 }

@@ -1,23 +1,23 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
-import { type Answer, type EventStream, HttpError, type RouteRequest } from '../../http/answer.ts';
+import { type EventStream, HttpError, type HttpResult, type RouteRequest } from '../../http/answer.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
-import type { PageContext, PagePart } from '../context.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
 import { LiveLoop, liveEvent } from '../live-loop.ts';
-import type { ConnectionsAnswer, RequestsAnswer } from './api.ts';
+import type { ConnectionsResponse, RequestLogResponse } from './api.ts';
 import { listClients } from './client-list.ts';
-import { findConnection, summaryOf } from './client-summaries.ts';
-import { askForRequests, followAtOtherBroker, Lease } from './other-broker.ts';
-import { Survey } from './survey.ts';
-import type { Wiretap } from './wiretap.ts';
+import { findConnection, summarizeConnection } from './client-summaries.ts';
+import { fetchRequestLog, Lease, streamRemoteRequests } from './other-broker.ts';
+import { ClientCollector } from './survey.ts';
+import type { RequestTap } from './wiretap.ts';
 
-const REQUESTS_MS = 250;
+const PUSH_INTERVAL_MS = 250;
 
 /**
  * The routes of the Clients screen: the applications, and the requests of one connection. Not available for external
  * clusters.
  */
-export const clients: PagePart = (context) => {
+export const clientRoutes: RouteFactory = (context) => {
   const { broker } = context;
   if (broker === undefined) return [];
   const screen = new ClientsScreen(context, broker);
@@ -33,25 +33,29 @@ export const clients: PagePart = (context) => {
 const idOf = ({ params }: RouteRequest): string => params['connection'] ?? '';
 
 class ClientsScreen {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #broker: BrokerView;
   /** The connections that the web UIs of other brokers watch, by id. */
   readonly #watched = new Map<string, { readonly info: ConnectionView; readonly lease: Lease }>();
   #errorLease: Lease | undefined;
   #list: LiveLoop | undefined;
 
-  constructor(context: PageContext, broker: BrokerView) {
+  constructor(context: WebUiContext, broker: BrokerView) {
     this.#context = context;
     this.#broker = broker;
   }
 
   // The tap needs the schemas of all requests, so it is loaded on first use.
-  async #tap(): Promise<Wiretap> {
-    const { Wiretap } = await import('./wiretap.ts');
-    const survey = Survey.of(this.#context);
+  async #tap(): Promise<RequestTap> {
+    const { RequestTap } = await import('./wiretap.ts');
+    const collector = ClientCollector.of(this.#context);
     const broker = this.#broker;
-    survey.tap ??= new Wiretap(this.#context.clock, broker, (topicId) => broker.metadata.topicById(topicId)?.name);
-    return survey.tap;
+    collector.tap ??= new RequestTap(
+      this.#context.clock,
+      broker,
+      (topicId) => broker.metadata.topicById(topicId)?.name,
+    );
+    return collector.tap;
   }
 
   /** The broker that `?node=` names; undefined when it is this one. */
@@ -62,37 +66,39 @@ class ClientsScreen {
     return Number(text) === this.#broker.node.nodeId ? undefined : Number(text);
   }
 
-  async list(): Promise<Answer> {
-    const survey = Survey.of(this.#context);
-    const [tap] = await Promise.all([this.#tap(), survey.prepare()]);
-    this.#list ??= liveEvent<ClientsEvent>(this.#context, 'clients', async () => listClients(await survey.look()));
-    return observing(tap, (stream) => {
-      survey.errorViewerCount++;
-      stream.onClose(() => survey.errorViewerCount--);
+  async list(): Promise<HttpResult> {
+    const collector = ClientCollector.of(this.#context);
+    const [tap] = await Promise.all([this.#tap(), collector.prepare()]);
+    this.#list ??= liveEvent<ClientsEvent>(this.#context, 'clients', async () =>
+      listClients(await collector.collect()),
+    );
+    return tappedStream(tap, (stream) => {
+      collector.errorViewerCount++;
+      stream.onClose(() => collector.errorViewerCount--);
       this.#list?.add(stream);
     });
   }
 
-  async follow(request: RouteRequest): Promise<Answer> {
+  async follow(request: RouteRequest): Promise<HttpResult> {
     const nodeId = this.#otherNode(request);
     if (nodeId !== undefined) {
-      return { events: (stream) => followAtOtherBroker(this.#context, nodeId, idOf(request), stream) };
+      return { events: (stream) => streamRemoteRequests(this.#context, nodeId, idOf(request), stream) };
     }
     const tap = await this.#tap();
     const info = findConnection(this.#broker, idOf(request));
-    return observing(tap, (stream) => {
+    return tappedStream(tap, (stream) => {
       if (info === undefined) stream.send('client', null);
       else followClient(this.#context, this.#broker, tap, info, stream);
     });
   }
 
   /** The requests that the tab shows, one JSON object in each line. */
-  async export(request: RouteRequest): Promise<Answer> {
+  async export(request: RouteRequest): Promise<HttpResult> {
     const nodeId = this.#otherNode(request);
     const { client, requests } =
       nodeId === undefined
         ? this.#requestsOf(await this.#tap(), findConnection(this.#broker, idOf(request)), 0)
-        : await askForRequests(this.#context, nodeId, idOf(request), 0);
+        : await fetchRequestLog(this.#context, nodeId, idOf(request), 0);
     if (client === null) throw new HttpError(404, 'This connection is closed.');
     return {
       fileName: `requests-${client.clientId.slice(0, 50)}.ndjson`,
@@ -103,15 +109,15 @@ class ClientsScreen {
     };
   }
 
-  async requests(request: RouteRequest): Promise<Answer> {
+  async requests(request: RouteRequest): Promise<HttpResult> {
     const tap = await this.#tap();
     const id = idOf(request);
     const open = findConnection(this.#broker, id);
     if (open !== undefined) {
       const start = (): (() => void) => {
-        const ends = [tap.start(), tap.watch(open), () => this.#watched.delete(id)];
+        const cleanups = [tap.start(), tap.watch(open), () => this.#watched.delete(id)];
         return () => {
-          for (const end of ends) end();
+          for (const cleanup of cleanups) cleanup();
         };
       };
       getOrInsert(this.#watched, id, () => ({
@@ -120,30 +126,30 @@ class ClientsScreen {
       })).lease.renew();
     }
     // The last request of a closed connection may be the reason for its end.
-    const answer = this.#requestsOf(tap, this.#watched.get(id)?.info, Number(request.query.get('from')) || 0);
-    return { json: open === undefined ? { ...answer, client: null } : answer };
+    const response = this.#requestsOf(tap, this.#watched.get(id)?.info, Number(request.query.get('from')) || 0);
+    return { json: open === undefined ? { ...response, client: null } : response };
   }
 
-  #requestsOf(tap: Wiretap, info: ConnectionView | undefined, from: number): RequestsAnswer {
+  #requestsOf(tap: RequestTap, info: ConnectionView | undefined, from: number): RequestLogResponse {
     if (info === undefined) return { client: null, requests: [], skippedCount: 0 };
     const { requests, skippedCount } = tap.trafficOf(info);
-    const client = summaryOf(this.#broker, info, tap);
+    const client = summarizeConnection(this.#broker, info, tap);
     return { client, requests: requests.filter(({ number }) => number >= from), skippedCount };
   }
 
-  async connections({ query }: RouteRequest): Promise<Answer> {
+  async connections({ query }: RouteRequest): Promise<HttpResult> {
     if (query.has('errors')) {
       const tap = await this.#tap();
       this.#errorLease ??= new Lease(this.#context.clock, () => tap.start());
       this.#errorLease.renew();
     }
-    const answer: ConnectionsAnswer = { connections: await Survey.of(this.#context).ownConnections() };
-    return { json: answer };
+    const response: ConnectionsResponse = { connections: await ClientCollector.of(this.#context).localConnections() };
+    return { json: response };
   }
 }
 
 /** An event stream during which the tap is open. */
-function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer {
+function tappedStream(tap: RequestTap, follow: (stream: EventStream) => void): HttpResult {
   return {
     events: (stream) => {
       stream.onClose(tap.start());
@@ -153,9 +159,9 @@ function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer 
 }
 
 function followClient(
-  context: PageContext,
+  context: WebUiContext,
   broker: BrokerView,
-  tap: Wiretap,
+  tap: RequestTap,
   info: ConnectionView,
   stream: EventStream,
 ): void {
@@ -165,11 +171,11 @@ function followClient(
   let nextNumber = traffic.requests[0]?.number ?? traffic.decodedCount;
   let skippedBefore = traffic.skippedCount;
   let isFirst = true;
-  const sendNews = (): void => {
+  const sendNewRequests = (): void => {
     const requests = traffic.requests.filter(({ number }) => number >= nextNumber);
     // More requests may arrive between two polls than the buffer holds.
-    const forgotten = Math.max(0, (requests[0]?.number ?? nextNumber) - nextNumber);
-    const skipped = traffic.skippedCount - skippedBefore + forgotten;
+    const evicted = Math.max(0, (requests[0]?.number ?? nextNumber) - nextNumber);
+    const skipped = traffic.skippedCount - skippedBefore + evicted;
     if (requests.length > 0 || skipped > 0 || isFirst) {
       const event: RequestsEvent = { isFirst, requests, skipped };
       if (stream.send('requests', event)) {
@@ -180,8 +186,8 @@ function followClient(
     }
   };
   const repeat = (): void => {
-    sendNews();
-    if (!stream.isClosed) clock.schedule(REQUESTS_MS, repeat, true);
+    sendNewRequests();
+    if (!stream.isClosed) clock.schedule(PUSH_INTERVAL_MS, repeat, true);
   };
   repeat();
   let isGone = false;
@@ -189,8 +195,8 @@ function followClient(
     if (isGone) return;
     isGone = findConnection(broker, info.id) === undefined;
     // The last request may be the reason for the end. Browsers stop listening after null.
-    if (isGone) sendNews();
-    const event: ClientEvent = isGone ? null : summaryOf(broker, info, tap);
+    if (isGone) sendNewRequests();
+    const event: ClientEvent = isGone ? null : summarizeConnection(broker, info, tap);
     stream.send('client', event);
   });
   loop.add(stream);

@@ -2,7 +2,7 @@ import { messageOf } from '../../base/errors.ts';
 import { readRequestHeader, readResponseHeader, skipTags } from '../../protocol/header.ts';
 import { apis } from '../../protocol/messages/all.ts';
 import { Reader } from '../../protocol/reader.ts';
-import { errorsIn, type TopicNames } from '../../protocol/response-errors.ts';
+import { errorsIn, type TopicNameResolver } from '../../protocol/response-errors.ts';
 import { includesVersion } from '../../protocol/versions.ts';
 import type { Json, WireRequest } from '../api.ts';
 import { bytesText } from './bytes-text.ts';
@@ -23,10 +23,10 @@ export class Exchange {
   readonly #version: number;
   readonly #sizeBytes: number;
   readonly #request: Json;
-  readonly #topicNameOf: TopicNames;
+  readonly #topicNameOf: TopicNameResolver;
 
   /** Decodes a request. The frame is not kept. One that cannot be decoded is replaced by an error text. */
-  constructor(frame: Buffer, topicNameOf: TopicNames) {
+  constructor(frame: Buffer, topicNameOf: TopicNameResolver) {
     this.#topicNameOf = topicNameOf;
     this.#sizeBytes = frame.length;
     this.#apiKey = frame.length < 4 ? -1 : frame.readInt16BE(0);
@@ -55,16 +55,16 @@ export class Exchange {
   }
 
   /** Decodes the response, and returns both. The chunks are not kept. */
-  answered(
+  complete(
     response: readonly Uint8Array[] | undefined,
-    refusal: string | undefined,
+    closeReason: string | undefined,
   ): Pick<WireRequest, 'name' | 'version' | 'sizeBytes' | 'errors' | 'request' | 'response'> {
     const decoded = this.#decode(response);
     return {
       name: this.name,
       version: this.#version,
       sizeBytes: this.#sizeBytes,
-      errors: refusal === undefined ? decoded.errors : [`Connection closed: ${refusal.slice(0, 500)}`],
+      errors: closeReason === undefined ? decoded.errors : [`Connection closed: ${closeReason.slice(0, 500)}`],
       request: this.#request,
       response: decoded.response,
     };

@@ -11,7 +11,7 @@ const CONNECT_ID = /^connector-(?:producer|consumer|adminclient|dlq-producer|dlq
 const ROLE = /(?<=.)[-_.](?:producer|consumer|admin|reader|writer)(?:[-_.]?\d+)?$|^(?:producer|consumer)[-_.](?=\D)/i;
 
 /** The application name in a client id; empty for a library's default id. */
-export function chosenName(clientId: string, software: string): string {
+export function applicationNameOf(clientId: string, software: string): string {
   if (DEFAULT_ID.test(clientId)) return '';
   const name = STREAMS_ID.exec(clientId)?.[1] ?? CONNECT_ID.exec(clientId)?.[1];
   return name ?? (JAVA_LIKE.test(software) && JAVA_DEFAULT_ID.test(clientId) ? '' : clientId);
@@ -42,12 +42,12 @@ export function programOf([path = '', ...args]: readonly string[]): string | und
   const isJava = program === 'java';
   if (!isJava && !INTERPRETER.test(program)) return program.split(' ')[0];
   for (let i = 0; i < args.length; i++) {
-    const word = args[i] ?? '';
-    if (!isJava && INLINE_CODE.test(word)) break;
-    if (word === '-m') return args[i + 1]?.slice(0, 100) ?? program;
-    if (OPTION_WITH_VALUE.test(word)) i++;
-    else if (!word.startsWith('-') && word !== 'run') {
-      const name = SCRIPT.test(baseName(word)) ? baseName(word) : isJava ? MAIN_CLASS.exec(word)?.[1] : undefined;
+    const arg = args[i] ?? '';
+    if (!isJava && INLINE_CODE.test(arg)) break;
+    if (arg === '-m') return args[i + 1]?.slice(0, 100) ?? program;
+    if (OPTION_WITH_VALUE.test(arg)) i++;
+    else if (!arg.startsWith('-') && arg !== 'run') {
+      const name = SCRIPT.test(baseName(arg)) ? baseName(arg) : isJava ? MAIN_CLASS.exec(arg)?.[1] : undefined;
       return name?.slice(0, 100) ?? program;
     }
   }

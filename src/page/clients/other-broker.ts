@@ -5,38 +5,38 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { type EventStream, HttpError } from '../../http/answer.ts';
 import { getJson } from '../../http/client.ts';
 import type { RequestsEvent } from '../api.ts';
-import type { PageContext } from '../context.ts';
-import type { RequestsAnswer } from './api.ts';
+import type { WebUiContext } from '../context.ts';
+import type { RequestLogResponse } from './api.ts';
 
-const ASK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const TIMEOUT_MS = 3000;
 
 /** Throws HttpError when the broker does not respond. */
-export async function askForRequests(
-  context: PageContext,
+export async function fetchRequestLog(
+  context: WebUiContext,
   nodeId: number,
   id: string,
   from: number,
-): Promise<RequestsAnswer> {
+): Promise<RequestLogResponse> {
   const target = context.httpOf(nodeId);
   if (target === undefined) return { client: null, requests: [], skippedCount: 0 };
   const { json } = await getJson(target, `/_/clients/${encodeURIComponent(id)}/requests?from=${from}`, TIMEOUT_MS);
   if (json === undefined) throw new HttpError(503, `Broker ${nodeId} is unreachable.`);
-  return json as RequestsAnswer;
+  return json as RequestLogResponse;
 }
 
-export function followAtOtherBroker(context: PageContext, nodeId: number, id: string, stream: EventStream): void {
+export function streamRemoteRequests(context: WebUiContext, nodeId: number, id: string, stream: EventStream): void {
   let from = 0;
   /** Undefined before the first event. */
   let skippedBefore: number | undefined;
-  const ask = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (stream.isClosed) return;
-    const answer = await askForRequests(context, nodeId, id, from).catch(() => undefined);
-    if (answer === undefined) stream.send('lost', {});
+    const response = await fetchRequestLog(context, nodeId, id, from).catch(() => undefined);
+    if (response === undefined) stream.send('lost', {});
     else {
-      const { client, requests, skippedCount } = answer;
-      const forgotten = from === 0 ? 0 : (requests[0]?.number ?? from) - from;
-      const skipped = Math.max(0, skippedCount - (skippedBefore ?? skippedCount)) + forgotten;
+      const { client, requests, skippedCount } = response;
+      const evicted = from === 0 ? 0 : (requests[0]?.number ?? from) - from;
+      const skipped = Math.max(0, skippedCount - (skippedBefore ?? skippedCount)) + evicted;
       const event: RequestsEvent = { isFirst: skippedBefore === undefined, requests, skipped };
       if ((event.isFirst || requests.length + skipped > 0) && stream.send('requests', event)) {
         from = (requests.at(-1)?.number ?? from - 1) + 1;
@@ -44,9 +44,9 @@ export function followAtOtherBroker(context: PageContext, nodeId: number, id: st
       }
       if (stream.send('client', client) && client === null) return;
     }
-    context.clock.schedule(ASK_MS, () => void ask(), true);
+    context.clock.schedule(POLL_INTERVAL_MS, () => void poll(), true);
   };
-  void ask();
+  void poll();
 }
 
 /** The web UI of another broker polls about once a second. */

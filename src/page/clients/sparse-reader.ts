@@ -11,16 +11,18 @@ const MIN_RECORDS_BYTES = 2048;
  */
 export class SparseReader extends Reader {
   /** The positions of the skipped chunks within the remaining bytes, in order. */
-  readonly #gaps: { readonly at: number; readonly records: Buffer }[] = [];
+  readonly #gaps: { readonly position: number; readonly records: Buffer }[] = [];
   readonly #parts = new Map<Buffer, readonly Buffer[]>();
 
   constructor(chunks: readonly Uint8Array[]) {
-    const kept = chunks.filter((chunk) => !isRecords(chunk));
-    super(kept.length === 1 && kept[0] !== undefined ? asBuffer(kept[0]) : Buffer.concat(kept));
-    let at = 0;
+    const fieldChunks = chunks.filter((chunk) => !isRecords(chunk));
+    super(
+      fieldChunks.length === 1 && fieldChunks[0] !== undefined ? asBuffer(fieldChunks[0]) : Buffer.concat(fieldChunks),
+    );
+    let position = 0;
     for (const chunk of chunks) {
-      if (isRecords(chunk)) this.#gaps.push({ at, records: asBuffer(chunk) });
-      else at += chunk.length;
+      if (isRecords(chunk)) this.#gaps.push({ position, records: asBuffer(chunk) });
+      else position += chunk.length;
     }
   }
 
@@ -31,18 +33,18 @@ export class SparseReader extends Reader {
 
   override view(length: number): Buffer {
     const parts: Buffer[] = [];
-    let left = length;
+    let remaining = length;
     let gap = this.#gaps[0];
-    while (gap !== undefined && left > 0 && gap.at <= this.position + left) {
-      const before = gap.at - this.position;
-      if (before + gap.records.length > left) break;
+    while (gap !== undefined && remaining > 0 && gap.position <= this.position + remaining) {
+      const before = gap.position - this.position;
+      if (before + gap.records.length > remaining) break;
       parts.push(super.view(before), gap.records);
-      left -= before + gap.records.length;
+      remaining -= before + gap.records.length;
       this.#gaps.shift();
       gap = this.#gaps[0];
     }
-    const rest = super.view(left);
-    if (left === length) return rest;
+    const rest = super.view(remaining);
+    if (remaining === length) return rest;
     const marker = EMPTY_BUFFER.subarray();
     this.#parts.set(marker, [...parts, rest]);
     return marker;

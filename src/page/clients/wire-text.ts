@@ -1,6 +1,6 @@
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { errorNameOf } from '../../protocol/error-codes.ts';
-import type { TopicNames } from '../../protocol/response-errors.ts';
+import type { TopicNameResolver } from '../../protocol/response-errors.ts';
 import type { Json } from '../api.ts';
 
 const MAX_ITEMS = 20;
@@ -14,7 +14,11 @@ const SECRET_CONFIG = /password|passphrase|secret|jaas|credential|token|certific
  * Turns a decoded message into a short JSON value. Bytes are only described: they are records, passwords and tokens, or data of
  * the client library.
  */
-export function toShortJson(message: unknown, describe: (bytes: Buffer) => string, topicNameOf: TopicNames): Json {
+export function toShortJson(
+  message: unknown,
+  describe: (bytes: Buffer) => string,
+  topicNameOf: TopicNameResolver,
+): Json {
   let valuesLeft = MAX_VALUES;
   const shorten = (value: unknown, name: string): Json => {
     valuesLeft--;
@@ -36,23 +40,23 @@ export function toShortJson(message: unknown, describe: (bytes: Buffer) => strin
     return shortenFields(value as Readonly<Record<string, unknown>>);
   };
   const shortenArray = (items: readonly unknown[], name: string): Json => {
-    const shown: Json[] = [];
+    const result: Json[] = [];
     for (const item of items) {
-      if (shown.length >= MAX_ITEMS || valuesLeft <= 0) break;
-      shown.push(shorten(item, name));
+      if (result.length >= MAX_ITEMS || valuesLeft <= 0) break;
+      result.push(shorten(item, name));
     }
-    if (shown.length < items.length) shown.push(`… ${items.length - shown.length} more`);
-    return shown;
+    if (result.length < items.length) result.push(`… ${items.length - result.length} more`);
+    return result;
   };
   const shortenFields = (fields: Readonly<Record<string, unknown>>): Json => {
-    const shown: Record<string, Json> = {};
+    const result: Record<string, Json> = {};
     const isSecret = typeof fields['name'] === 'string' && SECRET_CONFIG.test(fields['name']);
     for (const [name, value] of Object.entries(fields)) {
       // Versions without topic ids have this value.
       if (value === undefined || (name === 'topicId' && value === ZERO_UUID)) continue;
-      shown[name] = isSecret && name === 'value' && value !== null ? 'hidden' : shorten(value, name);
+      result[name] = isSecret && name === 'value' && value !== null ? 'hidden' : shorten(value, name);
     }
-    return shown;
+    return result;
   };
   return shorten(message, '');
 }

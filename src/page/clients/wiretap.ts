@@ -1,16 +1,16 @@
 import type { Clock } from '../../base/clock.ts';
 import type { BrokerView, ConnectionView, RequestObserver } from '../../broker/broker-view.ts';
-import type { TopicNames } from '../../protocol/response-errors.ts';
+import type { TopicNameResolver } from '../../protocol/response-errors.ts';
 import type { WireRequest } from '../api.ts';
 import { Exchange } from './exchange.ts';
 
 /** For each watched connection. */
-const MAX_REMEMBERED = 300;
+const MAX_BUFFERED_REQUESTS = 300;
 const MAX_GROUPS = 20;
 const PERIOD_MS = 100;
 /** The time for decoding in each period: for the clients that somebody watches, and for all others together. */
-const WATCHED_MS = 5;
-const OTHERS_MS = 2;
+const WATCHED_BUDGET_MS = 5;
+const OTHERS_BUDGET_MS = 2;
 /**
  * This many are decoded in each period regardless of the budget, so that one stall does not hide the requests of a
  * quiet client.
@@ -18,7 +18,7 @@ const OTHERS_MS = 2;
 const MIN_REQUESTS = 5;
 
 /** Limits the time for decoding. With more requests, a part of them is only counted. */
-class DecodingTime {
+class DecodeBudget {
   readonly #limitMs: number;
   #usedMs = 0;
   #requestCount = 0;
@@ -29,7 +29,7 @@ class DecodingTime {
   }
 
   /** Tells whether one more request may be decoded. */
-  admits(nowMs: number): boolean {
+  tryAcquire(nowMs: number): boolean {
     if (nowMs >= this.#periodEndMs) {
       this.#periodEndMs = nowMs + PERIOD_MS;
       this.#usedMs = 0;
@@ -38,7 +38,7 @@ class DecodingTime {
     return this.#requestCount++ < MIN_REQUESTS || this.#usedMs < this.#limitMs;
   }
 
-  use(ms: number): void {
+  charge(ms: number): void {
     this.#usedMs += ms;
   }
 }
@@ -58,18 +58,18 @@ export class ConnectionTraffic {
 }
 
 /** Decodes the requests and responses of clients while the web UI shows them. */
-export class Wiretap {
+export class RequestTap {
   readonly #clock: Clock;
   readonly #broker: Pick<BrokerView, 'observeRequests'>;
-  readonly #topicNameOf: TopicNames;
+  readonly #topicNameOf: TopicNameResolver;
   /** Outlives the last viewer, so that the user can switch between the list and a client. */
   readonly #traffic = new WeakMap<ConnectionView, ConnectionTraffic>();
   #viewerCount = 0;
   #stop = (): void => {};
-  readonly #watchedTime = new DecodingTime(WATCHED_MS);
-  readonly #othersTime = new DecodingTime(OTHERS_MS);
+  readonly #watchedBudget = new DecodeBudget(WATCHED_BUDGET_MS);
+  readonly #othersBudget = new DecodeBudget(OTHERS_BUDGET_MS);
 
-  constructor(clock: Clock, broker: Pick<BrokerView, 'observeRequests'>, topicNameOf: TopicNames) {
+  constructor(clock: Clock, broker: Pick<BrokerView, 'observeRequests'>, topicNameOf: TopicNameResolver) {
     this.#clock = clock;
     this.#broker = broker;
     this.#topicNameOf = topicNameOf;
@@ -108,35 +108,35 @@ export class Wiretap {
     if (connection.listener.type !== 'broker') return () => {};
     const traffic = this.trafficOf(connection);
     const startedMs = this.#clock.monotonicMs();
-    const time = traffic.watcherCount > 0 ? this.#watchedTime : this.#othersTime;
-    if (!time.admits(startedMs)) {
+    const budget = traffic.watcherCount > 0 ? this.#watchedBudget : this.#othersBudget;
+    if (!budget.tryAcquire(startedMs)) {
       traffic.skippedCount++;
-      return (_response, refusal) => {
-        if (refusal !== undefined) noteError(traffic, `Connection closed: ${refusal}`);
+      return (_response, closeReason) => {
+        if (closeReason !== undefined) recordError(traffic, `Connection closed: ${closeReason}`);
       };
     }
     const timeMs = this.#clock.nowMs();
     const exchange = new Exchange(frame, this.#topicNameOf);
     const { groupId } = exchange;
     if (groupId !== null && traffic.groups.size < MAX_GROUPS) traffic.groups.add(groupId.slice(0, 300));
-    time.use(this.#clock.monotonicMs() - startedMs);
-    return (response, refusal) => {
-      const answeredMs = this.#clock.monotonicMs();
-      const decoded = exchange.answered(response, refusal);
+    budget.charge(this.#clock.monotonicMs() - startedMs);
+    return (response, closeReason) => {
+      const respondedMs = this.#clock.monotonicMs();
+      const decoded = exchange.complete(response, closeReason);
       const [error] = decoded.errors;
-      if (error !== undefined) noteError(traffic, `${decoded.name}: ${error}`);
+      if (error !== undefined) recordError(traffic, `${decoded.name}: ${error}`);
       const number = traffic.decodedCount++;
       if (traffic.watcherCount > 0) {
-        const tookMs = Math.round((answeredMs - startedMs) * 100) / 100;
+        const tookMs = Math.round((respondedMs - startedMs) * 100) / 100;
         traffic.requests.push({ number, timeMs, tookMs, ...decoded });
-        if (traffic.requests.length > MAX_REMEMBERED) traffic.requests.shift();
+        if (traffic.requests.length > MAX_BUFFERED_REQUESTS) traffic.requests.shift();
       }
-      time.use(this.#clock.monotonicMs() - answeredMs);
+      budget.charge(this.#clock.monotonicMs() - respondedMs);
     };
   };
 }
 
-function noteError(traffic: ConnectionTraffic, error: string): void {
+function recordError(traffic: ConnectionTraffic, error: string): void {
   traffic.errorCount++;
   traffic.lastError = error.slice(0, 300);
 }

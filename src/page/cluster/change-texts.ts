@@ -12,39 +12,39 @@ import type { ClusterEvent } from '../api.ts';
  * The description of a change: `broker 2 leads`, `orders-0`, ` (before: broker 1)`. The subject is separate, so that
  * one message can cover the same change of many partitions.
  */
-export interface Change {
+export interface MetadataChange {
   readonly kind: ClusterEvent['kind'];
-  readonly before: string;
+  readonly prefix: string;
   readonly subject: string;
-  readonly after: string;
+  readonly suffix: string;
 }
 
-type Kind = Change['kind'];
+type Kind = MetadataChange['kind'];
 
 const MAX_SUBJECTS = 3;
 
-function change(kind: Kind, before: string, subject = '', after = ''): Change {
-  return { kind, before, subject, after };
+function change(kind: Kind, prefix: string, subject = '', suffix = ''): MetadataChange {
+  return { kind, prefix, subject, suffix };
 }
 
 /** Joins changes that differ only in their subject, e.g. all partitions that got the same new leader. */
-export function changeTexts(changes: readonly Change[]): { readonly kind: Kind; readonly text: string }[] {
-  const groups = groupBy(changes, ({ kind, before, after }) => `${kind}\n${before}\n${after}`);
+export function changeTexts(changes: readonly MetadataChange[]): { readonly kind: Kind; readonly text: string }[] {
+  const groups = groupBy(changes, ({ kind, prefix, suffix }) => `${kind}\n${prefix}\n${suffix}`);
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
     const subjects = internalLast([...new Set(group.map(({ subject }) => subject))], String);
     const more = subjects.length - MAX_SUBJECTS;
-    const shown = subjects.slice(0, more === 1 ? MAX_SUBJECTS + 1 : MAX_SUBJECTS).join(', ');
+    const subjectList = subjects.slice(0, more === 1 ? MAX_SUBJECTS + 1 : MAX_SUBJECTS).join(', ');
     const isPlural = subjects.length > 1;
-    const before = isPlural ? first.before.replace(/^topic /, 'topics ') : first.before;
-    const after = isPlural ? first.after.replace(' was ', ' were ') : first.after;
-    return [{ kind: first.kind, text: `${before}${shown}${more > 1 ? ` and ${more} more` : ''}${after}` }];
+    const prefix = isPlural ? first.prefix.replace(/^topic /, 'topics ') : first.prefix;
+    const suffix = isPlural ? first.suffix.replace(' was ', ' were ') : first.suffix;
+    return [{ kind: first.kind, text: `${prefix}${subjectList}${more > 1 ? ` and ${more} more` : ''}${suffix}` }];
   });
 }
 
 /** The changes that a metadata record makes to the state before it. Most records make one, some none. */
-export function changesOf(record: MetadataRecord, image: MetadataImage): Change[] {
+export function changesOf(record: MetadataRecord, image: MetadataImage): MetadataChange[] {
   switch (record.type) {
     case 'TopicRecord':
       return [change('topic', 'topic ', record.body.name, ' was created')];
@@ -72,7 +72,7 @@ export function changesOf(record: MetadataRecord, image: MetadataImage): Change[
   }
 }
 
-function nodeChanges(record: MetadataRecord, image: MetadataImage): Change[] {
+function nodeChanges(record: MetadataRecord, image: MetadataImage): MetadataChange[] {
   switch (record.type) {
     case 'RegisterBrokerRecord': {
       const isKnown = image.brokers.has(record.body.brokerId);
@@ -104,50 +104,55 @@ function nodeChanges(record: MetadataRecord, image: MetadataImage): Change[] {
   }
 }
 
-function fencing(brokerId: number, isFenced: boolean, image: MetadataImage): Change[] {
+function fencing(brokerId: number, isFenced: boolean, image: MetadataImage): MetadataChange[] {
   if (image.brokers.get(brokerId)?.fenced === isFenced) return [];
   return [change('broker', `broker ${brokerId} ${isFenced ? 'is fenced' : 'is unfenced'}`)];
 }
 
-function newPartition(record: MetadataRecordBody<'PartitionRecord'>, image: MetadataImage): Change[] {
+function newPartition(record: MetadataRecordBody<'PartitionRecord'>, image: MetadataImage): MetadataChange[] {
   const name = image.topicById(record.topicId)?.name;
   if (name === undefined) return [];
   return [change('election', `broker ${record.leader} leads the new `, `${name}-${record.partitionId}`)];
 }
 
-function partitionChanges(record: MetadataRecordBody<'PartitionChangeRecord'>, image: MetadataImage): Change[] {
+function partitionChanges(record: MetadataRecordBody<'PartitionChangeRecord'>, image: MetadataImage): MetadataChange[] {
   const topic = image.topicById(record.topicId);
   const old = topic?.partitions[record.partitionId];
   if (topic === undefined || old === undefined) return [];
   const subject = `${topic.name}-${record.partitionId}`;
-  const now = changedPartition(old, record);
-  return [...leaderChanges(subject, old, now), ...replicaChanges(subject, old, now)];
+  const updated = changedPartition(old, record);
+  return [...leaderChanges(subject, old, updated), ...replicaChanges(subject, old, updated)];
 }
 
-function leaderChanges(subject: string, old: PartitionRegistration, now: PartitionRegistration): Change[] {
-  if (old.leader === now.leader) return [];
-  const before = ` (before: ${old.leader < 0 ? 'no leader' : `broker ${old.leader}`})`;
-  if (now.leader < 0) return [change('election', 'no broker leads ', subject, before)];
-  const isUnclean = !old.isr.includes(now.leader) && !old.elr.includes(now.leader);
+function leaderChanges(subject: string, old: PartitionRegistration, updated: PartitionRegistration): MetadataChange[] {
+  if (old.leader === updated.leader) return [];
+  const previousLeader = ` (before: ${old.leader < 0 ? 'no leader' : `broker ${old.leader}`})`;
+  if (updated.leader < 0) return [change('election', 'no broker leads ', subject, previousLeader)];
+  const isUnclean = !old.isr.includes(updated.leader) && !old.elr.includes(updated.leader);
   return [
-    change('election', `broker ${now.leader} leads `, subject, isUnclean ? `${before}; unclean election` : before),
+    change(
+      'election',
+      `broker ${updated.leader} leads `,
+      subject,
+      isUnclean ? `${previousLeader}; unclean election` : previousLeader,
+    ),
   ];
 }
 
-function replicaChanges(subject: string, old: PartitionRegistration, now: PartitionRegistration): Change[] {
-  const lost = old.isr.filter((id) => !now.isr.includes(id) && now.replicas.includes(id));
-  const joined = now.isr.filter((id) => !old.isr.includes(id));
-  const added = now.addingReplicas.filter((id) => !old.replicas.includes(id));
-  const removed = old.replicas.filter((id) => !now.replicas.includes(id));
+function replicaChanges(subject: string, old: PartitionRegistration, updated: PartitionRegistration): MetadataChange[] {
+  const leftIsr = old.isr.filter((id) => !updated.isr.includes(id) && updated.replicas.includes(id));
+  const joinedIsr = updated.isr.filter((id) => !old.isr.includes(id));
+  const added = updated.addingReplicas.filter((id) => !old.replicas.includes(id));
+  const removed = old.replicas.filter((id) => !updated.replicas.includes(id));
   return [
-    ...lost.map((id) => change('isr', `broker ${id} left the ISR of `, subject)),
-    ...joined.map((id) => change('isr', `broker ${id} joined the ISR of `, subject)),
+    ...leftIsr.map((id) => change('isr', `broker ${id} left the ISR of `, subject)),
+    ...joinedIsr.map((id) => change('isr', `broker ${id} joined the ISR of `, subject)),
     ...added.map((id) => change('isr', `broker ${id} gets a replica of `, subject)),
     ...removed.map((id) => change('isr', `broker ${id} no longer has a replica of `, subject)),
   ];
 }
 
-function configChange(record: MetadataRecordBody<'ConfigRecord'>, image: MetadataImage): Change {
+function configChange(record: MetadataRecordBody<'ConfigRecord'>, image: MetadataImage): MetadataChange {
   const { resourceType, resourceName, name, value } = record;
   const isBroker = resourceType === RESOURCE_BROKER;
   const owner =
@@ -161,6 +166,6 @@ function configChange(record: MetadataRecordBody<'ConfigRecord'>, image: Metadat
   const isSecret = isBroker && isSensitive(BROKER_TABLE.get(name) ?? TOPIC_TABLE.get(name));
   const old = image.configs(resourceType, resourceName).get(name);
   if (isSecret) return change('config', `${name} of ${owner} was changed`);
-  const now = value === null ? 'was reset to the default' : `is now ${value}`;
-  return change('config', `${name} of ${owner} ${now} (before: ${old ?? 'the default'})`);
+  const updated = value === null ? 'was reset to the default' : `is now ${value}`;
+  return change('config', `${name} of ${owner} ${updated} (before: ${old ?? 'the default'})`);
 }

@@ -1,38 +1,38 @@
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
-import { viewOfImage, viewOfKafka } from './cluster-view.ts';
+import { viewFromAdminClient, viewOfImage } from './cluster-view.ts';
 import type { MetadataHistory } from './history.ts';
 import { withProcesses } from './node-commands.ts';
 
 /** Sends the state of the cluster and its changes to browsers, while there are any. */
 export class ClusterFeed {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #history: MetadataHistory | undefined;
   readonly #loop: LiveLoop;
-  readonly #informed = new WeakSet<EventStream>();
+  readonly #streamsWithHistory = new WeakSet<EventStream>();
   #view: ClusterView | undefined;
-  #shown = '';
+  #lastSentJson = '';
   #isUpdating = false;
 
-  constructor(context: PageContext, history: MetadataHistory | undefined) {
+  constructor(context: WebUiContext, history: MetadataHistory | undefined) {
     this.#context = context;
     this.#history = history;
     this.#loop = new LiveLoop(context, () => this.#update());
   }
 
-  readonly follow = (stream: EventStream): void => {
+  readonly subscribe = (stream: EventStream): void => {
     this.#loop.add(stream);
-    stream.onClose(() => this.#forgetIfAlone());
+    stream.onClose(() => this.#clearIfUnsubscribed());
     if (this.#view !== undefined) this.#send(stream, 'cluster', this.#view);
   };
 
-  #forgetIfAlone(): void {
+  #clearIfUnsubscribed(): void {
     if (this.#loop.streams.size > 0 || this.#isUpdating) return;
     this.#view = undefined;
-    this.#shown = '';
+    this.#lastSentJson = '';
     this.#history?.clear();
   }
 
@@ -43,25 +43,26 @@ export class ClusterFeed {
       if (this.#history !== undefined) this.#sendHistory(this.#history, await this.#history.update());
     } finally {
       this.#isUpdating = false;
-      this.#forgetIfAlone();
+      this.#clearIfUnsubscribed();
     }
   }
 
   async #updateView(): Promise<void> {
     const view = await withProcesses(await this.#readView(), this.#context);
     // An idle cluster keeps writing NoOpRecords, so the offset and the time are ignored.
-    const shown = JSON.stringify({ ...view, offset: 0, timeMs: 0 });
-    if (shown === this.#shown) return;
-    this.#shown = shown;
+    const json = JSON.stringify({ ...view, offset: 0, timeMs: 0 });
+    if (json === this.#lastSentJson) return;
+    this.#lastSentJson = json;
     this.#view = view;
     for (const stream of this.#loop.streams) this.#send(stream, 'cluster', view);
   }
 
   async #readView(): Promise<ClusterView> {
     const { broker, clock } = this.#context;
-    if (broker === undefined) return viewOfKafka(await this.#context.admin(), await this.#context.allowed());
+    if (broker === undefined)
+      return viewFromAdminClient(await this.#context.admin(), await this.#context.permissions());
     const { leader, voters } = broker.quorum();
-    const moment = {
+    const position = {
       offset: broker.metadataOffset(),
       timeMs: clock.nowMs(),
       activeController: broker.activeController() ?? -1,
@@ -69,19 +70,19 @@ export class ClusterFeed {
     };
     return viewOfImage(
       broker.metadata,
-      moment,
+      position,
       voters.map(({ id }) => id),
-      new Slices(clock),
+      new TimeSlicer(clock),
     );
   }
 
-  #sendHistory(history: MetadataHistory, fresh: readonly ClusterEvent[]): void {
+  #sendHistory(history: MetadataHistory, newEvents: readonly ClusterEvent[]): void {
     for (const stream of this.#loop.streams) {
-      const hasHistory = this.#informed.has(stream);
-      const events = hasHistory ? fresh : history.events;
+      const hasHistory = this.#streamsWithHistory.has(stream);
+      const events = hasHistory ? newEvents : history.events;
       if (hasHistory && events.length === 0) continue;
       const data: ClusterHistory = { isFirst: !hasHistory, sinceMs: history.sinceMs, events };
-      this.#informed.add(stream);
+      this.#streamsWithHistory.add(stream);
       this.#send(stream, 'history', data);
     }
   }

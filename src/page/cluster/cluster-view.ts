@@ -1,32 +1,32 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Slices } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/slices.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import type { Allowed } from '../../client/refusals/allowed.ts';
+import type { AuthorizedOperations } from '../../client/refusals/allowed.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
 import type { ClusterNode, ClusterView } from '../api.ts';
 
 const MAX_PARTITIONS = 200;
 
-type ShownPartition = ClusterView['partitions'][number];
+type PartitionRow = ClusterView['partitions'][number];
 /** A node without the counts of its replicas and without its process. */
-type KnownNode = Pick<ClusterNode, 'id' | 'address' | 'rack' | 'isBroker' | 'isController' | 'state'>;
-type Moment = Pick<ClusterView, 'offset' | 'timeMs' | 'activeController' | 'controllerEpoch'>;
+type NodeInfo = Pick<ClusterNode, 'id' | 'address' | 'rack' | 'isBroker' | 'isController' | 'state'>;
+type MetadataPosition = Pick<ClusterView, 'offset' | 'timeMs' | 'activeController' | 'controllerEpoch'>;
 
 interface Candidate {
   /** Lowest for partitions without a leader, then for those out of sync. Internal topics follow the ordinary ones. */
   readonly rank: number;
   readonly order: number;
-  readonly shown: ShownPartition;
+  readonly row: PartitionRow;
 }
 
 /** Low partition numbers win, so that one large topic does not hide all others. */
-function bestOf(candidates: Candidate[]): Candidate[] {
-  return candidates.sort((a, b) => a.rank - b.rank || a.shown.partition - b.shown.partition).slice(0, MAX_PARTITIONS);
+function topCandidates(candidates: Candidate[]): Candidate[] {
+  return candidates.sort((a, b) => a.rank - b.rank || a.row.partition - b.row.partition).slice(0, MAX_PARTITIONS);
 }
 
 /** Counts replicas and selects the partitions to show, in one pass. */
@@ -37,16 +37,16 @@ class PartitionSummary {
   underReplicated = 0;
   offline = 0;
 
-  add(partition: ShownPartition): void {
+  add(partition: PartitionRow): void {
     const { leader, replicas, isr, topic } = partition;
     this.partitionCount++;
     const isOffline = leader < 0;
-    const isBehind = isr.length < replicas.length;
+    const isUnderReplicated = isr.length < replicas.length;
     if (isOffline) this.offline++;
-    else if (isBehind) this.underReplicated++;
-    const rank = (isOffline ? 0 : isBehind ? 2 : 4) + (INTERNAL_TOPICS.has(topic) ? 1 : 0);
-    this.#candidates.push({ rank, order: this.partitionCount, shown: partition });
-    if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = bestOf(this.#candidates);
+    else if (isUnderReplicated) this.underReplicated++;
+    const rank = (isOffline ? 0 : isUnderReplicated ? 2 : 4) + (INTERNAL_TOPICS.has(topic) ? 1 : 0);
+    this.#candidates.push({ rank, order: this.partitionCount, row: partition });
+    if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = topCandidates(this.#candidates);
     for (const id of replicas) {
       const count = this.#counts.get(id) ?? { led: 0, followed: 0, outOfSync: 0 };
       this.#counts.set(id, count);
@@ -56,13 +56,13 @@ class PartitionSummary {
     }
   }
 
-  view(moment: Moment, topicCount: number, nodes: readonly KnownNode[]): ClusterView {
+  view(position: MetadataPosition, topicCount: number, nodes: readonly NodeInfo[]): ClusterView {
     const { partitionCount, underReplicated, offline } = this;
-    const shown = bestOf(this.#candidates)
+    const rows = topCandidates(this.#candidates)
       .sort((a, b) => a.rank - b.rank || a.order - b.order)
-      .map((candidate) => candidate.shown);
+      .map((candidate) => candidate.row);
     return {
-      ...moment,
+      ...position,
       topicCount,
       partitionCount,
       underReplicated,
@@ -72,7 +72,7 @@ class PartitionSummary {
           const count = this.#counts.get(node.id);
           return {
             ...node,
-            isActiveController: node.id === moment.activeController,
+            isActiveController: node.id === position.activeController,
             partitionsLed: count?.led ?? 0,
             partitionsFollowed: count?.followed ?? 0,
             partitionsOutOfSync: count?.outOfSync ?? 0,
@@ -81,7 +81,7 @@ class PartitionSummary {
           };
         })
         .sort((a, b) => a.id - b.id),
-      partitions: shown,
+      partitions: rows,
     };
   }
 }
@@ -89,18 +89,18 @@ class PartitionSummary {
 /** Builds the view from a metadata image. */
 export async function viewOfImage(
   image: MetadataReader,
-  moment: Moment,
+  position: MetadataPosition,
   voters: readonly number[],
-  slices: Slices,
+  timeSlicer: TimeSlicer,
 ): Promise<ClusterView> {
   const summary = new PartitionSummary();
   for (const { name, partitions } of image.topics()) {
     partitions.forEach(({ leader, replicas, isr }, partition) => {
       summary.add({ topic: name, partition, leader, replicas, isr });
     });
-    if (slices.isOver) await slices.rest();
+    if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
-  const nodes = new Map<number, KnownNode>();
+  const nodes = new Map<number, NodeInfo>();
   const controllers = new Set([...image.controllers.keys(), ...voters]);
   for (const { id, listeners, rack, fenced } of image.brokers.values()) {
     const [listener] = listeners;
@@ -114,15 +114,18 @@ export async function viewOfImage(
     const address = listener === undefined ? '' : `${listener.host}:${listener.port}`;
     nodes.set(id, { id, address, rack: null, isBroker: false, isController: true, state: 'unknown' });
   }
-  return summary.view(moment, image.topicCount, [...nodes.values()]);
+  return summary.view(position, image.topicCount, [...nodes.values()]);
 }
 
 /** Builds the view with admin requests, which work against any Kafka cluster. */
-export async function viewOfKafka(client: KafkaClient, allowed: Allowed): Promise<ClusterView> {
+export async function viewFromAdminClient(
+  client: KafkaClient,
+  permissions: AuthorizedOperations,
+): Promise<ClusterView> {
   const [cluster, quorum, topics] = await Promise.all([
     withFencedBrokers(client),
     // Kafka with ZooKeeper has no quorum.
-    allowed.onCluster('DESCRIBE') ? describeMetadataQuorum(client).catch(() => undefined) : undefined,
+    permissions.onCluster('DESCRIBE') ? describeMetadataQuorum(client).catch(() => undefined) : undefined,
     listTopics(client, { listInternal: true }),
   ]);
   const summary = new PartitionSummary();
@@ -135,7 +138,7 @@ export async function viewOfKafka(client: KafkaClient, allowed: Allowed): Promis
     }
   }
   const voters = new Set(quorum?.voters.map(({ replicaId }) => replicaId));
-  const nodes = cluster.nodes.map(({ id, host, port, rack, isFenced }): KnownNode => {
+  const nodes = cluster.nodes.map(({ id, host, port, rack, isFenced }): NodeInfo => {
     const state = isFenced ? 'fenced' : 'running';
     return { id, address: `${host}:${port}`, rack: rack ?? null, isBroker: true, isController: voters.has(id), state };
   });
@@ -144,8 +147,8 @@ export async function viewOfKafka(client: KafkaClient, allowed: Allowed): Promis
     nodes.push({ id, address: '', rack: null, isBroker: false, isController: true, state: 'unknown' });
   }
   const activeController = quorum?.leaderId ?? cluster.controller?.id ?? -1;
-  const moment = { offset: null, timeMs: null, activeController, controllerEpoch: quorum?.leaderEpoch ?? null };
-  return summary.view(moment, topics.length, nodes);
+  const position = { offset: null, timeMs: null, activeController, controllerEpoch: quorum?.leaderEpoch ?? null };
+  return summary.view(position, topics.length, nodes);
 }
 
 async function withFencedBrokers(client: KafkaClient) {

@@ -1,17 +1,17 @@
 import { HttpError } from '../../http/answer.ts';
-import type { PagePart } from '../context.ts';
+import type { RouteFactory } from '../context.ts';
 import { ClusterFeed } from './cluster-feed.ts';
 import { MetadataHistory } from './history.ts';
-import { commandNode } from './node-commands.ts';
+import { runNodeCommand } from './node-commands.ts';
 
 /** The routes of the Cluster screen: live and historical metadata, and fault injection for nodes. */
-export const cluster: PagePart = (context) => {
+export const clusterRoutes: RouteFactory = (context) => {
   const { broker, clock } = context;
   const history =
     broker === undefined ? undefined : new MetadataHistory(broker.node.metadataLogDir, broker.quorum, clock);
   const feed = new ClusterFeed(context, history);
   return [
-    { method: 'GET', path: '/_/cluster/live', handle: () => ({ events: feed.follow }) },
+    { method: 'GET', path: '/_/cluster/live', handle: () => ({ events: feed.subscribe }) },
     {
       method: 'GET',
       path: '/_/cluster/at',
@@ -26,7 +26,7 @@ export const cluster: PagePart = (context) => {
       method: 'POST',
       path: '/_/cluster/nodes/:node',
       handle: async (request) => {
-        await commandNode(context, request);
+        await runNodeCommand(context, request);
         return { json: {} };
       },
     },

@@ -1,15 +1,15 @@
 import type { Clock } from '../../base/clock.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import type { QuorumStatus } from '../../broker/broker-view.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { ClusterEvent, ClusterView } from '../api.ts';
-import { type Change, changesOf, changeTexts } from './change-texts.ts';
+import { changesOf, changeTexts, type MetadataChange } from './change-texts.ts';
 import { viewOfImage } from './cluster-view.ts';
 import { MetadataFiles } from './metadata-files.ts';
-import { type ControllerElection, Replay, type ReplayedBatch } from './replay.ts';
+import { type ControllerElection, MetadataReplay, type ReplayedBatch } from './replay.ts';
 
 const MAX_EVENTS = 500;
 /** The longest part of the log that is read for the list of changes. An idle cluster writes two records a second. */
@@ -26,9 +26,9 @@ export class MetadataHistory {
   /** The controllers by their epochs, as far as they were read. A snapshot does not have them. */
   readonly #controllers = new Map<number, number>();
   /** The replay that tails the log while there are subscribers. */
-  #present: Replay | undefined;
+  #liveReplay: MetadataReplay | undefined;
   /** Serializes the calls of {@link at}, so that at most one extra image is in memory. */
-  #past: Promise<unknown> = Promise.resolve();
+  #replayQueue: Promise<unknown> = Promise.resolve();
   #events: ClusterEvent[] = [];
   /** See {@link ClusterHistory.sinceMs}. */
   sinceMs: number | null = null;
@@ -47,32 +47,35 @@ export class MetadataHistory {
 
   /** Called when the last subscriber leaves. */
   clear(): void {
-    this.#present = undefined;
+    this.#liveReplay = undefined;
     this.#events = [];
   }
 
   /** Reads the records that were committed since the last call. Returns their changes; the first call returns the newest ones. */
   async update(): Promise<readonly ClusterEvent[]> {
     const endOffset = Math.max(0, this.#quorum().highWatermark);
-    const fresh: ClusterEvent[] = [];
+    const newEvents: ClusterEvent[] = [];
     try {
-      this.#present ??= await this.#startForList(endOffset);
-      await this.#present.advance(endOffset, new EventWriter(fresh, (election) => this.#elected(election)));
+      this.#liveReplay ??= await this.#startForList(endOffset);
+      await this.#liveReplay.advance(
+        endOffset,
+        new EventWriter(newEvents, (election) => this.#recordElection(election)),
+      );
     } catch (error) {
       // Old segments and snapshots can be deleted while they are read. The next call starts again.
       this.clear();
       throw error;
     }
-    this.#events = [...this.#events, ...fresh].slice(-MAX_EVENTS);
-    return fresh.slice(-MAX_EVENTS);
+    this.#events = [...this.#events, ...newEvents].slice(-MAX_EVENTS);
+    return newEvents.slice(-MAX_EVENTS);
   }
 
-  async #startForList(endOffset: number): Promise<Replay> {
-    const replay = new Replay(this.#files, this.#clock);
-    const isWhole = this.#quorum().logStartOffset === 0;
+  async #startForList(endOffset: number): Promise<MetadataReplay> {
+    const replay = new MetadataReplay(this.#files, this.#clock);
+    const hasFullLog = this.#quorum().logStartOffset === 0;
     const snapshots = this.#files.snapshots();
     const oldest = snapshots.find((snapshot) => snapshot.endOffset >= endOffset - MAX_RECORDS) ?? snapshots.at(-1);
-    if ((isWhole && endOffset <= MAX_RECORDS) || oldest === undefined) {
+    if ((hasFullLog && endOffset <= MAX_RECORDS) || oldest === undefined) {
       this.sinceMs = null;
       return replay;
     }
@@ -81,14 +84,14 @@ export class MetadataHistory {
     return replay;
   }
 
-  #elected({ epoch, leaderId }: ControllerElection): void {
+  #recordElection({ epoch, leaderId }: ControllerElection): void {
     this.#controllers.set(epoch, leaderId);
   }
 
   /** The cluster after the record with this offset. Throws {@link HttpError} when the log no longer has it. */
   at(offset: number): Promise<ClusterView> {
-    const view = this.#past.then(() => this.#replayTo(offset));
-    this.#past = view.catch(() => {});
+    const view = this.#replayQueue.then(() => this.#replayTo(offset));
+    this.#replayQueue = view.catch(() => {});
     return view;
   }
 
@@ -98,23 +101,23 @@ export class MetadataHistory {
     if (snapshot === undefined && logStartOffset > 0) {
       throw new HttpError(404, `that metadata was deleted; the metadata log starts at offset ${logStartOffset}`);
     }
-    const replay = new Replay(this.#files, this.#clock);
+    const replay = new MetadataReplay(this.#files, this.#clock);
     if (snapshot !== undefined) await replay.load(snapshot);
     const endOffset = Math.min(offset + 1, Math.max(0, this.#quorum().highWatermark));
     await replay.advance(endOffset, {
-      record: () => {},
-      elected: (election) => this.#elected(election),
-      batchEnded: () => {},
+      onRecord: () => {},
+      onElection: (election) => this.#recordElection(election),
+      onBatchEnd: () => {},
     });
     const { leaderId, epoch } = this.#quorum().leader;
     if (leaderId !== undefined) this.#controllers.set(epoch, leaderId);
-    const moment = {
+    const position = {
       offset: replay.nextOffset - 1,
       timeMs: replay.timeMs ?? null,
       activeController: this.#controllers.get(replay.epoch) ?? -1,
       controllerEpoch: replay.epoch,
     };
-    return viewOfImage(replay.image, moment, [], new Slices(this.#clock));
+    return viewOfImage(replay.image, position, [], new TimeSlicer(this.#clock));
   }
 }
 
@@ -122,24 +125,24 @@ export class MetadataHistory {
 class EventWriter {
   readonly #events: ClusterEvent[];
   readonly #onElected: (election: ControllerElection) => void;
-  #changes: Change[] = [];
+  #changes: MetadataChange[] = [];
 
   constructor(events: ClusterEvent[], onElected: (election: ControllerElection) => void) {
     this.#events = events;
     this.#onElected = onElected;
   }
 
-  record(record: MetadataRecord, before: MetadataImage): void {
+  onRecord(record: MetadataRecord, before: MetadataImage): void {
     this.#changes.push(...changesOf(record, before));
   }
 
-  elected(election: ControllerElection): void {
+  onElection(election: ControllerElection): void {
     this.#onElected(election);
     const text = `controller ${election.leaderId} is active, in epoch ${election.epoch}`;
-    this.#changes.push({ kind: 'controller', before: text, subject: '', after: '' });
+    this.#changes.push({ kind: 'controller', prefix: text, subject: '', suffix: '' });
   }
 
-  batchEnded({ lastOffset, timeMs }: ReplayedBatch): void {
+  onBatchEnd({ lastOffset, timeMs }: ReplayedBatch): void {
     if (this.#changes.length === 0) return;
     for (const { kind, text } of changeTexts(this.#changes))
       this.#events.push({ offset: lastOffset, timeMs, kind, text });

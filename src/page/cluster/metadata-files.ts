@@ -52,8 +52,8 @@ export class BatchFile {
   readonly #fileSystem: FileSystem;
   /** The position of the next batch. */
   #position = 0;
-  #part: Buffer = Buffer.alloc(0);
-  #partPosition = 0;
+  #chunk: Buffer = Buffer.alloc(0);
+  #chunkPosition = 0;
 
   constructor(fileSystem: FileSystem, path: string) {
     this.#fileSystem = fileSystem;
@@ -61,8 +61,8 @@ export class BatchFile {
   }
 
   /** Uncommitted bytes can still be truncated and overwritten, so they must not stay buffered. */
-  forgetAhead(): void {
-    this.#part = Buffer.alloc(0);
+  discardReadAhead(): void {
+    this.#chunk = Buffer.alloc(0);
   }
 
   /** Returns the next batch; undefined at the end of the file. */
@@ -77,20 +77,20 @@ export class BatchFile {
 
   /** Returns `length` bytes from the position on; undefined when the file has fewer. */
   #bytes(length: number): Buffer | undefined {
-    let at = this.#position - this.#partPosition;
-    if (at + length > this.#part.length) {
+    let start = this.#position - this.#chunkPosition;
+    if (start + length > this.#chunk.length) {
       const file = this.#fileSystem.open(this.path, 'read');
       try {
         const available = file.sizeBytes() - this.#position;
         if (available < length) return undefined;
-        const part = Buffer.allocUnsafe(Math.min(available, Math.max(length, READ_BYTES)));
-        this.#part = part.subarray(0, file.read(part, 0, part.length, this.#position));
-        this.#partPosition = this.#position;
-        at = 0;
+        const chunk = Buffer.allocUnsafe(Math.min(available, Math.max(length, READ_BYTES)));
+        this.#chunk = chunk.subarray(0, file.read(chunk, 0, chunk.length, this.#position));
+        this.#chunkPosition = this.#position;
+        start = 0;
       } finally {
         file.close();
       }
     }
-    return at + length > this.#part.length ? undefined : this.#part.subarray(at, at + length);
+    return start + length > this.#chunk.length ? undefined : this.#chunk.subarray(start, start + length);
   }
 }

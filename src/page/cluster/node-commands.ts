@@ -1,20 +1,20 @@
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import { findCluster, nodesFromInside } from '../../control/http/context.ts';
+import { findCluster, nodeControlForRequest } from '../../control/http/context.ts';
 import { schemeOf } from '../../http/addresses.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 
 type Action = NodeCommand['action'];
 
 const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
 
 /** Adds the process state and the web UI URL to each node. */
-export async function withProcesses(view: ClusterView, context: PageContext): Promise<ClusterView> {
+export async function withProcesses(view: ClusterView, context: WebUiContext): Promise<ClusterView> {
   const cluster = findCluster(context);
   if (cluster === undefined) return view;
-  const slices = new Slices(context.clock);
+  const timeSlicer = new TimeSlicer(context.clock);
   const scheme = schemeOf(context.broker?.firstListener);
   const nodes: ClusterNode[] = [];
   for (const node of view.nodes) {
@@ -23,7 +23,7 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
     else {
       // A liveness check spawns a process on some systems, so it is skipped for this node itself.
       const state = node.id === context.broker?.node.nodeId ? 'running' : cluster.process(node.id).state();
-      const process = { state, cutOffFrom: cluster.cutOffFrom(node.id) };
+      const process = { state, cutOffFrom: cluster.isolatedFrom(node.id) };
       // The metadata lags behind when a node stops.
       const isActiveController = node.isActiveController && state === 'running';
       nodes.push({
@@ -33,29 +33,29 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
         page: spec.port === undefined ? null : `${scheme}://${spec.host}:${spec.port}`,
       });
     }
-    if (slices.isOver) await slices.rest();
+    if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
   const hasStopped = nodes.some(({ id, isActiveController }) => id === view.activeController && !isActiveController);
   return { ...view, nodes, activeController: hasStopped ? -1 : view.activeController };
 }
 
 /** Kills, stops, starts, pauses, resumes, isolates or reconnects a node. */
-export async function commandNode(context: PageContext, request: RouteRequest): Promise<void> {
-  const control = nodesFromInside(context, request);
-  if (control === undefined) {
+export async function runNodeCommand(context: WebUiContext, request: RouteRequest): Promise<void> {
+  const nodeControl = nodeControlForRequest(context, request);
+  if (nodeControl === undefined) {
     throw new HttpError(422, 'this node was not started by ottla cluster, so the web UI cannot control it');
   }
   const id = Number(request.params['node']);
   const { action } = await request.json();
-  const known = ACTIONS.find((candidate) => candidate === action);
-  if (known === undefined) {
+  const validAction = ACTIONS.find((candidate) => candidate === action);
+  if (validAction === undefined) {
     throw new HttpError(400, `action must be one of ${ACTIONS.join(', ')}, received ${JSON.stringify(action)}`);
   }
   try {
     findCluster(context)?.node(id);
-    if (known === 'cut')
-      await control.partition([[id], control.nodes.flatMap((node) => (node.id === id ? [] : node.id))]);
-    else await control[known](id);
+    if (validAction === 'cut')
+      await nodeControl.partition([[id], nodeControl.nodes.flatMap((node) => (node.id === id ? [] : node.id))]);
+    else await nodeControl[validAction](id);
   } catch (error) {
     throw error instanceof ClusterError ? new HttpError(422, error.message) : error;
   }

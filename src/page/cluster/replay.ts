@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';
@@ -23,19 +23,19 @@ export interface ReplayedBatch {
 
 /** Notified of each record before it is applied. */
 export interface ReplayListener {
-  record(record: MetadataRecord, before: MetadataImage): void;
-  elected(election: ControllerElection): void;
+  onRecord(record: MetadataRecord, before: MetadataImage): void;
+  onElection(election: ControllerElection): void;
   /** Called after the last record of a batch was applied. */
-  batchEnded(batch: ReplayedBatch): void;
+  onBatchEnd(batch: ReplayedBatch): void;
 }
 
-const RECORDS_AT_ONCE = 200;
+const RECORDS_PER_YIELD_CHECK = 200;
 
 /**
  * Replays the metadata log into a private image, yielding to the event loop regularly. It can only move forward. Calls
  * must not overlap.
  */
-export class Replay {
+export class MetadataReplay {
   readonly #files: MetadataFiles;
   readonly #clock: Clock;
   readonly #loader = new MetadataLoader();
@@ -59,10 +59,10 @@ export class Replay {
   /** Loads a snapshot. This must be the first call. */
   async load(snapshot: SnapshotFile): Promise<void> {
     const file = this.#files.open(snapshot.path);
-    const slices = new Slices(this.#clock);
+    const timeSlicer = new TimeSlicer(this.#clock);
     for (let bytes = file.next(); bytes !== undefined; bytes = file.next()) {
       this.timeMs = batch.maxTimestamp(bytes, 0);
-      if (!batch.isControl(bytes, 0)) await this.#apply(bytes, slices);
+      if (!batch.isControl(bytes, 0)) await this.#apply(bytes, timeSlicer);
     }
     this.nextOffset = snapshot.endOffset;
     this.epoch = snapshot.epoch;
@@ -70,9 +70,9 @@ export class Replay {
 
   /** Applies all committed batches that end before `endOffset`. */
   async advance(endOffset: number, listener?: ReplayListener): Promise<void> {
-    const slices = new Slices(this.#clock);
+    const timeSlicer = new TimeSlicer(this.#clock);
     while (this.nextOffset < endOffset) {
-      if (slices.isOver) await slices.rest();
+      if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
       const bytes = this.#nextBatch();
       if (bytes === undefined) break;
       const lastOffset = batch.lastOffset(bytes, 0);
@@ -85,11 +85,11 @@ export class Replay {
       this.timeMs = batch.maxTimestamp(bytes, 0);
       this.epoch = batch.partitionLeaderEpoch(bytes, 0);
       if (batch.isControl(bytes, 0)) this.#readElection(bytes, listener);
-      else await this.#apply(bytes, slices, listener);
+      else await this.#apply(bytes, timeSlicer, listener);
       this.nextOffset = lastOffset + 1;
-      listener?.batchEnded({ lastOffset, timeMs: this.timeMs });
+      listener?.onBatchEnd({ lastOffset, timeMs: this.timeMs });
     }
-    this.#file?.forgetAhead();
+    this.#file?.discardReadAhead();
   }
 
   #nextBatch(): Buffer | undefined {
@@ -101,7 +101,7 @@ export class Replay {
     return this.#file.next();
   }
 
-  async #apply(bytes: Buffer, slices: Slices, listener?: ReplayListener): Promise<void> {
+  async #apply(bytes: Buffer, timeSlicer: TimeSlicer, listener?: ReplayListener): Promise<void> {
     const cursor = this.#cursor;
     cursor.open(bytes, 0);
     const baseOffset = batch.baseOffset(bytes, 0);
@@ -109,9 +109,9 @@ export class Replay {
     for (let count = 1; cursor.next(); count++) {
       const value = cursor.value();
       if (value === null) continue;
-      listener?.record(decodeMetadataRecord(value), this.image);
+      listener?.onRecord(decodeMetadataRecord(value), this.image);
       this.#loader.handleCommit([{ baseOffset, epoch, values: [value] }]);
-      if (count % RECORDS_AT_ONCE === 0 && slices.isOver) await slices.rest();
+      if (count % RECORDS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
     }
   }
 
@@ -122,7 +122,7 @@ export class Replay {
       const value = cursor.value();
       if (value === null || controlRecordType(cursor) !== CONTROL_RECORD_TYPES.leaderChange) continue;
       const { leaderId } = leaderChangeMessage.decode(new Reader(value), value.readInt16BE(0));
-      listener?.elected({ leaderId, epoch: this.epoch });
+      listener?.onElection({ leaderId, epoch: this.epoch });
     }
   }
 }

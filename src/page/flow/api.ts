@@ -1,5 +1,5 @@
 /** The API types of the Flow screen, shared by server and browser. */
-import type { Status } from '../../inspect/status/kinds.ts';
+import type { GroupStatus } from '../../inspect/status/kinds.ts';
 
 export interface FlowTopic {
   readonly name: string;
@@ -46,7 +46,7 @@ export interface FlowEdge {
   /** The status label that explains why the consumer makes no progress; null when it is not stuck. */
   readonly stuck: string | null;
   /** The status of its group, unless that concerns only the group's other topics. */
-  readonly verdict?: Pick<Status, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
+  readonly verdict?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
   /** Set for a producer whose open transaction blocks a read_committed group. */
   readonly holdsReaders?: true | undefined;
   /** The ids of the faults that can hit its requests. */

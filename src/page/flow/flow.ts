@@ -1,14 +1,14 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { Answer } from '../../http/answer.ts';
+import type { HttpResult } from '../../http/answer.ts';
 import type { FaultState } from '../api.ts';
-import type { TopicRead, TopicUse } from '../clients/api.ts';
-import { type Application, distinct, programsOf } from '../clients/applications.ts';
-import { Survey } from '../clients/survey.ts';
-import type { PageContext, PagePart } from '../context.ts';
+import type { TopicActivity, TopicFetchActivity } from '../clients/api.ts';
+import { type Application, distinctNames, programsOf } from '../clients/applications.ts';
+import { ClientCollector } from '../clients/survey.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
-import { faultsOfApplication, faultsOfEdge, hurts } from './fault-marks.ts';
-import type { Backlogs, GroupRead, WatchedGroup } from './group-watch.ts';
+import { faultsOfApplication, faultsOfEdge, isDisruptive } from './fault-marks.ts';
+import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './group-watch.ts';
 
 /** A consumer without a group has no status. It is stuck when its fetch offset has not advanced for this long. */
 const STUCK_MS = 10_000;
@@ -25,7 +25,7 @@ interface Fetches extends Rate {
   readonly stalledMs: number;
 }
 
-const rounded = (rate: number): number => (rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
+const roundRate = (rate: number): number => (rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
 
 function totalRate(rates: readonly Rate[]): Rate {
   const recordsPerSecond = rates.reduce((sum, rate) => sum + rate.recordsPerSecond, 0);
@@ -34,16 +34,16 @@ function totalRate(rates: readonly Rate[]): Rate {
 }
 
 /** The rate of a group's commits, else that of its fetches. */
-function groupRate({ members }: WatchedGroup, read: GroupRead, fetches: Fetches | undefined): Rate {
+function groupRate({ members }: MonitoredGroup, read: GroupTopicProgress, fetches: Fetches | undefined): Rate {
   if (read.recordsPerSecond !== null) return { recordsPerSecond: read.recordsPerSecond };
   if (fetches !== undefined) return totalRate([fetches]);
   return { recordsPerSecond: 0, isRateUnknown: (members.length > 0 && !read.isRateKnown) || undefined };
 }
 
 function fetchesOf({ clients }: Application): Map<string, Fetches> {
-  const byTopic = new Map<string, TopicRead[]>();
+  const byTopic = new Map<string, TopicFetchActivity[]>();
   for (const read of clients.flatMap(({ reads }) => reads)) getOrInsert(byTopic, read.topic, () => []).push(read);
-  const sumUp = (reads: readonly TopicRead[]): Fetches => {
+  const sumUp = (reads: readonly TopicFetchActivity[]): Fetches => {
     // After a new leader or a rebalance, only the latest fetch from a partition has its position.
     const oldestFirst = reads.flatMap(({ partitions }) => partitions).sort((a, b) => b.idleMs - a.idleMs);
     const latest = [...new Map(oldestFirst.map((entry) => [entry.partition, entry])).values()];
@@ -57,38 +57,40 @@ function fetchesOf({ clients }: Application): Map<string, Fetches> {
   return new Map([...byTopic].map(([topic, reads]) => [topic, sumUp(reads)]));
 }
 
-function judged({ verdict }: WatchedGroup, topic: string): Pick<Edge, 'stuck' | 'verdict'> {
-  if (verdict === undefined || (verdict.topics.length > 0 && !verdict.topics.includes(topic))) return { stuck: null };
-  const { kind, severity, label, sentence, lagMs } = verdict;
+function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'stuck' | 'verdict'> {
+  if (status === undefined || (status.topics.length > 0 && !status.topics.includes(topic))) return { stuck: null };
+  const { kind, severity, label, sentence, lagMs } = status;
   const isStuck = severity !== 'note' && kind !== 'falling-behind' && kind !== 'working';
   return { stuck: isStuck ? label : null, verdict: { kind, severity, label, sentence, lagMs } };
 }
 
-function holdsReaders({ clients }: Application, { kind, topic }: Edge, { groups }: Backlogs): true | undefined {
+function blocksConsumers({ clients }: Application, { kind, topic }: Edge, { groups }: LagSnapshot): true | undefined {
   const isOwn = (id: string | null): boolean =>
     id !== null && clients.some(({ transactionalId }) => transactionalId === id);
-  const holds =
-    kind === 'write' && groups.some(({ verdict }) => verdict?.topics.includes(topic) && isOwn(verdict.transactionalId));
-  return holds || undefined;
+  const isBlocking =
+    kind === 'write' && groups.some(({ status }) => status?.topics.includes(topic) && isOwn(status.transactionalId));
+  return isBlocking || undefined;
 }
 
-function fetchReason(fetches: Fetches | undefined): string | null {
+function stallLabel(fetches: Fetches | undefined): string | null {
   return fetches !== undefined && fetches.stalledMs >= STUCK_MS ? 'stalled' : null;
 }
 
-function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edge[] {
-  const written = new Map<string, TopicUse[]>();
+function edgesOf(application: Application, groups: readonly MonitoredGroup[]): Edge[] {
+  const produced = new Map<string, TopicActivity[]>();
   for (const write of application.clients.flatMap(({ writes }) => writes))
-    getOrInsert(written, write.topic, () => []).push(write);
-  const plain = { group: null, lag: null, stuck: null };
-  const edges = [...written].map(([topic, writes]): Edge => ({ ...plain, kind: 'write', topic, ...totalRate(writes) }));
+    getOrInsert(produced, write.topic, () => []).push(write);
+  const defaults = { group: null, lag: null, stuck: null };
+  const edges = [...produced].map(
+    ([topic, writes]): Edge => ({ ...defaults, kind: 'write', topic, ...totalRate(writes) }),
+  );
   const fetched = fetchesOf(application);
-  const alone = new Map(fetched);
+  const ungrouped = new Map(fetched);
   for (const group of groups) {
     for (const read of group.reads) {
       const { topic } = read;
       const fetches = fetched.get(topic);
-      alone.delete(topic);
+      ungrouped.delete(topic);
       edges.push({
         kind: 'read',
         topic,
@@ -96,45 +98,45 @@ function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edg
         ...groupRate(group, read, fetches),
         lag: read.lag ?? fetches?.lag ?? null,
         isLagEstimate: (read.lag === null ? fetches : read)?.isLagEstimate || undefined,
-        ...judged(group, topic),
+        ...edgeStatusOf(group, topic),
       });
     }
   }
-  for (const [topic, fetches] of alone) {
+  for (const [topic, fetches] of ungrouped) {
     const { recordsPerSecond, isRateUnknown, lag } = fetches;
     const isLagEstimate = fetches.isLagEstimate || undefined;
     // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
     if (!STATE_TOPIC.test(topic) || groups.length === 0)
       edges.push({
-        ...plain,
+        ...defaults,
         kind: 'read',
         topic,
         recordsPerSecond,
         isRateUnknown,
         lag,
         isLagEstimate,
-        stuck: fetchReason(fetches),
+        stuck: stallLabel(fetches),
       });
-    else if (recordsPerSecond > 0) edges.push({ ...plain, kind: 'read', topic, recordsPerSecond });
+    else if (recordsPerSecond > 0) edges.push({ ...defaults, kind: 'read', topic, recordsPerSecond });
   }
   return edges;
 }
 
 function describe(
   application: Application,
-  groups: readonly WatchedGroup[],
+  groups: readonly MonitoredGroup[],
   faults: readonly FaultState[],
 ): FlowApplication {
   const { id, name, clients } = application;
   const open = clients.filter(({ isClosed }) => !isClosed);
-  const processes = distinct(open.map(({ process }) => process?.key ?? ''));
-  const hosts = distinct(open.map(({ host }) => host));
+  const processes = distinctNames(open.map(({ process }) => process?.key ?? ''));
+  const hosts = distinctNames(open.map(({ host }) => host));
   const members = groups.flatMap((group) => group.members);
   return {
     id,
     name,
     groups: application.groups,
-    clientIds: distinct([
+    clientIds: distinctNames([
       ...clients.map(({ summary }) => summary.clientId),
       ...members.map(({ clientId }) => clientId),
     ]).slice(0, MAX_NAMES),
@@ -146,41 +148,41 @@ function describe(
 }
 
 function graphOf(
-  known: readonly Application[],
-  backlogs: Backlogs,
+  observed: readonly Application[],
+  lagSnapshot: LagSnapshot,
   allFaults: readonly FaultState[],
 ): Omit<FlowEvent, 'silentBrokers' | 'isOutdated'> {
-  const faults = allFaults.filter(hurts);
-  const groups = new Map(backlogs.groups.map((group) => [group.groupId, group]));
-  const taken = new Set(known.flatMap((application) => application.groups));
+  const faults = allFaults.filter(isDisruptive);
+  const groups = new Map(lagSnapshot.groups.map((group) => [group.groupId, group]));
+  const claimedGroups = new Set(observed.flatMap((application) => application.groups));
   const others = [...groups.keys()]
-    .filter((groupId) => !taken.has(groupId))
+    .filter((groupId) => !claimedGroups.has(groupId))
     .map((groupId): Application => ({ id: `group:${groupId}`, name: groupId, groups: [groupId], clients: [] }));
-  const names = new Set(backlogs.topics.map(({ name }) => name));
+  const names = new Set(lagSnapshot.topics.map(({ name }) => name));
   const applications: FlowApplication[] = [];
   const edges: FlowEdge[] = [];
-  for (const application of [...known, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    const own = application.groups.flatMap((groupId) => groups.get(groupId) ?? []);
-    const found = edgesOf(application, own).filter(({ topic }) => names.has(topic));
-    if (found.length > 0) applications.push(describe(application, own, faults));
+  for (const application of [...observed, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+    const applicationGroups = application.groups.flatMap((groupId) => groups.get(groupId) ?? []);
+    const found = edgesOf(application, applicationGroups).filter(({ topic }) => names.has(topic));
+    if (found.length > 0) applications.push(describe(application, applicationGroups, faults));
     for (const edge of found.sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic))) {
-      const marks = faultsOfEdge(faults, edge, application.clients);
+      const faultIds = faultsOfEdge(faults, edge, application.clients);
       edges.push({
         ...edge,
         application: application.id,
-        recordsPerSecond: rounded(edge.recordsPerSecond),
-        holdsReaders: holdsReaders(application, edge, backlogs),
-        faults: marks,
+        recordsPerSecond: roundRate(edge.recordsPerSecond),
+        holdsReaders: blocksConsumers(application, edge, lagSnapshot),
+        faults: faultIds,
       });
     }
   }
-  const streams = backlogs.groups.filter(({ isStreams }) => isStreams);
-  const holdsState = (name: string): boolean =>
+  const streams = lagSnapshot.groups.filter(({ isStreams }) => isStreams);
+  const isStateTopic = (name: string): boolean =>
     STATE_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
-  const topics = backlogs.topics.map(
+  const topics = lagSnapshot.topics.map(
     ({ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline, isInternal }) => ({
       ...{ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline },
-      isInternal: isInternal || holdsState(name),
+      isInternal: isInternal || isStateTopic(name),
       faults: faults.filter(({ topic }) => topic === name).map(({ id }) => id),
     }),
   );
@@ -189,10 +191,10 @@ function graphOf(
 }
 
 /** The routes of the Flow screen: the producers and consumers of each topic. */
-export const flow: PagePart = (context) => {
+export const flowRoutes: RouteFactory = (context) => {
   let loop: LiveLoop | undefined;
-  const handle = async (): Promise<Answer> => {
-    await Survey.of(context).prepare();
+  const handle = async (): Promise<HttpResult> => {
+    await ClientCollector.of(context).prepare();
     loop ??= liveEvent(context, 'flow', () => readFlow(context));
     return { events: (stream) => loop?.add(stream) };
   };
@@ -200,11 +202,11 @@ export const flow: PagePart = (context) => {
 };
 
 /** null until topics and groups are known. */
-async function readFlow(context: PageContext): Promise<FlowEvent | null> {
-  const { applications, backlogs, error, silentBrokers } = await Survey.of(context).look();
+async function readFlow(context: WebUiContext): Promise<FlowEvent | null> {
+  const { applications, lagSnapshot, error, unresponsiveBrokers } = await ClientCollector.of(context).collect();
   // A broker still knows its clients while a coordinator or a leader is gone.
-  if (error !== undefined && (context.broker === undefined || backlogs === undefined)) throw error;
-  if (backlogs === undefined) return null;
-  const graph = graphOf(applications, backlogs, context.own?.operations.faults() ?? []);
-  return { ...graph, silentBrokers, isOutdated: error !== undefined };
+  if (error !== undefined && (context.broker === undefined || lagSnapshot === undefined)) throw error;
+  if (lagSnapshot === undefined) return null;
+  const graph = graphOf(applications, lagSnapshot, context.localBroker?.operations.faults() ?? []);
+  return { ...graph, silentBrokers: unresponsiveBrokers, isOutdated: error !== undefined };
 }

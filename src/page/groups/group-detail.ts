@@ -3,22 +3,22 @@ import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import { includesOperation } from '../../client/refusals/allowed.ts';
 import { statusFindings } from '../../doctor/rules/group-status.ts';
-import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
+import { explainDeliveries, fetchDeliveries } from '../../doctor/share-deliveries.ts';
 import { topicsOfGroup } from '../../inspect/account/account.ts';
-import type { GroupFacts } from '../../inspect/groups.ts';
+import type { GroupInfo } from '../../inspect/groups.ts';
 import { STATUS_RULE_NAMES } from '../../inspect/status/kinds.ts';
 import { subcommandLine } from '../../inspect/words.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
-import { Latest } from '../clients/latest.ts';
-import type { PageContext } from '../context.ts';
-import { Diagnoses } from '../doctor.ts';
-import { observe } from '../group-status.ts';
-import { otherPages } from '../hello.ts';
-import type { Rates } from '../rates.ts';
-import { counterOf } from '../record-counts.ts';
+import { RefreshingCache } from '../clients/latest.ts';
+import type { WebUiContext } from '../context.ts';
+import { DiagnosisCache } from '../doctor.ts';
+import { observeGroups } from '../group-status.ts';
+import { otherWebUis } from '../hello.ts';
+import type { RateTracker } from '../rates.ts';
+import { recordCounterOf } from '../record-counts.ts';
 import { positionsOf } from '../topics/positions.ts';
 import { readTopicStates } from '../topics/topic-state.ts';
-import { readGroups, summaryOf } from './group-summary.ts';
+import { readGroups, summarizeGroup } from './group-summary.ts';
 
 const GROUP_PERMISSIONS = [
   ['Read', 'READ'],
@@ -26,32 +26,32 @@ const GROUP_PERMISSIONS = [
 ] as const;
 const MAX_DRAWN_TOPICS = 3;
 /** The doctor may query unresponsive brokers. The screen waits only this long for it. */
-const FINDINGS_PATIENCE_MS = 500;
+const FINDINGS_WAIT_MS = 500;
 
-type FindingsOf = (facts: GroupFacts) => Promise<GroupDetail['findings']>;
+type FindingsOf = (info: GroupInfo) => Promise<GroupDetail['findings']>;
 
 /** Runs the doctor on a group. A late result is used only while the state and the member count are unchanged. */
-export function groupDoctor(context: PageContext, groupId: string): FindingsOf {
-  let present: GroupFacts | undefined;
-  const latest = new Latest(context.clock, async () => {
-    const examined = present;
-    const doctor = await Diagnoses.of(context).doctor();
+export function groupDoctor(context: WebUiContext, groupId: string): FindingsOf {
+  let current: GroupInfo | undefined;
+  const cache = new RefreshingCache(context.clock, async () => {
+    const examined = current;
+    const doctor = await DiagnosisCache.of(context).doctor();
     return { examined, findings: await doctor.examineGroup(groupId, examined) };
   });
-  return async (facts) => {
-    present = facts;
-    const { examined, findings = [] } = (await latest.get(FINDINGS_PATIENCE_MS)) ?? {};
-    const isSame = examined?.state === facts.state && examined.members.length === facts.members.length;
+  return async (info) => {
+    current = info;
+    const { examined, findings = [] } = (await cache.get(FINDINGS_WAIT_MS)) ?? {};
+    const isSame = examined?.state === info.state && examined.members.length === info.members.length;
     // The screen computes a more recent status itself.
     return isSame ? findings.filter(({ rule }) => !STATUS_RULE_NAMES.has(rule)) : [];
   };
 }
 
 /** The state of one group; null when it does not exist. */
-export async function readGroup(
-  context: PageContext,
+export async function readGroupDetail(
+  context: WebUiContext,
   groupId: string,
-  rates: Rates,
+  rates: RateTracker,
   findingsOf: FindingsOf,
 ): Promise<GroupDetail | null> {
   const { broker, clock } = context;
@@ -61,22 +61,22 @@ export async function readGroup(
     context,
     found.flatMap((group) => [...topicsOfGroup(group)]),
   );
-  const { groups, statuses } = await observe(context, found, states);
-  const [facts] = groups;
-  if (facts === undefined) return null;
-  const coordinator = facts.coordinator?.id ?? -1;
-  const summary = summaryOf(facts, rates, counterOf(context), clock.monotonicMs());
-  const findings = await findingsOf(facts);
-  const verdict = statuses.get(groupId) ?? null;
+  const { groups, statuses } = await observeGroups(context, found, states);
+  const [info] = groups;
+  if (info === undefined) return null;
+  const coordinator = info.coordinator?.id ?? -1;
+  const summary = summarizeGroup(info, rates, recordCounterOf(context), clock.monotonicMs());
+  const findings = await findingsOf(info);
+  const status = statuses.get(groupId) ?? null;
   return {
     ...summary,
-    verdict,
-    describeCommand: subcommandLine(context.terminal, 'group', 'describe', groupId),
+    verdict: status,
+    describeCommand: subcommandLine(context.commandPrefix, 'group', 'describe', groupId),
     coordinator,
-    assignor: facts.partitionAssignor,
+    assignor: info.partitionAssignor,
     isRateKnown: summary.memberCount === 0 || rates.isKnown(groupId),
-    epoch: facts.groupEpoch ?? null,
-    members: facts.members.map(
+    epoch: info.groupEpoch ?? null,
+    members: info.members.map(
       ({ memberId, clientId, groupInstanceId, host, assignment }): GroupMember => ({
         memberId,
         clientId,
@@ -85,20 +85,20 @@ export async function readGroup(
         partitionCount: assignment.length,
       }),
     ),
-    partitions: partitionDetails(context, facts),
+    partitions: partitionDetails(context, info),
     logs: summary.topics
       .filter((topic) => states.some(({ name }) => name === topic))
       .slice(0, MAX_DRAWN_TOPICS)
-      .map((topic) => ({ topic, ...positionsOf(topic, states, [facts]) })),
-    offsetLag: summary.lag === null ? null : offsetLagOf(facts),
-    findings: [...findings, ...statusFindings(verdict ?? undefined, clock.nowMs())].filter(
+      .map((topic) => ({ topic, ...positionsOf(topic, states, [info]) })),
+    offsetLag: summary.lag === null ? null : offsetLagOf(info),
+    findings: [...findings, ...statusFindings(status ?? undefined, clock.nowMs())].filter(
       ({ severity }) => severity !== 'note',
     ),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
-    notReadyReason: notReadyReason(broker, facts),
-    deliveries: await readDeliveries(context, facts),
+    notReadyReason: notReadyReason(broker, info),
+    deliveries: await readDeliveries(context, info),
     missingPermissions: GROUP_PERMISSIONS.flatMap(([permission, operation]) =>
-      includesOperation(facts.authorizedOperations ?? -1, operation) ? [] : permission,
+      includesOperation(info.authorizedOperations ?? -1, operation) ? [] : permission,
     ),
   };
 }
@@ -107,9 +107,9 @@ export async function readGroup(
  * The offsets from the group's position to the log end, including markers and gaps. For a share group, the broker's lag
  * caps it.
  */
-function offsetLagOf({ partitions }: GroupFacts): number {
-  const lags = partitions.map(({ log, account, unfinishedCount = Number.POSITIVE_INFINITY }) =>
-    log === undefined ? 0 : Math.min(unfinishedCount, Math.max(0, log.endOffset - (account?.next ?? log.endOffset))),
+function offsetLagOf({ partitions }: GroupInfo): number {
+  const lags = partitions.map(({ log, account: consumption, shareLag = Number.POSITIVE_INFINITY }) =>
+    log === undefined ? 0 : Math.min(shareLag, Math.max(0, log.endOffset - (consumption?.next ?? log.endOffset))),
   );
   return lags.reduce((sum, lag) => sum + lag, 0);
 }
@@ -117,7 +117,7 @@ function offsetLagOf({ partitions }: GroupFacts): number {
 /** The reason why a streams group cannot run; null when it can. The Kafka protocol exposes it only to the members. */
 function notReadyReason(
   broker: BrokerView | undefined,
-  { groupId, state, missingSourceTopics: missing = [] }: GroupFacts,
+  { groupId, state, missingSourceTopics: missing = [] }: GroupInfo,
 ): string | null {
   if (state !== 'NotReady') return null;
   const problem = broker?.topologyProblem(groupId);
@@ -126,18 +126,18 @@ function notReadyReason(
   return 'Internal topics are missing, or have the wrong partition count. See the application log.';
 }
 
-async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<GroupDetail['deliveries']> {
-  if (context.broker === undefined || facts.groupType !== 'share') return null;
-  const { groupId } = facts;
-  const pages = otherPages(context).flatMap(({ nodeId }) => context.httpOf(nodeId) ?? []);
-  const others = await askForDeliveries(pages, groupId);
-  const own = context.broker.shareDeliveries(groupId);
-  return explainDeliveries([...own, ...others], facts.members);
+async function readDeliveries(context: WebUiContext, info: GroupInfo): Promise<GroupDetail['deliveries']> {
+  if (context.broker === undefined || info.groupType !== 'share') return null;
+  const { groupId } = info;
+  const peers = otherWebUis(context).flatMap(({ nodeId }) => context.httpOf(nodeId) ?? []);
+  const others = await fetchDeliveries(peers, groupId);
+  const local = context.broker.shareDeliveries(groupId);
+  return explainDeliveries([...local, ...others], info.members);
 }
 
-function partitionDetails(context: PageContext, facts: GroupFacts): GroupPartition[] {
+function partitionDetails(context: WebUiContext, info: GroupInfo): GroupPartition[] {
   const lastFetchOf = fetchTimes(context);
-  return facts.partitions.map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
+  return info.partitions.map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
     return {
       topic,
       partition,
@@ -145,22 +145,22 @@ function partitionDetails(context: PageContext, facts: GroupFacts): GroupPartiti
       endOffset: log?.endOffset ?? null,
       lag: lag ?? null,
       memberId: member?.memberId ?? null,
-      lastCommitMs: context.broker?.commitTimeMs(facts.groupId, topic, partition) ?? null,
+      lastCommitMs: context.broker?.commitTimeMs(info.groupId, topic, partition) ?? null,
       lastFetchMs: member === undefined ? null : lastFetchOf(partitionName(topic, partition), member),
     };
   });
 }
 
 /** Finds the time of a member's last fetch from a partition, which only a broker knows. It knows members by client id and address. */
-function fetchTimes({ broker, clock }: PageContext) {
-  const readers = new Map<string, ConnectionView[]>();
+function fetchTimes({ broker, clock }: WebUiContext) {
+  const fetchers = new Map<string, ConnectionView[]>();
   for (const info of broker?.connections() ?? []) {
     for (const { topicName, partition } of info.fetched) {
-      getOrInsert(readers, partitionName(topicName ?? '', partition), () => []).push(info);
+      getOrInsert(fetchers, partitionName(topicName ?? '', partition), () => []).push(info);
     }
   }
   return (name: string, member: { readonly clientId: string; readonly host: string }): number | null => {
-    const fetches = (readers.get(name) ?? [])
+    const fetches = (fetchers.get(name) ?? [])
       .filter((info) => info.clientId === member.clientId && member.host === `/${info.remoteAddress}`)
       .map(({ lastFetchMs }) => lastFetchMs);
     return fetches.length === 0 ? null : Math.round(clock.nowMs() - (clock.monotonicMs() - Math.max(...fetches)));

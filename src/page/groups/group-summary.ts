@@ -2,25 +2,25 @@ import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { topicsOfGroup } from '../../inspect/account/account.ts';
 import { totalsOf } from '../../inspect/account/totals.ts';
-import { type GroupFacts, readListedGroups } from '../../inspect/groups.ts';
+import { type GroupInfo, readListedGroups } from '../../inspect/groups.ts';
 import type { RecordCounter } from '../../inspect/record-counter.ts';
 import type { GroupSummary } from '../api.ts';
-import type { Rates } from '../rates.ts';
+import type { RateTracker } from '../rates.ts';
 
 /** An unresponsive coordinator must not block the screen. */
 const OPTIONS = { timeoutMs: 5000 };
 
 /** Describes all groups, or one group together with the user's authorized operations on it. */
-export async function readGroups(client: KafkaClient, groupId?: string): Promise<GroupFacts[]> {
+export async function readGroups(client: KafkaClient, groupId?: string): Promise<GroupInfo[]> {
   const { groups } = await listGroups(client, OPTIONS);
   const listings = groups.filter((group) => groupId === undefined || group.groupId === groupId);
   return readListedGroups(client, listings, { ...OPTIONS, includeAuthorizedOperations: groupId !== undefined });
 }
 
 /** @param group with its lag already computed */
-export function summaryOf(
-  group: GroupFacts,
-  rates: Rates,
+export function summarizeGroup(
+  group: GroupInfo,
+  rates: RateTracker,
   counter: RecordCounter,
   nowMs: number,
 ): Omit<GroupSummary, 'verdict'> {
@@ -39,6 +39,6 @@ export function summaryOf(
     isLagPartial: false,
     ...totalsOf(partitions),
     // Offsets of a group without members change only when somebody sets them.
-    recordsPerSecond: memberCount === 0 ? 0 : rates.ofOffsets(groupId, commits, counter, nowMs),
+    recordsPerSecond: memberCount === 0 ? 0 : rates.sampleOffsets(groupId, commits, counter, nowMs),
   };
 }

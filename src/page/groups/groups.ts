@@ -4,26 +4,26 @@ import { topicsOfGroup } from '../../inspect/account/account.ts';
 import { planGroupDeletion } from '../../operations/delete-groups.ts';
 import { applyReset } from '../../operations/reset-group.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
-import { answerOfChange, onlyReport } from '../changes.ts';
-import type { PageContext, PagePart } from '../context.ts';
-import { observe } from '../group-status.ts';
+import { runAdminChange, singleItemResult } from '../changes.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
+import { observeGroups } from '../group-status.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
-import { Rates } from '../rates.ts';
-import { counterOf } from '../record-counts.ts';
+import { RateTracker } from '../rates.ts';
+import { recordCounterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
-import { Decoding } from '../records/schema-decoding.ts';
+import { LazyDecoder } from '../records/schema-decoding.ts';
 import { logsOf, readTopicStates } from '../topics/topic-state.ts';
-import { groupDoctor, readGroup } from './group-detail.ts';
-import { readGroups, summaryOf } from './group-summary.ts';
-import { changesOf, planOfBody, withRecords } from './offset-reset.ts';
+import { groupDoctor, readGroupDetail } from './group-detail.ts';
+import { readGroups, summarizeGroup } from './group-summary.ts';
+import { changesOf, planResetFromBody, withRecords } from './offset-reset.ts';
 
 /** Consumers commit every few seconds, so the rate of a group is averaged over this window. */
-const AVERAGE_MS = 10_000;
+const RATE_WINDOW_MS = 10_000;
 
 /** The routes of the Groups screen: the live list, one group with its events, offset resets and deletion. */
-export const groups: PagePart = (context) => {
+export const groupRoutes: RouteFactory = (context) => {
   const logs = new ClusterLogs(context);
-  const decoding = new Decoding(() => context.decoder());
+  const decoder = new LazyDecoder(() => context.decoder());
   const list = groupList(context);
   const idOf = ({ params }: RouteRequest): string => params['group'] ?? '';
   return [
@@ -42,19 +42,19 @@ export const groups: PagePart = (context) => {
       method: 'POST',
       path: '/_/groups/:group/offsets/preview',
       handle: (request) =>
-        answerOfChange(context, context.admin(), async (site) => {
-          const changes = changesOf(await planOfBody(site, idOf(request), await request.json()));
+        runAdminChange(context, context.admin(), async (adminContext) => {
+          const changes = changesOf(await planResetFromBody(adminContext, idOf(request), await request.json()));
           await logs.refresh();
-          return withCounts(context, await withRecords(logs, decoding, changes));
+          return withCounts(context, await withRecords(logs, decoder, changes));
         }),
     },
     {
       method: 'POST',
       path: '/_/groups/:group/offsets',
       handle: (request) =>
-        answerOfChange(context, context.admin(), async (site) => {
-          const plan = await planOfBody(site, idOf(request), await request.json());
-          const { outcome } = onlyReport([await applyReset(site, plan)]);
+        runAdminChange(context, context.admin(), async (adminContext) => {
+          const plan = await planResetFromBody(adminContext, idOf(request), await request.json());
+          const { outcome } = singleItemResult([await applyReset(adminContext, plan)]);
           return changesOf(plan).map((change) => ({ ...change, outcome }));
         }),
     },
@@ -62,34 +62,34 @@ export const groups: PagePart = (context) => {
       method: 'DELETE',
       path: '/_/groups/:group',
       handle: (request) =>
-        answerOfChange(context, context.admin(), async (site) =>
-          onlyReport(await (await planGroupDeletion(site, [idOf(request)])).apply()),
+        runAdminChange(context, context.admin(), async (adminContext) =>
+          singleItemResult(await (await planGroupDeletion(adminContext, [idOf(request)])).apply()),
         ),
     },
   ];
 };
 
 /** Adds the number of records that each change skips or replays. */
-async function withCounts(context: PageContext, changes: readonly OffsetChange[]): Promise<OffsetChange[]> {
+async function withCounts(context: WebUiContext, changes: readonly OffsetChange[]): Promise<OffsetChange[]> {
   const logs = logsOf(await readTopicStates(context, [...new Set(changes.map(({ topic }) => topic))]));
   return changes.map((change) => {
     const { topic, partition, from, to } = change;
     const startOffset = logs.get(partitionName(topic, partition))?.startOffset ?? 0;
-    const passed = { offset: Math.max(startOffset, Math.min(from ?? to, to)), endOffset: Math.max(from ?? to, to) };
-    const { count, isExact } = counterOf(context).count({ topic, partition, ...passed });
+    const range = { offset: Math.max(startOffset, Math.min(from ?? to, to)), endOffset: Math.max(from ?? to, to) };
+    const { count, isExact } = recordCounterOf(context).count({ topic, partition, ...range });
     return { ...change, recordCount: count, isEstimate: !isExact || undefined };
   });
 }
 
-function groupList(context: PageContext): LiveLoop {
-  const rates = new Rates(AVERAGE_MS);
+function groupList(context: WebUiContext): LiveLoop {
+  const rates = new RateTracker(RATE_WINDOW_MS);
   return liveEvent<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
     const states = await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOfGroup(group)]))]);
-    const [counter, nowMs] = [counterOf(context), context.clock.monotonicMs()];
-    const { groups: facts, statuses } = await observe(context, found, states);
-    const summaries = facts.map((group) => ({
-      ...summaryOf(group, rates, counter, nowMs),
+    const [counter, nowMs] = [recordCounterOf(context), context.clock.monotonicMs()];
+    const { groups: groupInfos, statuses } = await observeGroups(context, found, states);
+    const summaries = groupInfos.map((group) => ({
+      ...summarizeGroup(group, rates, counter, nowMs),
       verdict: statuses.get(group.groupId) ?? null,
     }));
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
@@ -98,8 +98,8 @@ function groupList(context: PageContext): LiveLoop {
   });
 }
 
-function followGroup(context: PageContext, groupId: string, stream: EventStream): void {
-  const rates = new Rates(AVERAGE_MS);
+function followGroup(context: WebUiContext, groupId: string, stream: EventStream): void {
+  const rates = new RateTracker(RATE_WINDOW_MS);
   const findingsOf = groupDoctor(context, groupId);
   /** The number of the last event that the browser has got; undefined before the first message. */
   let lastNumber: number | undefined;
@@ -107,9 +107,9 @@ function followGroup(context: PageContext, groupId: string, stream: EventStream)
     // Only the coordinator has the events of a group.
     const events = context.broker?.groupEvents(groupId, lastNumber ?? -1);
     if (events !== undefined && (events.length > 0 || lastNumber === undefined)) {
-      const news: TimelineEvent = { isFirst: lastNumber === undefined, events };
-      if (stream.send('timeline', news)) lastNumber = events.at(-1)?.number ?? -1;
+      const update: TimelineEvent = { isFirst: lastNumber === undefined, events };
+      if (stream.send('timeline', update)) lastNumber = events.at(-1)?.number ?? -1;
     }
-    return readGroup(context, groupId, rates, findingsOf);
+    return readGroupDetail(context, groupId, rates, findingsOf);
   }).add(stream);
 }

@@ -1,25 +1,25 @@
 import type { JsonObject } from '../../base/json-object.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import { HttpError } from '../../http/answer.ts';
-import type { Site } from '../../operations/outcome.ts';
-import { planReset, type ResetPlace, type ResetPlan, readGroup } from '../../operations/reset-plan.ts';
+import type { AdminContext } from '../../operations/outcome.ts';
+import { planReset, type ResetPlan, type ResetSpec, readGroup } from '../../operations/reset-plan.ts';
 import type { OffsetChange, OffsetReset } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';
 import type { ClusterLogs } from '../records/logs.ts';
-import type { Decoding } from '../records/schema-decoding.ts';
+import type { LazyDecoder } from '../records/schema-decoding.ts';
 
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;
 
 /** Reads the body of a request. Throws {@link HttpError} with a text that names what is wrong. */
 function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetReset {
-  if (topic !== null && typeof topic !== 'string') throw wrong('topic', 'a name or null', topic);
-  if (partition !== null && !isNumber(partition)) throw wrong('partition', 'a number or null', partition);
+  if (topic !== null && typeof topic !== 'string') throw invalidField('topic', 'a name or null', topic);
+  if (partition !== null && !isInteger(partition)) throw invalidField('partition', 'a number or null', partition);
   const { kind, ...rest } = (typeof to === 'object' && to !== null ? to : {}) as JsonObject;
   const numberOf = (name: string): number => {
     const value = rest[name];
-    if (isNumber(value)) return value;
-    throw wrong(`to.${name}`, 'a whole number', value);
+    if (isInteger(value)) return value;
+    throw invalidField(`to.${name}`, 'a whole number', value);
   };
   switch (kind) {
     case 'earliest':
@@ -32,34 +32,34 @@ function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetR
     case 'shift':
       return { topic, partition, to: { kind, by: numberOf('by') } };
     default:
-      throw wrong('to.kind', 'earliest, latest, offset, time or shift', kind);
+      throw invalidField('to.kind', 'earliest, latest, offset, time or shift', kind);
   }
 }
 
-function isNumber(value: unknown): value is number {
+function isInteger(value: unknown): value is number {
   return Number.isSafeInteger(value);
 }
 
-function wrong(name: string, expected: string, received: unknown): HttpError {
+function invalidField(name: string, expected: string, received: unknown): HttpError {
   return new HttpError(400, `${name} must be ${expected}, received ${JSON.stringify(received)?.slice(0, 100)}`);
 }
 
-function placeOf(to: OffsetReset['to']): ResetPlace {
+function resetSpecOf(to: OffsetReset['to']): ResetSpec {
   if (to.kind === 'offset') return { kind: 'to-offset', offset: to.offset };
   if (to.kind === 'time') return { kind: 'to-time', timeMs: to.timestampMs };
   return to.kind === 'shift' ? { kind: 'shift-by', count: to.by } : { kind: `to-${to.kind}` };
 }
 
 /** Plans the reset that a body asks for. Throws when it cannot be applied now. */
-export async function planOfBody(site: Site, groupId: string, body: JsonObject): Promise<ResetPlan> {
+export async function planResetFromBody(context: AdminContext, groupId: string, body: JsonObject): Promise<ResetPlan> {
   const { topic, partition, to } = parseReset(body);
   const previewed = parsePreviewed(body);
-  const plan = await planReset(site, await readGroup(site, groupId, true), {
-    place: placeOf(to),
+  const plan = await planReset(context, await readGroup(context, groupId, true), {
+    spec: resetSpecOf(to),
     topics: topic === null ? undefined : [{ name: topic }],
     partitions: partition === null ? undefined : [partition],
   });
-  if (plan.refusal !== undefined) throw plan.refusal;
+  if (plan.validationError !== undefined) throw plan.validationError;
   if (previewed === undefined) return plan;
   const moves = plan.moves.flatMap((move) => {
     const newOffset = previewed.get(nameOfPartition(move));
@@ -72,9 +72,9 @@ function parsePreviewed({ previewed }: JsonObject): Map<string, number> | undefi
   if (previewed === undefined) return undefined;
   const entryOf = (entry: unknown): [string, number] => {
     const { topic, partition, to } = (typeof entry === 'object' && entry !== null ? entry : {}) as JsonObject;
-    if (typeof topic === 'string' && isNumber(partition) && isNumber(to) && to >= 0)
+    if (typeof topic === 'string' && isInteger(partition) && isInteger(to) && to >= 0)
       return [nameOfPartition({ topic, partition }), to];
-    throw wrong('previewed', 'a list of topic, partition and to', previewed);
+    throw invalidField('previewed', 'a list of topic, partition and to', previewed);
   };
   return new Map((Array.isArray(previewed) ? previewed : [previewed]).map(entryOf));
 }
@@ -92,15 +92,15 @@ export function changesOf({ moves }: ResetPlan): OffsetChange[] {
 /** Adds the record that the group will read next in each partition. */
 export async function withRecords(
   logs: ClusterLogs,
-  decoding: Decoding,
+  decoder: LazyDecoder,
   changes: readonly OffsetChange[],
 ): Promise<OffsetChange[]> {
-  const shown: OffsetChange[] = [];
+  const previews: OffsetChange[] = [];
   for (const [i, change] of changes.entries()) {
     const log = i < MAX_PREVIEWS ? await logs.find(change.topic, change.partition) : undefined;
     const record = log && (await firstRecordFrom(log, change.to))?.record;
-    await record?.decode(decoding);
-    shown.push({ ...change, nextRecord: record?.summary() ?? null });
+    await record?.decode(decoder);
+    previews.push({ ...change, nextRecord: record?.summary() ?? null });
   }
-  return shown;
+  return previews;
 }

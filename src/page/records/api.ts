@@ -25,7 +25,7 @@ export interface RecordSummary {
 export type TransactionState = 'open' | 'committed' | 'aborted' | 'unknown';
 
 /** POST /_/records/transactions with { records: a list of these } returns their current {@link TransactionState}s. */
-export interface TransactionalRecord extends RecordPlace {
+export interface TransactionalRecord extends RecordLocation {
   readonly producerId: ExactInt64;
 }
 
@@ -130,7 +130,7 @@ export interface RecordDetail {
     readonly leaderEpoch: number;
   };
   /** The producer of the record; null when it is unknown, with the reason in `writerUnknown`. */
-  readonly writer: Writer | null;
+  readonly writer: ProducerInfo | null;
   readonly writerUnknown: string | null;
   /** The leader of the partition, when the producer is unknown and the leader is another broker. */
   readonly writerKnownBy?: number;
@@ -141,7 +141,7 @@ export interface RecordDetail {
   readonly command: string;
 }
 
-interface Writer {
+interface ProducerInfo {
   readonly clientId: string;
   /** The library and its version; `unknown` for old clients. */
   readonly software: string;
@@ -173,7 +173,7 @@ export interface NewRecord {
   readonly value: NewContent | null;
   readonly headers: readonly { readonly name: string; readonly value: NewContent | null }[];
   /** The record that unchanged contents are copied from. */
-  readonly original: RecordPlace | null;
+  readonly original: RecordLocation | null;
 }
 
 /**
@@ -191,7 +191,7 @@ interface UnchangedContent {
   readonly originalIndex?: number;
 }
 
-export interface RecordPlace {
+export interface RecordLocation {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;

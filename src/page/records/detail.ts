@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { isJson } from '../../base/text/json-reader.ts';
-import { offeredCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/offered-command.ts';
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { type ReadRecord, recordToJson } from '../../client/record-json.ts';
@@ -11,9 +11,9 @@ import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { Content, RecordDetail, RecordGroup } from '../api.ts';
-import { isText, LogRecord, wholeCharacters } from './log-record.ts';
+import { isText, LogRecord, truncateUtf8 } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
-import { type DecodedContent, type Decoding, formatOf } from './schema-decoding.ts';
+import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
 /** The bytes for the hexadecimal view. */
@@ -26,7 +26,7 @@ const GROUPS_TIMEOUT_MS = 5000;
 const MAX_GROUPS = 1000;
 
 /** Calls `visit` for the records in `bytes`, without the markers of transactions. Returns the offset after the last batch. */
-function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchAt: number) => void): number | undefined {
+function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchPosition: number) => void): number | undefined {
   const cursor = new RecordCursor();
   let next: number | undefined;
   for (const at of batch.batchesIn(bytes)) {
@@ -42,7 +42,7 @@ function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchAt: numb
 export interface FoundRecord {
   readonly record: LogRecord;
   readonly bytes: Buffer;
-  readonly batchAt: number;
+  readonly batchPosition: number;
 }
 
 /** Reads one record. Returns undefined when there is none at this offset. */
@@ -60,9 +60,9 @@ export async function firstRecordFrom(
   let found: FoundRecord | undefined;
   for (let at = offset, reads = 0; found === undefined && reads < maxReads && at < log.endOffset; reads++) {
     const bytes = await log.read(at, 1);
-    const next = visitRecords(bytes, (cursor, batchAt) => {
+    const next = visitRecords(bytes, (cursor, batchPosition) => {
       if (cursor.offset >= offset)
-        found ??= { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchAt };
+        found ??= { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchPosition };
     });
     at = next ?? log.endOffset;
   }
@@ -91,13 +91,13 @@ async function offsetBefore(log: ReadableLog, offset: number): Promise<number | 
 /** The details of a record that are available from any Kafka cluster. */
 export async function describeRecord(
   log: ReadableLog,
-  { record, bytes, batchAt }: FoundRecord,
-  decoding: Decoding,
+  { record, bytes, batchPosition }: FoundRecord,
+  decoder: LazyDecoder,
 ): Promise<Omit<RecordDetail, 'writer' | 'writerUnknown' | 'command'>> {
-  await record.decode(decoding);
+  await record.decode(decoder);
   const { topic, partition, offset, timestampMs, timestampType, headers } = record;
-  const sequence = batch.baseSequence(bytes, batchAt);
-  const baseOffset = batch.baseOffset(bytes, batchAt);
+  const sequence = batch.baseSequence(bytes, batchPosition);
+  const baseOffset = batch.baseOffset(bytes, batchPosition);
   return {
     topic,
     partition,
@@ -109,14 +109,14 @@ export async function describeRecord(
     headers: headers.map(({ key, value }) => ({ name: key, value: contentOf(value, undefined) })),
     batch: {
       baseOffset,
-      recordCount: batch.recordCount(bytes, batchAt),
-      sizeBytes: batch.batchSizeBytes(bytes, batchAt),
-      codec: codecName(batch.codecId(bytes, batchAt)),
-      producerId: batch.exactProducerId(bytes, batchAt),
-      producerEpoch: batch.producerEpoch(bytes, batchAt),
+      recordCount: batch.recordCount(bytes, batchPosition),
+      sizeBytes: batch.batchSizeBytes(bytes, batchPosition),
+      codec: codecName(batch.codecId(bytes, batchPosition)),
+      producerId: batch.exactProducerId(bytes, batchPosition),
+      producerEpoch: batch.producerEpoch(bytes, batchPosition),
       sequence: sequence < 0 ? -1 : batch.incrementSequence(sequence, offset - baseOffset),
-      isTransactional: batch.isTransactional(bytes, batchAt),
-      leaderEpoch: batch.partitionLeaderEpoch(bytes, batchAt),
+      isTransactional: batch.isTransactional(bytes, batchPosition),
+      leaderEpoch: batch.partitionLeaderEpoch(bytes, batchPosition),
     },
     previousOffset: await offsetBefore(log, offset),
     nextOffset: (await firstRecordFrom(log, offset + 1))?.record.offset ?? null,
@@ -132,20 +132,20 @@ function contentOf(bytes: Buffer | null, decoded: DecodedContent | undefined): C
       : { id: decoded.schemaId, subject: decoded.subject, version: decoded.version || null };
   const rest = { sizeBytes: bytes.length, base64, schema, problem: decoded?.error ?? null };
   if (decoded?.json !== undefined) {
-    const isCut = decoded.json.length > MAX_TEXT_BYTES;
+    const isTruncated = decoded.json.length > MAX_TEXT_BYTES;
     return {
       ...rest,
       format: formatOf(decoded),
       message: decoded.message,
       text: decoded.json.slice(0, MAX_TEXT_BYTES),
-      isCut,
+      isCut: isTruncated,
     };
   }
-  const head = wholeCharacters(bytes, MAX_TEXT_BYTES);
-  const isCut = head.length < bytes.length;
+  const head = truncateUtf8(bytes, MAX_TEXT_BYTES);
+  const isTruncated = head.length < bytes.length;
   if (!isText(head)) return { ...rest, format: 'binary', text: null, isCut: bytes.length > MAX_HEX_BYTES };
   const text = head.toString();
-  return { ...rest, format: !isCut && isJson(text) ? 'json' : 'text', text, isCut };
+  return { ...rest, format: !isTruncated && isJson(text) ? 'json' : 'text', text, isCut: isTruncated };
 }
 
 /** The groups that have committed offsets in a topic, and whether they have read a record. */
@@ -158,19 +158,19 @@ export async function groupsOf(
   const { groups } = await listGroups(client, { timeoutMs: GROUPS_TIMEOUT_MS });
   const listed = groups.slice(0, MAX_GROUPS).map(listedGroup);
   const committing = listed.filter(({ groupType }) => groupType !== 'share');
-  const readers: RecordGroup[] = [];
+  const consumerGroups: RecordGroup[] = [];
   for (const { groupId, partitions } of await withOffsets(client, committing, { timeoutMs: GROUPS_TIMEOUT_MS })) {
     const ofTopic = partitions.filter((entry) => entry.topic === topic);
     if (ofTopic.length === 0) continue;
     const committedOffset = ofTopic.find((entry) => entry.partition === partition)?.committed ?? null;
     const hasRead = committedOffset !== null && committedOffset > offset;
-    readers.push({ groupId, committedOffset, hasRead, behind: hasRead ? 0 : offset - (committedOffset ?? 0) });
+    consumerGroups.push({ groupId, committedOffset, hasRead, behind: hasRead ? 0 : offset - (committedOffset ?? 0) });
   }
-  return readers.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return consumerGroups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }
 
 /** A shell command that produces the same record again. */
-export function commandFor(record: ReadRecord, command: string, connectOptions: string): string {
+export function produceCommandFor(record: ReadRecord, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];
   const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));
@@ -193,7 +193,7 @@ export function commandFor(record: ReadRecord, command: string, connectOptions: 
     columns.unshift(headers.map((header) => `${header.key}:${header.value?.toString() ?? ''}`).join(','));
     options.push('parse.headers=true');
   }
-  const words = ['--topic', topic, ...options.flatMap((option) => ['--reader-property', option])];
-  const producer = offeredCommand(`${command} kafka-console-producer ${connectOptions}`, words, 'sh');
+  const args = ['--topic', topic, ...options.flatMap((option) => ['--reader-property', option])];
+  const producer = suggestedCommand(`${command} kafka-console-producer ${connectOptions}`, args, 'sh');
   return `${printf(...columns)} | ${producer}`;
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import { recordToJson } from '../../client/record-json.ts';
 import type { Download } from '../../http/answer.ts';
 import type { Query } from '../../inspect/search/query.ts';
@@ -7,7 +7,7 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { LogRecord } from './log-record.ts';
 import type { LogRange } from './newest-first.ts';
-import type { Decoding } from './schema-decoding.ts';
+import type { LazyDecoder } from './schema-decoding.ts';
 
 const READ_BYTES = 256 * 1024;
 const WRITE_CHARACTERS = 64 * 1024;
@@ -16,15 +16,15 @@ const WRITE_CHARACTERS = 64 * 1024;
 export async function exportRecords(
   ranges: readonly LogRange[],
   query: Query,
-  decoding: Decoding,
+  decoder: LazyDecoder,
   clock: Clock,
   file: Download,
 ): Promise<void> {
-  const slices = new Slices(clock);
+  const timeSlicer = new TimeSlicer(clock);
   let lines = '';
-  for await (const record of recordsOf(ranges, slices)) {
+  for await (const record of recordsOf(ranges, timeSlicer)) {
     if (!query.isEmpty) {
-      await record.decode(decoding);
+      await record.decode(decoder);
       if (!query.matches(record)) continue;
     }
     lines += `${recordToJson(record)}\n`;
@@ -35,23 +35,23 @@ export async function exportRecords(
   await file.write(lines);
 }
 
-async function* recordsOf(ranges: readonly LogRange[], slices: Slices): AsyncGenerator<LogRecord> {
+async function* recordsOf(ranges: readonly LogRange[], timeSlicer: TimeSlicer): AsyncGenerator<LogRecord> {
   const cursor = new RecordCursor();
   for (const { log, from, end } of ranges) {
-    for (let at = from; at < end; ) {
-      const bytes = await log.read(at, READ_BYTES);
-      let next = at;
+    for (let offset = from; offset < end; ) {
+      const bytes = await log.read(offset, READ_BYTES);
+      let next = offset;
       for (const start of batch.batchesIn(bytes)) {
         const isControl = batch.isControl(bytes, start);
         cursor.open(bytes, start);
         while (!isControl && cursor.next()) {
-          if (cursor.offset >= at && cursor.offset < end) yield new LogRecord(log.topic, log.partition, cursor);
-          if (slices.isOver) await slices.rest();
+          if (cursor.offset >= offset && cursor.offset < end) yield new LogRecord(log.topic, log.partition, cursor);
+          if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
         }
         next = batch.lastOffset(bytes, start) + 1;
       }
-      if (next <= at) break;
-      at = next;
+      if (next <= offset) break;
+      offset = next;
     }
   }
 }

@@ -1,38 +1,38 @@
 import { isInternalTopic } from '../../base/internal-topics.ts';
-import { Slices } from '../../base/waiting/slices.ts';
-import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { HttpError, type HttpResult, type Route, type RouteRequest } from '../../http/answer.ts';
 import { parseQuery, type Query, QueryError } from '../../inspect/search/query.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
 import { connectOptions } from '../../inspect/words.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
-import type { PageContext, PagePart } from '../context.ts';
-import { Rates } from '../rates.ts';
-import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
-import { commandFor, describeRecord, type FoundRecord, findRecord, groupsOf } from './detail.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
+import { RateTracker } from '../rates.ts';
+import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
+import { describeRecord, type FoundRecord, findRecord, groupsOf, produceCommandFor } from './detail.ts';
 import { exportRecords } from './export.ts';
 import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, type ReadableLog } from './logs.ts';
-import { NewestFirst } from './newest-first.ts';
+import { NewestFirstScan } from './newest-first.ts';
 import { producerOf } from './producer.ts';
-import { rangesOf } from './ranges.ts';
-import { Decoding } from './schema-decoding.ts';
-import { KeptSearches, search } from './search.ts';
+import { rangesToScan } from './ranges.ts';
+import { LazyDecoder } from './schema-decoding.ts';
+import { PausedSearches, search } from './search.ts';
 import { readNewRecord, sendRecord } from './sending.ts';
-import { presentStates, transactionStates } from './transaction-states.ts';
+import { currentTransactionStates, transactionStates } from './transaction-states.ts';
 
-const RATE_AVERAGE_MS = 5000;
+const RATE_WINDOW_MS = 5000;
 const COORDINATORS_TIMEOUT_MS = 1000;
 
 /** The routes of the Records screen: live tail, search, single records, produce and export. */
-export const records: PagePart = (context) => new RecordRoutes(context).routes;
+export const recordRoutes: RouteFactory = (context) => new RecordRoutes(context).routes;
 
 class RecordRoutes {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #logs: ClusterLogs;
-  readonly #searches: KeptSearches;
-  readonly #decoding: Decoding;
+  readonly #searches: PausedSearches;
+  readonly #decoder: LazyDecoder;
   readonly #live: LiveRecords;
   readonly routes: readonly Route[] = [
     { method: 'GET', path: '/_/records/live', handle: (request) => this.#follow(request) },
@@ -42,7 +42,7 @@ class RecordRoutes {
     {
       method: 'GET',
       path: '/_/records/:topic/:partition/:offset/readers',
-      handle: (request) => this.#readers(request),
+      handle: (request) => this.#consumerGroups(request),
     },
     {
       method: 'GET',
@@ -53,26 +53,26 @@ class RecordRoutes {
     { method: 'POST', path: '/_/records', handle: (request) => this.#send(request) },
   ];
 
-  constructor(context: PageContext) {
+  constructor(context: WebUiContext) {
     const { clock, random } = context;
     this.#context = context;
     this.#logs = new ClusterLogs(context);
-    this.#searches = new KeptSearches(random);
-    this.#decoding = new Decoding(() => context.decoder());
+    this.#searches = new PausedSearches(random);
+    this.#decoder = new LazyDecoder(() => context.decoder());
     this.#live = new LiveRecords({
       clock,
       logs: this.#logs,
-      decoding: this.#decoding,
+      decoder: this.#decoder,
       totals: recordTotals(context, this.#logs),
-      keep: (scan) => this.#searches.keep(scan),
+      saveScan: (scan) => this.#searches.save(scan),
     });
   }
 
   /** Parses the query of a stream. EventSource cannot read an error response, so an error is sent as an event. */
   async #withQuery(
     { query }: RouteRequest,
-    open: (parsed: Query, text: string) => Answer | Promise<Answer>,
-  ): Promise<Answer> {
+    open: (parsed: Query, text: string) => HttpResult | Promise<HttpResult>,
+  ): Promise<HttpResult> {
     const text = query.get('q') ?? '';
     try {
       return await open(await parseQuery(text, this.#context.clock.nowMs()), text.trim());
@@ -82,7 +82,7 @@ class RecordRoutes {
     }
   }
 
-  #follow(request: RouteRequest): Promise<Answer> {
+  #follow(request: RouteRequest): Promise<HttpResult> {
     return this.#withQuery(request, (query, text) => ({
       events: (stream) => {
         if (query.remarks.length > 0) stream.send('remarks', query.remarks);
@@ -91,28 +91,31 @@ class RecordRoutes {
     }));
   }
 
-  #search(request: RouteRequest): Promise<Answer> {
+  #search(request: RouteRequest): Promise<HttpResult> {
     return this.#withQuery(request, async (query) => {
       const cursor = request.query.get('before');
       const scan =
         cursor === null
-          ? new NewestFirst(await rangesOf(query, await this.#logs.refresh(true)), { query, decoding: this.#decoding })
+          ? new NewestFirstScan(await rangesToScan(query, await this.#logs.refresh(true)), {
+              query,
+              decoder: this.#decoder,
+            })
           : this.#searches.take(cursor);
-      const keep = (rest: NewestFirst): string | null => this.#searches.keep(rest);
-      return { events: (stream) => search(scan, stream, this.#context.clock, keep) };
+      const saveScan = (rest: NewestFirstScan): string | null => this.#searches.save(rest);
+      return { events: (stream) => search(scan, stream, this.#context.clock, saveScan) };
     });
   }
 
-  async #export({ query: parameters }: RouteRequest): Promise<Answer> {
+  async #export({ query: parameters }: RouteRequest): Promise<HttpResult> {
     const { clock } = this.#context;
     const query = await parseQuery(parameters.get('q') ?? '', clock.nowMs()).catch((error: unknown) => {
       throw error instanceof QueryError ? new HttpError(400, `${error.message} (character ${error.at + 1})`) : error;
     });
-    const ranges = await rangesOf(query, await this.#logs.refresh());
+    const ranges = await rangesToScan(query, await this.#logs.refresh());
     return {
       fileName: 'records.ndjson',
       contentType: 'application/x-ndjson; charset=utf-8',
-      write: (file) => exportRecords(ranges, query, this.#decoding, clock, file),
+      write: (file) => exportRecords(ranges, query, this.#decoder, clock, file),
     };
   }
 
@@ -125,37 +128,37 @@ class RecordRoutes {
     const found = await findRecord(log, offset);
     if (found !== undefined) return { ...found, log };
     const { startOffset, endOffset } = log;
-    const why =
+    const reason =
       offset < startOffset
         ? `the first record of the partition is ${startOffset}; older ones were deleted`
         : offset >= endOffset
           ? `the partition ends before offset ${endOffset}`
           : 'compaction has removed it, or the offset belongs to a transaction marker';
-    throw new HttpError(404, `there is no record at offset ${offset}: ${why}`);
+    throw new HttpError(404, `there is no record at offset ${offset}: ${reason}`);
   }
 
-  async #describe({ params }: RouteRequest): Promise<Answer> {
-    const { topic, partition, offset } = placeIn(params);
+  async #describe({ params }: RouteRequest): Promise<HttpResult> {
+    const { topic, partition, offset } = parseLocation(params);
     const { log, ...found } = await this.#find(topic, partition, offset);
-    const { terminal } = this.#context;
+    const { commandPrefix } = this.#context;
     const detail: RecordDetail = {
-      ...(await describeRecord(log, found, this.#decoding)),
+      ...(await describeRecord(log, found, this.#decoder)),
       ...producerOf(this.#context, topic, partition, offset),
-      command: commandFor(found.record, terminal.command, connectOptions(terminal)),
+      command: produceCommandFor(found.record, commandPrefix.command, connectOptions(commandPrefix)),
     };
     return { json: detail };
   }
 
-  async #readers({ params }: RouteRequest): Promise<Answer> {
-    const { topic, partition, offset } = placeIn(params);
+  async #consumerGroups({ params }: RouteRequest): Promise<HttpResult> {
+    const { topic, partition, offset } = parseLocation(params);
     return { json: await groupsOf(await this.#context.admin(), topic, partition, offset) };
   }
 
-  async #transaction({ params }: RouteRequest): Promise<Answer> {
-    const { topic, partition, offset } = placeIn(params);
-    const { log, bytes, batchAt } = await this.#find(topic, partition, offset);
-    if (!batch.isTransactional(bytes, batchAt)) return { json: null };
-    const producerId = batch.exactProducerId(bytes, batchAt);
+  async #transaction({ params }: RouteRequest): Promise<HttpResult> {
+    const { topic, partition, offset } = parseLocation(params);
+    const { log, bytes, batchPosition } = await this.#find(topic, partition, offset);
+    if (!batch.isTransactional(bytes, batchPosition)) return { json: null };
+    const producerId = batch.exactProducerId(bytes, batchPosition);
     const state = (await transactionStates(log, [{ producerId, offset }])).get(offset) ?? 'unknown';
     const filter = { producerIds: [producerId], timeoutMs: COORDINATORS_TIMEOUT_MS };
     const [transactionalId = null] =
@@ -164,12 +167,14 @@ class RecordRoutes {
     return { json: transaction };
   }
 
-  async #transactionStates(request: RouteRequest): Promise<Answer> {
-    const { records: asked } = await request.json();
-    return { json: await presentStates(await this.#logs.refresh(), asked, new Slices(this.#context.clock)) };
+  async #transactionStates(request: RouteRequest): Promise<HttpResult> {
+    const { records: requested } = await request.json();
+    return {
+      json: await currentTransactionStates(await this.#logs.refresh(), requested, new TimeSlicer(this.#context.clock)),
+    };
   }
 
-  async #send(request: RouteRequest): Promise<Answer> {
+  async #send(request: RouteRequest): Promise<HttpResult> {
     const toSend = await readNewRecord(await request.json(), {
       findOriginal: async ({ topic, partition, offset }) => {
         return (await this.#find(String(topic), Number(partition), Number(offset))).record;
@@ -180,7 +185,7 @@ class RecordRoutes {
   }
 }
 
-function placeIn({ topic = '', partition = '', offset = '' }: RouteRequest['params']) {
+function parseLocation({ topic = '', partition = '', offset = '' }: RouteRequest['params']) {
   return { topic, partition: numberOf(partition), offset: numberOf(offset) };
 }
 
@@ -189,14 +194,14 @@ function numberOf(text: string): number {
 }
 
 /** Returns the function that adds up the topics whose records the screen lists. */
-function recordTotals(context: PageContext, logs: ClusterLogs): LiveOptions['totals'] {
-  const rates = new Rates(RATE_AVERAGE_MS);
+function recordTotals(context: WebUiContext, logs: ClusterLogs): LiveOptions['totals'] {
+  const rates = new RateTracker(RATE_WINDOW_MS);
   return async () => {
     const unreadable = new Set(logs.unreadableTopics);
     const states = (await readTopicStates(context)).filter(
       ({ name }) => !isInternalTopic(name) && !unreadable.has(name),
     );
-    const topics = states.map((state) => summaryOf(context, state, [], rates));
+    const topics = states.map((state) => summarizeTopic(context, state, [], rates));
     rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
     return {
       recordsPerSecond: Math.round(topics.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0)),

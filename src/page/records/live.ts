@@ -1,23 +1,23 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import { isRetriable } from '../../client/index.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { Query } from '../../inspect/search/query.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
-import { type LogRange, NewestFirst } from './newest-first.ts';
-import { isAskedFor, rangesOf } from './ranges.ts';
-import type { Decoding } from './schema-decoding.ts';
+import { type LogRange, NewestFirstScan } from './newest-first.ts';
+import { isInQueryScope, rangesToScan } from './ranges.ts';
+import type { LazyDecoder } from './schema-decoding.ts';
 
 /** The number of existing records that a tab gets at first. */
 const HISTORY_RECORDS = 50;
 /** The time budget for finding them. A follow-up search finds the rest. */
-const HISTORY_MS = 150;
+const HISTORY_BUDGET_MS = 150;
 /** The limit of records in one event; more would scroll by too fast to read. */
 const MAX_RECORDS = 60;
 /** The time to read new records for one query. Reading from other brokers is mostly waiting, which costs nothing. */
-const READING_MS = 4;
-const REMOTE_READING_MS = 500;
+const READ_BUDGET_MS = 4;
+const REMOTE_READ_BUDGET_MS = 500;
 const MIN_DELAY_MS = 40;
 /** The delay while more records arrive than are shown. A list that changes faster cannot be read, and costs the browser much. */
 const BUSY_DELAY_MS = 1000;
@@ -25,13 +25,13 @@ const BUSY_DELAY_MS = 1000;
 const REMOTE_DELAY_MS = 250;
 const MAX_DELAY_MS = 2000;
 /** The pause between polls, as a multiple of a poll's duration, so that the broker is not slowed down. */
-const REST_FACTOR = 40;
-const STATUS_MS = 1000;
+const IDLE_FACTOR = 40;
+const STATUS_INTERVAL_MS = 1000;
 
 interface Tab {
   readonly stream: EventStream;
   /** New records that arrive before the existing ones were sent; undefined afterwards. */
-  waiting: RecordsEvent[] | undefined;
+  buffered: RecordsEvent[] | undefined;
   /** Records that the browser did not get, because it was slow. */
   skipped: number;
 }
@@ -45,11 +45,11 @@ interface Subscription {
 export interface LiveOptions {
   readonly clock: Clock;
   readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics'>;
-  readonly decoding: Decoding;
+  readonly decoder: LazyDecoder;
   /** Counts the records of all topics. Its rate is that since the call before. */
   totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
   /** Saves an unfinished scan, so that a search can resume it. Returns its cursor; null when it is finished. */
-  keep(scan: NewestFirst): string | null;
+  saveScan(scan: NewestFirstScan): string | null;
 }
 
 /** Sends new records to all open tabs. It reads each partition once for all of them, and only while a tab is open. */
@@ -57,7 +57,7 @@ export class LiveRecords {
   readonly #options: LiveOptions;
   readonly #subscriptions = new Map<string, Subscription>();
   /** The end offset of each log at the last poll. */
-  #ends = new WeakMap<ReadableLog, number>();
+  #endOffsets = new WeakMap<ReadableLog, number>();
   #timer: Timer | undefined;
   #started: Promise<void> | undefined;
   #isCounting = false;
@@ -69,14 +69,14 @@ export class LiveRecords {
 
   /** Sends the newest existing records, and then the new ones until the stream is closed. */
   async open(text: string, query: Query, stream: EventStream): Promise<void> {
-    const { clock, logs, decoding, keep } = this.#options;
-    const tab: Tab = { stream, waiting: [], skipped: 0 };
+    const { clock, logs, decoder, saveScan } = this.#options;
+    const tab: Tab = { stream, buffered: [], skipped: 0 };
     const subscription = this.#subscriptions.get(text) ?? { query, tabs: new Set() };
     this.#subscriptions.set(text, subscription);
     subscription.tabs.add(tab);
-    const slices = new Slices(clock);
+    const timeSlicer = new TimeSlicer(clock);
     stream.onClose(() => {
-      slices.isStopped = true;
+      timeSlicer.isStopped = true;
       subscription.tabs.delete(tab);
       if (subscription.tabs.size === 0) this.#subscriptions.delete(text);
       if (this.#subscriptions.size === 0) this.#stop();
@@ -85,19 +85,27 @@ export class LiveRecords {
     await this.#started;
     const startMs = clock.monotonicMs();
     // Later records come with the next poll.
-    const ranges = await rangesOf(query, await logs.refresh(true), (log) => this.#ends.get(log) ?? log.startOffset);
-    const scan = new NewestFirst(ranges, { query, decoding });
-    const records = await scan.next(HISTORY_RECORDS, slices, () => clock.monotonicMs() - startMs > HISTORY_MS);
-    const history: RecordsHistory = { records, nextCursor: keep(scan), scanned: scan.scanned, total: scan.total };
+    const ranges = await rangesToScan(
+      query,
+      await logs.refresh(true),
+      (log) => this.#endOffsets.get(log) ?? log.startOffset,
+    );
+    const scan = new NewestFirstScan(ranges, { query, decoder });
+    const records = await scan.next(
+      HISTORY_RECORDS,
+      timeSlicer,
+      () => clock.monotonicMs() - startMs > HISTORY_BUDGET_MS,
+    );
+    const history: RecordsHistory = { records, nextCursor: saveScan(scan), scanned: scan.scanned, total: scan.total };
     stream.send('history', history);
-    for (const event of tab.waiting ?? []) stream.send('records', event);
-    tab.waiting = undefined;
+    for (const event of tab.buffered ?? []) stream.send('records', event);
+    tab.buffered = undefined;
   }
 
   async #start(): Promise<void> {
-    this.#ends = new WeakMap();
+    this.#endOffsets = new WeakMap();
     this.#statusMs = 0;
-    for (const log of await this.#options.logs.refresh()) this.#ends.set(log, log.endOffset);
+    for (const log of await this.#options.logs.refresh()) this.#endOffsets.set(log, log.endOffset);
     this.#schedule(0);
   }
 
@@ -108,59 +116,59 @@ export class LiveRecords {
 
   #schedule(delayMs: number): void {
     this.#timer?.cancel();
-    if (this.#started !== undefined) this.#timer = this.#options.clock.schedule(delayMs, () => void this.#look(), true);
+    if (this.#started !== undefined) this.#timer = this.#options.clock.schedule(delayMs, () => void this.#poll(), true);
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { clock, logs } = this.#options;
     const startMs = clock.monotonicMs();
     let minDelayMs = logs.isRemote ? REMOTE_DELAY_MS : MIN_DELAY_MS;
     try {
-      const grown = this.#grown(await logs.refresh());
+      const appended = this.#appendedRanges(await logs.refresh());
       for (const subscription of this.#subscriptions.values()) {
-        if (grown.length > 0 && (await this.#tell(subscription, grown)))
+        if (appended.length > 0 && (await this.#publish(subscription, appended)))
           minDelayMs = Math.max(minDelayMs, BUSY_DELAY_MS);
       }
-      if (startMs - this.#statusMs >= STATUS_MS) void this.#sendStatus(startMs);
+      if (startMs - this.#statusMs >= STATUS_INTERVAL_MS) void this.#sendStatus(startMs);
     } catch (error) {
       // The cluster is unreachable. The next poll retries, and its status event signals the recovery.
-      if (isRetriable(error)) this.#tellAll('lost', {});
+      if (isRetriable(error)) this.#broadcast('lost', {});
       minDelayMs = MAX_DELAY_MS;
     }
-    const workedMs = clock.monotonicMs() - startMs;
-    this.#schedule(Math.min(MAX_DELAY_MS, Math.max(minDelayMs, workedMs * (logs.isRemote ? 1 : REST_FACTOR))));
+    const elapsedMs = clock.monotonicMs() - startMs;
+    this.#schedule(Math.min(MAX_DELAY_MS, Math.max(minDelayMs, elapsedMs * (logs.isRemote ? 1 : IDLE_FACTOR))));
   }
 
-  #grown(logs: readonly ReadableLog[]): LogRange[] {
-    const grown: LogRange[] = [];
+  #appendedRanges(logs: readonly ReadableLog[]): LogRange[] {
+    const appended: LogRange[] = [];
     for (const log of logs) {
       const end = log.endOffset;
       // A new log had no records at the last poll.
-      const from = this.#ends.get(log) ?? log.startOffset;
+      const from = this.#endOffsets.get(log) ?? log.startOffset;
       if (end === from) continue;
-      this.#ends.set(log, end);
+      this.#endOffsets.set(log, end);
       if (end < from) continue;
-      grown.push({ log, from: Math.max(from, log.startOffset), end, newestMs: Number.POSITIVE_INFINITY });
+      appended.push({ log, from: Math.max(from, log.startOffset), end, newestMs: Number.POSITIVE_INFINITY });
     }
-    return grown;
+    return appended;
   }
 
   /** Sends new records to the tabs of one query. True when there were too many to show. */
-  async #tell({ query, tabs }: Subscription, grown: readonly LogRange[]): Promise<boolean> {
-    const { clock, decoding, logs } = this.#options;
-    const ranges = grown.filter(({ log }) => isAskedFor(query, log));
+  async #publish({ query, tabs }: Subscription, appended: readonly LogRange[]): Promise<boolean> {
+    const { clock, decoder, logs } = this.#options;
+    const ranges = appended.filter(({ log }) => isInQueryScope(query, log));
     if (ranges.length === 0) return false;
-    const scan = new NewestFirst(ranges, { query, decoding });
+    const scan = new NewestFirstScan(ranges, { query, decoder });
     const startMs = clock.monotonicMs();
-    const limitMs = logs.isRemote ? REMOTE_READING_MS : READING_MS;
-    const isTimeOver = (): boolean => clock.monotonicMs() - startMs > limitMs;
-    const records = await scan.next(MAX_RECORDS, new Slices(clock), isTimeOver);
+    const limitMs = logs.isRemote ? REMOTE_READ_BUDGET_MS : READ_BUDGET_MS;
+    const isOverBudget = (): boolean => clock.monotonicMs() - startMs > limitMs;
+    const records = await scan.next(MAX_RECORDS, new TimeSlicer(clock), isOverBudget);
     const others = scan.takeFound();
-    const shown = [...records, ...others.slice(0, MAX_RECORDS - records.length)];
-    const skipped = scan.total - scan.scanned + others.length + records.length - shown.length;
+    const newest = [...records, ...others.slice(0, MAX_RECORDS - records.length)];
+    const skipped = scan.total - scan.scanned + others.length + records.length - newest.length;
     // A partition with several producers is not always in the order of time.
-    shown.sort((a, b) => b.timestampMs - a.timestampMs);
-    if (shown.length > 0 || skipped > 0) for (const tab of tabs) send(tab, shown, skipped);
+    newest.sort((a, b) => b.timestampMs - a.timestampMs);
+    if (newest.length > 0 || skipped > 0) for (const tab of tabs) send(tab, newest, skipped);
     return skipped > 0;
   }
 
@@ -171,18 +179,18 @@ export class LiveRecords {
     this.#statusMs = nowMs;
     const { totals, logs } = this.#options;
     // The next poll reports an unreachable cluster.
-    const counted = await totals().catch(() => undefined);
+    const counts = await totals().catch(() => undefined);
     this.#isCounting = false;
-    if (counted) this.#tellAll('status', { ...counted, unreadableTopics: logs.unreadableTopics } satisfies LiveStatus);
+    if (counts) this.#broadcast('status', { ...counts, unreadableTopics: logs.unreadableTopics } satisfies LiveStatus);
   }
 
-  #tellAll(event: string, data: unknown): void {
+  #broadcast(event: string, data: unknown): void {
     for (const { tabs } of this.#subscriptions.values()) for (const { stream } of tabs) stream.send(event, data);
   }
 }
 
 function send(tab: Tab, records: readonly RecordSummary[], skipped: number): void {
   const event: RecordsEvent = { records, skipped: skipped + tab.skipped };
-  if (tab.waiting !== undefined) tab.waiting.push(event);
+  if (tab.buffered !== undefined) tab.buffered.push(event);
   else tab.skipped = tab.stream.send('records', event) ? 0 : event.skipped + records.length;
 }

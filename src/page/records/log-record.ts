@@ -3,7 +3,7 @@ import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import type { QueriedRecord } from '../../inspect/search/conditions.ts';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
 import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
-import { type DecodedContent, type Decoding, formatOf } from './schema-decoding.ts';
+import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
 
 /** The length of a key or value in a list. */
 const PREVIEW_BYTES = 240;
@@ -57,9 +57,9 @@ export class LogRecord implements QueriedRecord {
   }
 
   /** Decodes key and value if they were written with a schema. Returns undefined when there is nothing to wait for. */
-  decode(decoding: Decoding): Promise<void> | undefined {
-    const key = decoding.decode(this, 'key');
-    const value = decoding.decode(this, 'value');
+  decode(decoder: LazyDecoder): Promise<void> | undefined {
+    const key = decoder.decode(this, 'key');
+    const value = decoder.decode(this, 'value');
     if (key === undefined && value === undefined) return undefined;
     return Promise.all([key, value]).then(([decodedKey, decodedValue]) => {
       this.decodedKey = decodedKey;
@@ -75,8 +75,8 @@ export class LogRecord implements QueriedRecord {
     const headerCount = headers.length;
     const producerId = this.transactionalProducerId;
     const transaction = producerId === undefined ? null : { producerId, state };
-    const place = { topic, partition, offset, timestampMs };
-    return { ...place, key: key.text, value: value.text, ...formats, sizeBytes, headerCount, transaction };
+    const location = { topic, partition, offset, timestampMs };
+    return { ...location, key: key.text, value: value.text, ...formats, sizeBytes, headerCount, transaction };
   }
 }
 
@@ -88,7 +88,7 @@ function preview(
   if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: formatOf(decoded) };
   if (decoded !== undefined && decoded.subject === undefined)
     return { text: `not decoded: ${decoded.error}`.slice(0, PREVIEW_BYTES), format: 'binary' };
-  const head = wholeCharacters(bytes, PREVIEW_BYTES);
+  const head = truncateUtf8(bytes, PREVIEW_BYTES);
   if (!isText(head)) {
     const hex = bytes.toString('hex', 0, PREVIEW_HEX_BYTES).replaceAll(/../g, '$& ').trimEnd();
     return { text: bytes.length > PREVIEW_HEX_BYTES ? `${hex} …` : hex, format: 'binary' };
@@ -98,7 +98,7 @@ function preview(
 }
 
 /** Truncates at a character boundary. */
-export function wholeCharacters(bytes: Buffer, maxBytes: number): Buffer {
+export function truncateUtf8(bytes: Buffer, maxBytes: number): Buffer {
   if (bytes.length <= maxBytes) return bytes;
   let end = maxBytes;
   while (end > maxBytes - 4 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--;

@@ -5,12 +5,12 @@ import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import type { TransactionState } from '../api.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 
 /** A record of a transaction in a log. */
-export interface ProducedAt {
+export interface TransactionalOffset {
   readonly producerId: ExactInt64;
   readonly offset: number;
 }
@@ -29,7 +29,7 @@ export interface ReadableLog {
   /** The first offset whose record is not older than `timeMs`; undefined when there is none. */
   offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
   /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
-  transactionStates?(records: readonly ProducedAt[]): Map<number, TransactionState>;
+  transactionStates?(records: readonly TransactionalOffset[]): Map<number, TransactionState>;
 }
 
 /** A partition with a replica in this process. It is read from the page cache, without a request. */
@@ -66,13 +66,13 @@ class LocalLog implements ReadableLog {
     return this.#log.offsetForTimestamp(timeMs)?.offset;
   }
 
-  transactionStates(records: readonly ProducedAt[]): Map<number, TransactionState> {
+  transactionStates(records: readonly TransactionalOffset[]): Map<number, TransactionState> {
     const log = this.#log;
     const producers = records.some(({ offset }) => offset >= log.lastStableOffset) ? log.activeProducers() : [];
     const starts = new Map<ExactInt64, number>(
       producers.map((producer) => [producer.producerId, producer.currentTransactionStartOffset]),
     );
-    const stateOf = ({ producerId, offset }: ProducedAt): TransactionState => {
+    const stateOf = ({ producerId, offset }: TransactionalOffset): TransactionState => {
       const startOffset = starts.get(producerId) ?? -1;
       if (startOffset >= 0 && startOffset <= offset) return 'open';
       const isAborted = log.abortedTransactions(offset, offset + 1).some((entry) => entry.producerId === producerId);
@@ -85,7 +85,7 @@ class LocalLog implements ReadableLog {
 const FETCH_TIMEOUT_MS = 10_000;
 const FETCH_ATTEMPTS = 3;
 /** The refresh interval for the topic list and the log start offsets of remote partitions. */
-const TOPICS_AGE_MS = 3000;
+const METADATA_MAX_AGE_MS = 3000;
 
 const timeoutMs = ({ config }: KafkaClient): number => Math.min(FETCH_TIMEOUT_MS, config.defaultApiTimeoutMs);
 
@@ -97,13 +97,13 @@ class RemoteLog implements ReadableLog {
   endOffset = 0;
   newestMs: number | undefined;
   readonly #client: KafkaClient;
-  readonly #reader: KafkaClient;
+  readonly #fetchClient: KafkaClient;
 
-  constructor(client: KafkaClient, reader: KafkaClient, topic: string, partition: number) {
+  constructor(client: KafkaClient, fetchClient: KafkaClient, topic: string, partition: number) {
     this.topic = topic;
     this.partition = partition;
     this.#client = client;
-    this.#reader = reader;
+    this.#fetchClient = fetchClient;
   }
 
   async read(offset: number, maxBytes: number): Promise<Buffer> {
@@ -120,9 +120,9 @@ class RemoteLog implements ReadableLog {
     let found: ReplicaRecords | undefined;
     // Over a quota, the broker responds without the partition and throttles the connection.
     for (let attempt = 0; found === undefined && attempt < FETCH_ATTEMPTS; attempt++) {
-      const pauseMs = this.#reader.network.ready(leader)?.throttleDelayMs ?? 0;
-      if (pauseMs > 0) await this.#reader.sleep(pauseMs);
-      found = (await fetchReplicas(this.#reader, leader.id, [target], limits)).get(name);
+      const pauseMs = this.#fetchClient.network.ready(leader)?.throttleDelayMs ?? 0;
+      if (pauseMs > 0) await this.#fetchClient.sleep(pauseMs);
+      found = (await fetchReplicas(this.#fetchClient, leader.id, [target], limits)).get(name);
     }
     if (found === undefined || found.highWatermark < 0) {
       throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${leader.id} cannot read ${name} at offset ${offset}`);
@@ -131,21 +131,21 @@ class RemoteLog implements ReadableLog {
   }
 
   async offsetAt(timeMs: number): Promise<number | undefined> {
-    const [found] = succeeded(await listOffsetsAt(this.#client, [this], timeMs)).values();
+    const [found] = successfulResults(await listOffsetsAt(this.#client, [this], timeMs)).values();
     return found === undefined || found.offset < 0 ? undefined : found.offset;
   }
 }
 
 /** All partitions of the cluster: those of this process directly, the others through the Kafka protocol. */
 export class ClusterLogs {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #local = new WeakMap<ReplicaView, LocalLog>();
   #remote = new Map<string, RemoteLog>();
   #topicsReadMs = Number.NEGATIVE_INFINITY;
   /** The topics that are left out, because the user may not read them. */
   unreadableTopics: readonly string[] = [];
 
-  constructor(context: PageContext) {
+  constructor(context: WebUiContext) {
     this.#context = context;
   }
 
@@ -185,10 +185,10 @@ export class ClusterLogs {
 
   async #refreshRemote(broker: BrokerView | undefined, withTimes: boolean): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
-    const isOld = nowMs - this.#topicsReadMs > TOPICS_AGE_MS;
-    if (!isOld && this.#remote.size === 0) return;
+    const isStale = nowMs - this.#topicsReadMs > METADATA_MAX_AGE_MS;
+    if (!isStale && this.#remote.size === 0) return;
     const client = await this.#context.admin();
-    if (isOld) {
+    if (isStale) {
       await this.#refreshTopics(client, broker);
       await this.#refreshOffsets(client, OffsetSpec.EARLIEST);
       this.#topicsReadMs = nowMs;
@@ -201,11 +201,11 @@ export class ClusterLogs {
   async #refreshTopics(client: KafkaClient, broker: BrokerView | undefined): Promise<void> {
     const deadlineMs = this.#context.clock.nowMs() + timeoutMs(client);
     const { topics } = await client.fetchMetadata(null, deadlineMs);
-    const { onTopic } = await this.#context.allowed();
+    const { onTopic } = await this.#context.permissions();
     this.unreadableTopics = topics
       .flatMap(({ name }) => (name === null || isInternalTopic(name) || onTopic('READ', name) ? [] : name))
       .sort();
-    const reader = await this.#context.reader();
+    const fetchClient = await this.#context.fetchClient();
     const before = this.#remote;
     this.#remote = new Map();
     for (const { name: topic, partitions } of topics) {
@@ -213,7 +213,7 @@ export class ClusterLogs {
         if (topic === null || leaderId < 0 || !onTopic('READ', topic)) continue;
         if (broker?.replica(topic, partition) !== undefined) continue;
         const name = partitionName(topic, partition);
-        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, reader, topic, partition));
+        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, fetchClient, topic, partition));
       }
     }
   }

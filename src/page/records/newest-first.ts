@@ -1,11 +1,11 @@
-import type { Slices } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/slices.ts';
 import type { Query } from '../../inspect/search/query.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary } from '../api.ts';
 import { LogRecord } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
-import type { Decoding } from './schema-decoding.ts';
+import type { LazyDecoder } from './schema-decoding.ts';
 import { summariesOf } from './transaction-states.ts';
 
 /** An offset range of a log; `end` is exclusive. */
@@ -18,7 +18,7 @@ export interface LogRange {
 }
 
 /** The number of matching records that one step keeps. What is older is read again when it is needed. */
-const MAX_KEPT = 100;
+const MAX_MATCHES_PER_STEP = 100;
 /**
  * These steps run even when the time budget is used up, which on a busy machine can happen before anything was read.
  */
@@ -30,11 +30,11 @@ const READ_BYTES = 256 * 1024;
 const STEP_BYTES = 1024 * 1024;
 /** A batch of a hostile producer must not expand to more than this. */
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
-const PROBES_AT_ONCE = 50;
-const RECORDS_A_CLOCK_READING = 32;
+const MAX_CONCURRENT_PROBES = 50;
+const RECORDS_PER_YIELD_CHECK = 32;
 
 /** The progress of the backward scan of one partition. */
-class Tail {
+class PartitionScan {
   readonly log: ReadableLog;
   readonly from: number;
   /** Records from this offset on were read. */
@@ -77,26 +77,26 @@ class Tail {
 
 export interface ScanOptions {
   readonly query: Query;
-  readonly decoding: Decoding;
+  readonly decoder: LazyDecoder;
 }
 
 /**
  * Finds the newest records that match a query, in the order of time, over many partitions. Logs can only be read forwards, so each
  * partition is read in steps from its end to its start. Work can stop at any time and continue later.
  */
-export class NewestFirst {
+export class NewestFirstScan {
   readonly total: number;
   readonly #options: ScanOptions;
   readonly #cursor = new RecordCursor();
   /** A max-heap by `newestMs`. */
-  readonly #tails: Tail[];
+  readonly #heap: PartitionScan[];
   #scanned = 0;
   #hasTimes = false;
 
   constructor(ranges: readonly LogRange[], options: ScanOptions) {
     this.#options = options;
-    this.#tails = ranges.filter(({ from, end }) => from < end).map((range) => new Tail(range));
-    this.total = this.#tails.reduce((sum, { from, unreadTo }) => sum + unreadTo - from, 0);
+    this.#heap = ranges.filter(({ from, end }) => from < end).map((range) => new PartitionScan(range));
+    this.total = this.#heap.reduce((sum, { from, unreadTo }) => sum + unreadTo - from, 0);
   }
 
   /** The number of records that were compared with the query. */
@@ -105,116 +105,116 @@ export class NewestFirst {
   }
 
   get isFinished(): boolean {
-    return this.#tails.length === 0;
+    return this.#heap.length === 0;
   }
 
   /**
-   * Returns the next matching records, newest first: `limit` of them, or fewer when there are no more, when `isTimeOver` says so,
+   * Returns the next matching records, newest first: `limit` of them, or fewer when there are no more, when `isOverBudget` says so,
    * or when the work was stopped.
    */
-  async next(limit: number, slices: Slices, isTimeOver: () => boolean): Promise<RecordSummary[]> {
+  async next(limit: number, timeSlicer: TimeSlicer, isOverBudget: () => boolean): Promise<RecordSummary[]> {
     const records: RecordSummary[] = [];
-    await this.#findTimes(slices);
-    for (let steps = 0; records.length < limit && !slices.isStopped; ) {
-      const tail = this.#tails[0];
-      if (tail === undefined) break;
-      const record = tail.found.pop();
+    await this.#findTimes(timeSlicer);
+    for (let steps = 0; records.length < limit && !timeSlicer.isStopped; ) {
+      const scan = this.#heap[0];
+      if (scan === undefined) break;
+      const record = scan.found.pop();
       if (record !== undefined) records.push(record);
-      else if (steps++ >= MIN_STEPS && isTimeOver()) break;
-      else await this.#step(tail, slices);
-      if (tail.isFinished) this.#removeFirst();
-      else this.#sink(0);
-      if (slices.isOver) await slices.rest();
+      else if (steps++ >= MIN_STEPS && isOverBudget()) break;
+      else await this.#step(scan, timeSlicer);
+      if (scan.isFinished) this.#removeFirst();
+      else this.#siftDown(0);
+      if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
     }
     return records;
   }
 
   /** Returns records that were found already, newest first, although others may be newer. */
   takeFound(): RecordSummary[] {
-    const found = this.#tails.flatMap((tail) => tail.found.splice(0).reverse());
+    const found = this.#heap.flatMap((scan) => scan.found.splice(0).reverse());
     return found.sort((a, b) => b.timestampMs - a.timestampMs);
   }
 
   #removeFirst(): void {
-    const last = this.#tails.pop();
-    if (last === undefined || this.#tails.length === 0) return;
-    this.#tails[0] = last;
-    this.#sink(0);
+    const last = this.#heap.pop();
+    if (last === undefined || this.#heap.length === 0) return;
+    this.#heap[0] = last;
+    this.#siftDown(0);
   }
 
-  #sink(from: number): void {
-    const tails = this.#tails;
-    const tail = tails[from];
-    if (tail === undefined) return;
+  #siftDown(from: number): void {
+    const heap = this.#heap;
+    const scan = heap[from];
+    if (scan === undefined) return;
     let at = from;
     for (;;) {
-      const left = tails[2 * at + 1];
-      const right = tails[2 * at + 2];
+      const left = heap[2 * at + 1];
+      const right = heap[2 * at + 2];
       const isRight = left !== undefined && right !== undefined && right.newestMs > left.newestMs;
       const newer = isRight ? right : left;
-      if (newer === undefined || newer.newestMs <= tail.newestMs) break;
-      tails[at] = newer;
+      if (newer === undefined || newer.newestMs <= scan.newestMs) break;
+      heap[at] = newer;
       at = 2 * at + (isRight ? 2 : 1);
     }
-    tails[at] = tail;
+    heap[at] = scan;
   }
 
-  async #findTimes(slices: Slices): Promise<void> {
+  async #findTimes(timeSlicer: TimeSlicer): Promise<void> {
     if (this.#hasTimes) return;
     this.#hasTimes = true;
-    const unknown = this.#tails.filter(({ unreadMs }) => unreadMs === undefined);
-    for (let i = 0; i < unknown.length && !slices.isStopped; i += PROBES_AT_ONCE) {
-      if (slices.isOver) await slices.rest();
-      await Promise.all(unknown.slice(i, i + PROBES_AT_ONCE).map((tail) => tail.findTime()));
+    const unknown = this.#heap.filter(({ unreadMs }) => unreadMs === undefined);
+    for (let i = 0; i < unknown.length && !timeSlicer.isStopped; i += MAX_CONCURRENT_PROBES) {
+      if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+      await Promise.all(unknown.slice(i, i + MAX_CONCURRENT_PROBES).map((scan) => scan.findTime()));
     }
-    for (let i = this.#tails.length >> 1; i >= 0; i--) this.#sink(i);
+    for (let i = this.#heap.length >> 1; i >= 0; i--) this.#siftDown(i);
   }
 
-  async #step(tail: Tail, slices: Slices): Promise<void> {
-    const from = Math.max(tail.from, tail.unreadTo - tail.step);
-    const before = tail.unreadTo;
+  async #step(scan: PartitionScan, timeSlicer: TimeSlicer): Promise<void> {
+    const from = Math.max(scan.from, scan.unreadTo - scan.step);
+    const before = scan.unreadTo;
     try {
-      const step = await this.#readStep(tail, from, slices);
-      if (slices.isStopped) return;
-      tail.unreadTo = step.from;
-      tail.unreadMs = Math.min(tail.unreadMs ?? Number.POSITIVE_INFINITY, step.oldestMs);
-      if (step.records.length < MAX_KEPT / 2 && step.sizeBytes < STEP_BYTES)
-        tail.step = Math.min(MAX_STEP, tail.step * 4);
-      for (const record of step.records) await record.decode(this.#options.decoding);
-      tail.found = await summariesOf(tail.log, step.records);
+      const step = await this.#readStep(scan, from, timeSlicer);
+      if (timeSlicer.isStopped) return;
+      scan.unreadTo = step.from;
+      scan.unreadMs = Math.min(scan.unreadMs ?? Number.POSITIVE_INFINITY, step.oldestMs);
+      if (step.records.length < MAX_MATCHES_PER_STEP / 2 && step.sizeBytes < STEP_BYTES)
+        scan.step = Math.min(MAX_STEP, scan.step * 4);
+      for (const record of step.records) await record.decode(this.#options.decoder);
+      scan.found = await summariesOf(scan.log, step.records);
     } catch {
       // The partition was deleted, has lost its leader, or is damaged here. The search goes on with the rest.
-      tail.unreadTo = from;
+      scan.unreadTo = from;
     }
-    this.#scanned += before - tail.unreadTo;
+    this.#scanned += before - scan.unreadTo;
   }
 
   /** Reads the records from `from` to those that were read before, and compares them with the query. */
-  async #readStep(tail: Tail, from: number, slices: Slices) {
-    const { log, unreadTo } = tail;
-    const kept: LogRecord[] = [];
+  async #readStep(scan: PartitionScan, from: number, timeSlicer: TimeSlicer) {
+    const { log, unreadTo } = scan;
+    const matches: LogRecord[] = [];
     // Whole batches are read, so that a step never ends within one and no batch is read twice.
-    const step = { records: kept, from, oldestMs: Number.POSITIVE_INFINITY, sizeBytes: 0 };
-    for (let at = from; at < unreadTo && !slices.isStopped; ) {
+    const step = { records: matches, from, oldestMs: Number.POSITIVE_INFINITY, sizeBytes: 0 };
+    for (let at = from; at < unreadTo && !timeSlicer.isStopped; ) {
       const read = log.read(at, READ_BYTES);
       const bytes = read instanceof Promise ? await read : read;
       step.sizeBytes += bytes.length;
       let next = at;
       for (const start of batch.batchesIn(bytes)) {
-        if (next === from) step.from = Math.max(tail.from, Math.min(from, batch.baseOffset(bytes, start)));
+        if (next === from) step.from = Math.max(scan.from, Math.min(from, batch.baseOffset(bytes, start)));
         next = batch.lastOffset(bytes, start) + 1;
         step.oldestMs = Math.min(step.oldestMs, batch.baseTimestamp(bytes, start));
         if (batch.isControl(bytes, start) || batch.maxTimestamp(bytes, start) < this.#options.query.afterMs) continue;
-        await this.#readBatch(bytes, start, { log, from: step.from, end: unreadTo }, kept, slices);
+        await this.#readBatch(bytes, start, { log, from: step.from, end: unreadTo }, matches, timeSlicer);
       }
       // Compaction may have removed the last records.
       if (next <= at) break;
       at = next;
     }
-    if (kept.length > MAX_KEPT) {
-      kept.splice(0, kept.length - MAX_KEPT);
-      step.from = kept[0]?.offset ?? step.from;
-      step.oldestMs = kept[0]?.timestampMs ?? step.oldestMs;
+    if (matches.length > MAX_MATCHES_PER_STEP) {
+      matches.splice(0, matches.length - MAX_MATCHES_PER_STEP);
+      step.from = matches[0]?.offset ?? step.from;
+      step.oldestMs = matches[0]?.timestampMs ?? step.oldestMs;
     }
     return step;
   }
@@ -223,28 +223,28 @@ export class NewestFirst {
     bytes: Buffer,
     start: number,
     { log, from, end }: LogRange,
-    kept: LogRecord[],
-    slices: Slices,
+    matches: LogRecord[],
+    timeSlicer: TimeSlicer,
   ): Promise<void> {
-    const { query, decoding } = this.#options;
+    const { query, decoder } = this.#options;
     const cursor = this.#cursor;
     cursor.open(bytes, start, MAX_BATCH_BYTES);
     for (let count = 1; cursor.next(); count++) {
-      if (count % RECORDS_A_CLOCK_READING === 0 && slices.isOver) {
-        await slices.rest();
-        if (slices.isStopped) return;
+      if (count % RECORDS_PER_YIELD_CHECK === 0 && timeSlicer.shouldYield) {
+        await timeSlicer.yieldToEventLoop();
+        if (timeSlicer.isStopped) return;
       }
       if (cursor.offset < from || cursor.offset >= end) continue;
       const record = new LogRecord(log.topic, log.partition, cursor);
       if (!query.isEmpty) {
-        const decoded = record.decode(decoding);
+        const decoded = record.decode(decoder);
         if (decoded !== undefined) await decoded;
         if (!query.matches(record)) continue;
       }
       if (batch.isTransactional(bytes, start)) record.transactionalProducerId = batch.exactProducerId(bytes, start);
-      kept.push(record);
+      matches.push(record);
       // The extra record signals that older ones were dropped.
-      if (kept.length > 4 * MAX_KEPT) kept.splice(0, kept.length - MAX_KEPT - 1);
+      if (matches.length > 4 * MAX_MATCHES_PER_STEP) matches.splice(0, matches.length - MAX_MATCHES_PER_STEP - 1);
     }
   }
 }

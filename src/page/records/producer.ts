@@ -1,23 +1,29 @@
 import type { RecordDetail } from '../api.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 
-type ProducerFacts = Pick<RecordDetail, 'writer' | 'writerUnknown' | 'writerKnownBy'>;
+type ProducerDetails = Pick<RecordDetail, 'writer' | 'writerUnknown' | 'writerKnownBy'>;
 
-function unknown(writerUnknown: string): ProducerFacts {
-  return { writer: null, writerUnknown };
+function unknownProducer(reason: string): ProducerDetails {
+  return { writer: null, writerUnknown: reason };
 }
 
 /** The client that wrote a record, which only the broker that received it knows. */
-export function producerOf({ broker }: PageContext, topic: string, partition: number, offset: number): ProducerFacts {
-  if (broker === undefined) return unknown('Unknown: only the built-in web UI of an ottla broker tracks producers.');
-  const run = broker.writerOf(topic, partition, offset);
-  if (run === undefined) {
+export function producerOf(
+  { broker }: WebUiContext,
+  topic: string,
+  partition: number,
+  offset: number,
+): ProducerDetails {
+  if (broker === undefined)
+    return unknownProducer('Unknown: only the built-in web UI of an ottla broker tracks producers.');
+  const producedRange = broker.producerOf(topic, partition, offset);
+  if (producedRange === undefined) {
     const leader = broker.metadata.topic(topic)?.partitions[partition]?.leader ?? -1;
     return leader >= 0 && leader !== broker.node.nodeId
-      ? { ...unknown(`Unknown here: see the web UI of broker ${leader}, the leader.`), writerKnownBy: leader }
-      : unknown('Unknown: produced before this broker started, or too many producers ago.');
+      ? { ...unknownProducer(`Unknown here: see the web UI of broker ${leader}, the leader.`), writerKnownBy: leader }
+      : unknownProducer('Unknown: produced before this broker started, or too many producers ago.');
   }
-  const { clientId, connection } = run;
+  const { clientId, connection } = producedRange;
   const isOpen = broker.connections().some(({ id }) => id === connection.id);
   return {
     writer: {

@@ -4,19 +4,19 @@ import type { ReadableLog } from './logs.ts';
 import type { LogRange } from './newest-first.ts';
 
 /** True when a partition may have records that match a query. Internal topics must be named explicitly. */
-export function isAskedFor(query: Query, log: ReadableLog): boolean {
+export function isInQueryScope(query: Query, log: ReadableLog): boolean {
   return (query.hasInternalTopics || !isInternalTopic(log.topic)) && query.covers(log) !== false;
 }
 
 /** The offset ranges that a query has to scan. `endOf` limits them; the default is the current log end. */
-export async function rangesOf(
+export async function rangesToScan(
   query: Query,
   logs: readonly ReadableLog[],
   endOf: (log: ReadableLog) => number = ({ endOffset }) => endOffset,
 ): Promise<LogRange[]> {
   const { afterMs, offset } = query;
   const ranges = logs
-    .filter((log) => isAskedFor(query, log))
+    .filter((log) => isInQueryScope(query, log))
     .map((log) => ({
       log,
       from: Math.max(log.startOffset, offset ?? 0),

@@ -1,36 +1,36 @@
 import type { Clock } from '../../base/clock.ts';
 import { type Random, randomUuid } from '../../base/random.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import { type EventStream, HttpError } from '../../http/answer.ts';
 import type { SearchProgress } from '../api.ts';
-import type { NewestFirst } from './newest-first.ts';
+import type { NewestFirstScan } from './newest-first.ts';
 
 /** A search pauses when it has found this many records. */
-const RECORDS_A_SEARCH = 100;
-const PROGRESS_MS = 200;
-const MAX_KEPT = 16;
+const RECORDS_PER_PAGE = 100;
+const PROGRESS_INTERVAL_MS = 200;
+const MAX_PAUSED_SEARCHES = 16;
 
 /** Searches that can be resumed, by cursor. The oldest ones are evicted. */
-export class KeptSearches {
+export class PausedSearches {
   readonly #random: Random;
-  readonly #scans = new Map<string, NewestFirst>();
+  readonly #scans = new Map<string, NewestFirstScan>();
 
   constructor(random: Random) {
     this.#random = random;
   }
 
   /** Returns the cursor of the saved search; null when there is nothing more to search. */
-  keep(scan: NewestFirst): string | null {
+  save(scan: NewestFirstScan): string | null {
     if (scan.isFinished) return null;
     const cursor = randomUuid(this.#random);
     this.#scans.set(cursor, scan);
     const [oldest] = this.#scans.keys();
-    if (this.#scans.size > MAX_KEPT && oldest !== undefined) this.#scans.delete(oldest);
+    if (this.#scans.size > MAX_PAUSED_SEARCHES && oldest !== undefined) this.#scans.delete(oldest);
     return cursor;
   }
 
   /** Each cursor can be used once, because resuming advances the search. */
-  take(cursor: string): NewestFirst {
+  take(cursor: string): NewestFirstScan {
     const scan = this.#scans.get(cursor);
     if (scan === undefined) throw new HttpError(410, 'this search is too old to go on; search again');
     this.#scans.delete(cursor);
@@ -40,32 +40,32 @@ export class KeptSearches {
 
 /** Sends the next matching records of a search, with its progress, until it has found enough or the stream is closed. */
 export async function search(
-  scan: NewestFirst,
+  scan: NewestFirstScan,
   stream: EventStream,
   clock: Clock,
-  keep: (scan: NewestFirst) => string | null,
+  saveScan: (scan: NewestFirstScan) => string | null,
 ): Promise<void> {
-  const slices = new Slices(clock);
+  const timeSlicer = new TimeSlicer(clock);
   stream.onClose(() => {
-    slices.isStopped = true;
+    timeSlicer.isStopped = true;
   });
   let found = 0;
-  while (!slices.isStopped) {
+  while (!timeSlicer.isStopped) {
     const startMs = clock.monotonicMs();
     const records = await scan.next(
-      RECORDS_A_SEARCH - found,
-      slices,
-      () => clock.monotonicMs() - startMs > PROGRESS_MS,
+      RECORDS_PER_PAGE - found,
+      timeSlicer,
+      () => clock.monotonicMs() - startMs > PROGRESS_INTERVAL_MS,
     );
     found += records.length;
-    if (slices.isStopped) return;
+    if (timeSlicer.isStopped) return;
     if (records.length > 0) stream.send('records', { records, skipped: 0 });
-    const isPaused = found >= RECORDS_A_SEARCH || scan.isFinished;
+    const isPaused = found >= RECORDS_PER_PAGE || scan.isFinished;
     const progress: SearchProgress = {
       scanned: scan.scanned,
       total: scan.total,
       isFinished: scan.isFinished,
-      nextCursor: isPaused ? keep(scan) : null,
+      nextCursor: isPaused ? saveScan(scan) : null,
     };
     stream.send('progress', progress);
     if (isPaused) break;

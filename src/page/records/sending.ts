@@ -1,21 +1,21 @@
 import { messageOf } from '../../base/errors.ts';
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { counted } from '../../base/text/counts.ts';
-import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { pluralize } from '../../base/text/counts.ts';
+import { withClientDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { HttpError } from '../../http/answer.ts';
 import { withCause } from '../../inspect/cause.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
 import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';
-import { SourceFailure } from '../../registry/sources/source.ts';
-import type { RecordPlace } from '../api.ts';
-import type { PageContext } from '../context.ts';
+import { SchemaSourceError } from '../../registry/sources/source.ts';
+import type { RecordLocation } from '../api.ts';
+import type { WebUiContext } from '../context.ts';
 import type { LogRecord } from './log-record.ts';
 
 /** Short timeouts, because the user waits in a dialog. The user's client properties override them. */
-const TIME_LIMITS: ReadonlyMap<string, string> = new Map([
+const DEFAULT_TIMEOUTS: ReadonlyMap<string, string> = new Map([
   ['max.block.ms', '5000'],
   ['request.timeout.ms', '8000'],
   ['delivery.timeout.ms', '9000'],
@@ -41,14 +41,14 @@ export interface RecordSources {
 /** Reads a `NewRecord`. Throws {@link HttpError} when a field is missing or wrong. */
 export async function readNewRecord(body: JsonObject, sources: RecordSources): Promise<RecordToSend> {
   const { topic, partition = null, key = null, value = null, headers = [], original = null } = body;
-  if (typeof topic !== 'string' || topic === '') throw wrong('topic', 'the name of a topic', topic);
+  if (typeof topic !== 'string' || topic === '') throw invalidField('topic', 'the name of a topic', topic);
   if (
     partition !== null &&
     !(Number.isInteger(partition) && Number(partition) >= 0 && Number(partition) <= MAX_PARTITION)
   ) {
-    throw wrong('partition', 'a number from 0, or null', partition);
+    throw invalidField('partition', 'a number from 0, or null', partition);
   }
-  if (!Array.isArray(headers)) throw wrong('headers', 'a list', headers);
+  if (!Array.isArray(headers)) throw invalidField('headers', 'a list', headers);
   const source = isObject(original) ? await sources.findOriginal(original) : undefined;
   // Each context of the registry has its own ids, so an edit stays in the context of the schema that wrote the original.
   const decoderOf = async (part: 'key' | 'value'): Promise<RecordDecoder> => {
@@ -66,7 +66,7 @@ export async function readNewRecord(body: JsonObject, sources: RecordSources): P
     value: encoded.value ?? bytesOf('value', value, source?.value),
     headers: headers.map((header: unknown, i) => {
       if (!isObject(header) || typeof header['name'] !== 'string') {
-        throw wrong(`headers[${i}]`, 'an object with a name and a value', header);
+        throw invalidField(`headers[${i}]`, 'an object with a name and a value', header);
       }
       const content = header['value'] ?? null;
       const unchanged = isObject(content) ? source?.headers[Number(content['originalIndex'])]?.value : undefined;
@@ -75,20 +75,21 @@ export async function readNewRecord(body: JsonObject, sources: RecordSources): P
     partition: partition === null ? undefined : Number(partition),
   };
   for (const part of PARTS) {
-    const named = encoded[part];
+    const framed = encoded[part];
     const header = record.headers.findLast(({ key: name }) => name === schemaHeader(part))?.value;
     if (!header) continue;
-    if (!named) {
+    if (!framed) {
       // A plain text in place of the original would be misread with the original's header.
       const isReplaced = isObject(body[part]) && body[part]['text'] !== undefined;
-      const isInherited = source?.headers.some((one) => one.value?.equals(header));
-      if (isReplaced && isInherited) record.headers = record.headers.filter((one) => one.key !== schemaHeader(part));
+      const isInherited = source?.headers.some((entry) => entry.value?.equals(header));
+      if (isReplaced && isInherited)
+        record.headers = record.headers.filter((entry) => entry.key !== schemaHeader(part));
       continue;
     }
     // The schema id is in the header or in the payload prefix, never in both.
-    const { name, payload } = (await decoderOf(part)).apart(named, header);
+    const { headerValue, payload } = (await decoderOf(part)).splitHeader(framed, header);
     record[part] = payload;
-    record.headers = withSchemaHeader(record.headers, part, name);
+    record.headers = withSchemaHeader(record.headers, part, headerValue);
   }
   return { topic, record };
 }
@@ -103,10 +104,10 @@ async function encodedPart(
   if (!isObject(content) || content['schemaId'] === undefined) return undefined;
   const { text, schemaId, message } = content;
   if (message !== undefined && typeof message !== 'string')
-    throw wrong(`${part}.message`, 'the name of a Protobuf message', message);
-  if (typeof text !== 'string') throw wrong(`${part}.text`, 'the JSON to encode with the schema', text);
+    throw invalidField(`${part}.message`, 'the name of a Protobuf message', message);
+  if (typeof text !== 'string') throw invalidField(`${part}.text`, 'the JSON to encode with the schema', text);
   if (!Number.isInteger(schemaId) || Number(schemaId) < 1 || Number(schemaId) > MAX_SCHEMA_ID) {
-    throw wrong(`${part}.schemaId`, 'the id of a schema', schemaId);
+    throw invalidField(`${part}.schemaId`, 'the id of a schema', schemaId);
   }
   const header = original?.headers.findLast(({ key }) => key === schemaHeader(part))?.value;
   const bytes = original?.[part] ?? undefined;
@@ -114,12 +115,12 @@ async function encodedPart(
     const example = bytes && header ? Buffer.concat([header, bytes]) : bytes;
     return await (await decoder()).encode(Number(schemaId), text, example, { message });
   } catch (error) {
-    if (error instanceof KafkaError || error instanceof SourceFailure) throw error;
+    if (error instanceof KafkaError || error instanceof SchemaSourceError) throw error;
     throw new HttpError(400, `the ${part} does not fit its schema: ${messageOf(error)}`);
   }
 }
 
-function wrong(name: string, expected: string, received: unknown): HttpError {
+function invalidField(name: string, expected: string, received: unknown): HttpError {
   return new HttpError(
     400,
     `"${name}" must be ${expected}, received ${String(JSON.stringify(received)).slice(0, 100)}`,
@@ -135,18 +136,22 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
     if (typeof base64 === 'string' && /^[\w+/\s-]*(?:==?\s*)?$/.test(base64)) return Buffer.from(base64, 'base64');
     if (isUnchanged === true && unchanged !== undefined) return unchanged;
   }
-  throw wrong(name, 'null, { "text" }, { "base64" }, or { "isUnchanged": true } with an original record', content);
+  throw invalidField(
+    name,
+    'null, { "text" }, { "base64" }, or { "isUnchanged": true } with an original record',
+    content,
+  );
 }
 
 /** Produces one record and returns its location. Throws KafkaError when the broker rejects it. */
-export function sendRecord(context: PageContext, toSend: RecordToSend): Promise<RecordPlace> {
+export function sendRecord(context: WebUiContext, toSend: RecordToSend): Promise<RecordLocation> {
   return send(context, toSend).catch(async (error: unknown) => Promise.reject(await withCause(error)));
 }
 
-async function send(context: PageContext, { topic, record }: RecordToSend): Promise<RecordPlace> {
+async function send(context: WebUiContext, { topic, record }: RecordToSend): Promise<RecordLocation> {
   await checkTopic(context, topic, record.partition ?? 0);
   let result: BatchResult | undefined;
-  const properties = withOwnDefaults(TIME_LIMITS, context.clientProperties);
+  const properties = withClientDefaults(DEFAULT_TIMEOUTS, context.clientProperties);
   // The id belongs to an application, which would be fenced.
   properties.delete('transactional.id');
   const producer = await Producer.create(properties, {
@@ -162,10 +167,10 @@ async function send(context: PageContext, { topic, record }: RecordToSend): Prom
   } finally {
     await producer.close(0);
   }
-  return placeOf(result);
+  return locationOf(result);
 }
 
-function placeOf(result: BatchResult | undefined): RecordPlace {
+function locationOf(result: BatchResult | undefined): RecordLocation {
   const error = result?.error;
   if (error !== undefined) throw error;
   if (result === undefined) throw new Error('the producer has no result');
@@ -173,7 +178,7 @@ function placeOf(result: BatchResult | undefined): RecordPlace {
 }
 
 /** Without this check, the producer would auto-create a topic after a typo. */
-async function checkTopic(context: PageContext, topic: string, partition: number): Promise<void> {
+async function checkTopic(context: WebUiContext, topic: string, partition: number): Promise<void> {
   const client = await context.admin();
   const { topics } = await client.fetchMetadata([topic], context.clock.nowMs() + TOPIC_TIMEOUT_MS);
   const found = topics.find(({ name }) => name === topic);
@@ -184,7 +189,7 @@ async function checkTopic(context: PageContext, topic: string, partition: number
   if (partition >= length) {
     throw new HttpError(
       400,
-      `topic "${topic}" has ${counted(length, 'partition')}, the last one is ${length - 1}; received ${partition}`,
+      `topic "${topic}" has ${pluralize(length, 'partition')}, the last one is ${length - 1}; received ${partition}`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 import { groupBy } from '../../base/get-or-insert.ts';
-import type { Slices } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/slices.ts';
 import { nameOfPartition, partitionName } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
@@ -8,7 +8,7 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary, TransactionalRecord, TransactionState } from '../api.ts';
 import type { LogRecord } from './log-record.ts';
-import type { ProducedAt, ReadableLog } from './logs.ts';
+import type { ReadableLog, TransactionalOffset } from './logs.ts';
 
 /** The search for markers on another broker ends after this many reads. */
 const MAX_READS = 8;
@@ -19,7 +19,7 @@ const MAX_RECORDS = 2000;
 /** The states of the transactions of records in one log, by offset. A state that was not found is left out. */
 export async function transactionStates(
   log: ReadableLog,
-  records: readonly ProducedAt[],
+  records: readonly TransactionalOffset[],
 ): Promise<ReadonlyMap<number, TransactionState>> {
   const existing = records.filter(({ offset }) => offset >= log.startOffset && offset < log.endOffset);
   if (existing.length === 0) return new Map();
@@ -32,25 +32,28 @@ export async function transactionStates(
 }
 
 // The next marker of its producer ends the transaction of a record.
-async function findMarkers(log: ReadableLog, records: readonly ProducedAt[]): Promise<Map<number, TransactionState>> {
+async function findMarkers(
+  log: ReadableLog,
+  records: readonly TransactionalOffset[],
+): Promise<Map<number, TransactionState>> {
   const states = new Map<number, TransactionState>();
   const cursor = new RecordCursor();
-  let waiting = records.toSorted((a, b) => a.offset - b.offset);
-  for (let at = 0, reads = 0; waiting[0] !== undefined && reads < MAX_READS; reads++) {
-    const bytes = await log.read(Math.max(at, waiting[0].offset), READ_BYTES);
+  let unresolved = records.toSorted((a, b) => a.offset - b.offset);
+  for (let nextOffset = 0, reads = 0; unresolved[0] !== undefined && reads < MAX_READS; reads++) {
+    const bytes = await log.read(Math.max(nextOffset, unresolved[0].offset), READ_BYTES);
     for (const start of batch.batchesIn(bytes)) {
-      at = batch.lastOffset(bytes, start) + 1;
+      nextOffset = batch.lastOffset(bytes, start) + 1;
       if (!batch.isControl(bytes, start)) continue;
       cursor.open(bytes, start, READ_BYTES);
       if (!cursor.next()) continue;
       const state = controlRecordType(cursor) === CONTROL_RECORD_TYPES.commit ? 'committed' : 'aborted';
-      const markedId = batch.exactProducerId(bytes, start);
-      for (const { producerId, offset } of waiting)
-        if (producerId === markedId && offset < at) states.set(offset, state);
-      waiting = waiting.filter(({ offset }) => !states.has(offset));
+      const markerProducerId = batch.exactProducerId(bytes, start);
+      for (const { producerId, offset } of unresolved)
+        if (producerId === markerProducerId && offset < nextOffset) states.set(offset, state);
+      unresolved = unresolved.filter(({ offset }) => !states.has(offset));
     }
-    if (at < log.endOffset) continue;
-    for (const { offset } of waiting) states.set(offset, 'open');
+    if (nextOffset < log.endOffset) continue;
+    for (const { offset } of unresolved) states.set(offset, 'open');
     break;
   }
   return states;
@@ -66,26 +69,26 @@ export async function summariesOf(log: ReadableLog, records: readonly LogRecord[
 }
 
 /** The current states of the records that a browser lists as open, in request order. */
-export async function presentStates(
+export async function currentTransactionStates(
   logs: readonly ReadableLog[],
-  asked: unknown,
-  slices: Slices,
+  requested: unknown,
+  timeSlicer: TimeSlicer,
 ): Promise<TransactionState[]> {
-  if (!Array.isArray(asked) || asked.length > MAX_RECORDS || !asked.every(isTransactionalRecord)) {
+  if (!Array.isArray(requested) || requested.length > MAX_RECORDS || !requested.every(isTransactionalRecord)) {
     throw new HttpError(
       400,
       `records must list at most ${MAX_RECORDS} records with topic, partition, offset and producerId`,
     );
   }
-  const byPartition = groupBy(asked, nameOfPartition);
+  const byPartition = groupBy(requested, nameOfPartition);
   const states = new Map<string, ReadonlyMap<number, TransactionState>>();
   for (const log of logs) {
     const name = partitionName(log.topic, log.partition);
     const records = byPartition.get(name);
     if (records !== undefined) states.set(name, await transactionStates(log, records));
-    if (slices.isOver) await slices.rest();
+    if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
-  return asked.map(
+  return requested.map(
     ({ topic, partition, offset }) => states.get(partitionName(topic, partition))?.get(offset) ?? 'unknown',
   );
 }

@@ -1,28 +1,28 @@
 /** Turns the bodies that a browser sends into changes of a topic. */
 import { HttpError } from '../../http/answer.ts';
 import { planAlteration } from '../../operations/alter-topics.ts';
-import { planCreation } from '../../operations/create-topics.ts';
-import type { Plan, PlanItem, Site } from '../../operations/outcome.ts';
+import { planTopicCreation } from '../../operations/create-topics.ts';
+import type { AdminContext, ChangePlan, PlanItem } from '../../operations/outcome.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
 /** Plans a topic from a {@link NewTopic}. */
-export function planNewTopic(site: Site, body: Body): Promise<Plan<PlanItem>> {
+export function planNewTopic(context: AdminContext, body: Body): Promise<ChangePlan<PlanItem>> {
   const { name } = body;
   if (typeof name !== 'string' || name === '') throw new HttpError(400, 'a topic needs a name');
   const { configs } = configChange(body['configs'] ?? {});
   const [numPartitions, replicationFactor] = [countOf(body, 'partitionCount'), countOf(body, 'replicationFactor')];
-  return planCreation(site, [{ name, numPartitions, replicationFactor, configs }]);
+  return planTopicCreation(context, [{ name, numPartitions, replicationFactor, configs }]);
 }
 
-export function planConfigs(site: Site, name: string, body: Body): Promise<Plan<PlanItem>> {
-  return planAlteration(site, [name], configChange(body));
+export function planConfigs(context: AdminContext, name: string, body: Body): Promise<ChangePlan<PlanItem>> {
+  return planAlteration(context, [name], configChange(body));
 }
 
-export function planPartitions(site: Site, name: string, body: Body): Promise<Plan<PlanItem>> {
+export function planPartitions(context: AdminContext, name: string, body: Body): Promise<ChangePlan<PlanItem>> {
   const partitions = countOf(body, 'count');
   if (partitions === undefined) throw new HttpError(400, 'count must be the new number of partitions');
-  return planAlteration(site, [name], { partitions });
+  return planAlteration(context, [name], { partitions });
 }
 
 /** A count in a body; undefined when it is null or missing. */

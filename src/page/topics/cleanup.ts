@@ -4,7 +4,7 @@ import { sizeText } from '../../base/text/sizes.ts';
 const MINUTE_MS = 60_000;
 
 /** The inputs that decide when records are deleted or compacted. */
-export interface CleanupFacts {
+export interface CleanupInfo {
   /** The value of a config of the topic. */
   readonly config: (name: string) => string;
   readonly recordCount: number;
@@ -18,21 +18,21 @@ export interface CleanupFacts {
 }
 
 /** Messages that say when retention and compaction run next. */
-export function cleanupSentences(facts: CleanupFacts): string[] {
-  const policies = facts
+export function cleanupMessages(info: CleanupInfo): string[] {
+  const policies = info
     .config('cleanup.policy')
     .split(',')
     .map((item) => item.trim());
   return [
-    ...(policies.includes('delete') ? retentionSentences(facts) : []),
-    ...(policies.includes('compact') ? compactionSentences(facts) : []),
+    ...(policies.includes('delete') ? retentionMessages(info) : []),
+    ...(policies.includes('compact') ? compactionMessages(info) : []),
   ];
 }
 
-function retentionSentences({ config, recordCount, oldestMs, largestBytes, nowMs }: CleanupFacts): string[] {
+function retentionMessages({ config, recordCount, oldestMs, largestBytes, nowMs }: CleanupInfo): string[] {
   const retentionMs = Number(config('retention.ms'));
   const retentionBytes = Number(config('retention.bytes'));
-  const sentences: string[] = [];
+  const messages: string[] = [];
   if (retentionMs >= 0 && recordCount > 0 && oldestMs !== undefined) {
     const ageMs = nowMs - oldestMs;
     // Retention deletes whole segments, so a record can outlive the limit.
@@ -40,11 +40,11 @@ function retentionSentences({ config, recordCount, oldestMs, largestBytes, nowMs
       ageMs < retentionMs - MINUTE_MS
         ? `expires in ${ageText(retentionMs - ageMs)}`
         : 'deleted when its whole segment has expired';
-    sentences.push(`Oldest record: ${ageText(ageMs)} old, ${end}.`);
+    messages.push(`Oldest record: ${ageText(ageMs)} old, ${end}.`);
   }
   if (retentionBytes >= 0 && largestBytes !== undefined)
-    sentences.push(`Largest partition: ${sizeText(largestBytes)} of ${sizeText(retentionBytes)}.`);
-  return sentences;
+    messages.push(`Largest partition: ${sizeText(largestBytes)} of ${sizeText(retentionBytes)}.`);
+  return messages;
 }
 
 /** An age without seconds, so that the message changes rarely. */
@@ -52,7 +52,7 @@ function ageText(ageMs: number): string {
   return ageMs < MINUTE_MS ? 'less than a minute' : durationText(Math.floor(ageMs / MINUTE_MS) * MINUTE_MS, 'readable');
 }
 
-function compactionSentences({ config, hasRolledSegments }: CleanupFacts): string[] {
+function compactionMessages({ config, hasRolledSegments }: CleanupInfo): string[] {
   const ratio = Math.round(Number(config('min.cleanable.dirty.ratio')) * 100);
   const rolls = `${durationText(Number(config('segment.ms')), 'readable')} or at ${sizeText(Number(config('segment.bytes')))}`;
   return [

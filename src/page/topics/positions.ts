@@ -1,8 +1,8 @@
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import { memberName } from '../../doctor/member-name.ts';
-import { describeGroups, type GroupFacts, withOffsets } from '../../inspect/groups.ts';
-import type { PageContext } from '../context.ts';
-import { liveOptions, observerOf } from '../group-status.ts';
+import { describeGroups, type GroupInfo, withOffsets } from '../../inspect/groups.ts';
+import type { WebUiContext } from '../context.ts';
+import { groupObserverOf, liveOptions } from '../group-status.ts';
 import type { TopicPositions } from './api.ts';
 import { readTopicStates, type TopicState } from './topic-state.ts';
 
@@ -12,15 +12,15 @@ const OPTIONS = { timeoutMs: 2000 };
 
 /** The partitions of a topic with the positions of the first groups. */
 export async function readPositions(
-  context: PageContext,
+  context: WebUiContext,
   topic: string,
   groupIds: readonly string[],
 ): Promise<TopicPositions> {
   const client = await context.admin();
-  const described = succeeded(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
+  const described = successfulResults(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
   const found = await withOffsets(client, [...described.values()], OPTIONS);
   const states = await readTopicStates(context, [topic]);
-  const groups = await observerOf(context).account(client, found, liveOptions(states));
+  const groups = await groupObserverOf(context).withConsumption(client, found, liveOptions(states));
   return positionsOf(
     topic,
     states,
@@ -32,7 +32,7 @@ export async function readPositions(
 export function positionsOf(
   topic: string,
   states: readonly TopicState[],
-  groups: readonly GroupFacts[],
+  groups: readonly GroupInfo[],
 ): TopicPositions {
   const partitions = states.find(({ name }) => name === topic)?.partitions ?? [];
   // A group's data may have the leader's log end offset, which is newer than a follower's.
@@ -47,16 +47,18 @@ export function positionsOf(
       endOffset: ends.get(partition) ?? endOffset,
     })),
     groups: groups.map(({ groupId, state: groupState, members, partitions: all }) => {
-      const own = new Map(all.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry] as const] : [])));
+      const byPartition = new Map(
+        all.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry] as const] : [])),
+      );
       const positions = partitions.map(({ partition }) => {
-        const entry = own.get(partition);
+        const entry = byPartition.get(partition);
         const isLagEstimate = entry?.isLagEstimate;
         return { offset: entry?.committed ?? null, lag: entry?.lag ?? null, isLagEstimate, members: [] as string[] };
       });
       for (const member of members) {
         const name = memberName(member, members);
-        for (const place of member.assignment)
-          if (place.topic === topic) positions[place.partition]?.members.push(name);
+        for (const assigned of member.assignment)
+          if (assigned.topic === topic) positions[assigned.partition]?.members.push(name);
       }
       return { groupId, isRebalancing: /Rebalance|Assigning|Reconciling/.test(groupState), positions };
     }),

@@ -3,18 +3,18 @@ import { sizeText } from '../../base/text/sizes.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
 import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
-import { hasController, type PageContext } from '../context.ts';
+import { hasController, type WebUiContext } from '../context.ts';
 import { liveEvent } from '../live-loop.ts';
-import { Rates } from '../rates.ts';
-import { cleanupSentences } from './cleanup.ts';
+import { RateTracker } from '../rates.ts';
+import { cleanupMessages } from './cleanup.ts';
 import type { TopicGroups } from './topic-groups.ts';
-import { readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
+import { readTopicStates, summarizeTopic, type TopicState } from './topic-state.ts';
 
 const TOPIC_PERMISSIONS = [
   ['Write', 'WRITE'],
@@ -24,43 +24,43 @@ const TOPIC_PERMISSIONS = [
 ] as const;
 
 /** Sends the state of one topic to a browser whenever it changes. */
-export function followTopic(context: PageContext, topicGroups: TopicGroups, name: string, stream: EventStream): void {
-  const rates = new Rates();
+export function followTopic(context: WebUiContext, topicGroups: TopicGroups, name: string, stream: EventStream): void {
+  const rates = new RateTracker();
   liveEvent(context, 'topic', () => describeTopic(context, topicGroups, rates, name)).add(stream);
 }
 
 /** The state of a topic; null when it does not exist. */
 async function describeTopic(
-  context: PageContext,
+  context: WebUiContext,
   topicGroups: TopicGroups,
-  rates: Rates,
+  rates: RateTracker,
   name: string,
 ): Promise<TopicDetail | null> {
-  const [facts] = await readTopicStates(context, [name]);
-  if (facts === undefined) return null;
+  const [state] = await readTopicStates(context, [name]);
+  if (state === undefined) return null;
   const client = await context.admin();
-  const { onTopic } = await context.allowed();
+  const { onTopic } = await context.permissions();
   const hasConfigs = onTopic('DESCRIBE_CONFIGS', name);
   const [configs, oldestMs] = await Promise.all([
     hasConfigs ? topicConfigs(client, name) : [],
-    oldestRecordMs(client, facts),
+    oldestRecordMs(client, state),
   ]);
-  const summary = summaryOf(context, facts, (await topicGroups.known()).get(name) ?? [], rates);
-  const sizes = facts.partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
-  const cleanup = cleanupSentences({
+  const summary = summarizeTopic(context, state, (await topicGroups.get()).get(name) ?? [], rates);
+  const sizes = state.partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
+  const cleanup = cleanupMessages({
     config: (config) => configs.find((entry) => entry.name === config)?.value ?? '',
     recordCount: summary.recordCount,
     oldestMs,
     largestBytes: sizes.length === 0 ? undefined : sizes.reduce((largest, size) => Math.max(largest, size), 0),
-    hasRolledSegments: hasRolledSegments(context, facts),
+    hasRolledSegments: hasRolledSegments(context, state),
     nowMs: context.clock.nowMs(),
   });
   return {
     ...summary,
-    topicId: facts.topicId,
+    topicId: state.topicId,
     hasController: hasController(context),
-    isRateKnown: rates.isKnown(facts.topicId),
-    partitions: facts.partitions,
+    isRateKnown: rates.isKnown(state.topicId),
+    partitions: state.partitions,
     configs,
     cleanup: hasConfigs ? cleanup : [],
     missingPermissions: TOPIC_PERMISSIONS.flatMap(([permission, operation]) =>
@@ -78,14 +78,14 @@ async function topicConfigs(client: KafkaClient, name: string): Promise<TopicCon
 
 function topicConfig({ name, value, source, synonyms, documentation }: ConfigEntry): TopicConfig {
   const inherited = synonyms.find((synonym) => synonym.source !== ConfigSource.DYNAMIC_TOPIC_CONFIG);
-  const ownDefault = TOPIC_TABLE.get(name)?.defaultValue ?? null;
+  const builtInDefault = TOPIC_TABLE.get(name)?.defaultValue ?? null;
   const isSet = source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
   return {
     name,
     value,
     defaultValue: isSet
       ? inherited === undefined
-        ? ownDefault
+        ? builtInDefault
         : inTopicUnits(inherited.name, inherited.value ?? '')
       : value,
     isSet,
@@ -113,18 +113,18 @@ function rank({ name, isSet }: TopicConfig): number {
 }
 
 async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicState): Promise<number | undefined> {
-  const filled = partitions.filter(({ leader, startOffset, endOffset }) => leader >= 0 && endOffset > startOffset);
-  const places = filled.map(({ partition }) => ({ topic: name, partition }));
+  const nonEmpty = partitions.filter(({ leader, startOffset, endOffset }) => leader >= 0 && endOffset > startOffset);
+  const topicPartitions = nonEmpty.map(({ partition }) => ({ topic: name, partition }));
   let oldestMs: number | undefined;
   // The first record with a time of 0 or later is the first record that has a time.
-  for (const { timestamp } of succeeded(await listOffsetsAt(client, places, 0)).values()) {
+  for (const { timestamp } of successfulResults(await listOffsetsAt(client, topicPartitions, 0)).values()) {
     if (timestamp >= 0) oldestMs = Math.min(timestamp, oldestMs ?? timestamp);
   }
   return oldestMs;
 }
 
 /** Only the broker itself sees the segments of its replicas. */
-function hasRolledSegments({ broker }: PageContext, { name, partitions }: TopicState): boolean | undefined {
+function hasRolledSegments({ broker }: WebUiContext, { name, partitions }: TopicState): boolean | undefined {
   const logs = partitions.flatMap(({ partition }) => broker?.replica(name, partition)?.log ?? []);
   return logs.length === 0 ? undefined : logs.some((log) => log.hasSealedSegments);
 }

@@ -1,10 +1,10 @@
 import type { EventStream } from '../../http/answer.ts';
 import type { TopicSummary, TopicsEvent } from '../api.ts';
-import { hasController, type PageContext } from '../context.ts';
+import { hasController, type WebUiContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
-import { Rates } from '../rates.ts';
+import { RateTracker } from '../rates.ts';
 import type { TopicGroups } from './topic-groups.ts';
-import { readTopicStates, summaryOf } from './topic-state.ts';
+import { readTopicStates, summarizeTopic } from './topic-state.ts';
 
 const MAX_TOPICS_IN_EVENT = 1000;
 
@@ -21,14 +21,14 @@ interface Viewer {
  * ones.
  */
 export class TopicFeed {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   readonly #topicGroups: TopicGroups;
-  readonly #rates = new Rates();
+  readonly #rates = new RateTracker();
   readonly #viewers = new Set<Viewer>();
   readonly #loop: LiveLoop;
   #topics: ReadonlyMap<string, TopicSummary> | undefined;
 
-  constructor(context: PageContext, topicGroups: TopicGroups) {
+  constructor(context: WebUiContext, topicGroups: TopicGroups) {
     this.#context = context;
     this.#topicGroups = topicGroups;
     this.#loop = new LiveLoop(context, async () => {
@@ -38,7 +38,7 @@ export class TopicFeed {
     });
   }
 
-  readonly follow = (stream: EventStream): void => {
+  readonly subscribe = (stream: EventStream): void => {
     const viewer: Viewer = { stream, sent: new Map() };
     this.#viewers.add(viewer);
     stream.onClose(() => {
@@ -50,13 +50,13 @@ export class TopicFeed {
 
   async #read(): Promise<Map<string, TopicSummary>> {
     const found = await readTopicStates(this.#context);
-    const topicGroups = this.#topicGroups.present;
+    const topicGroups = this.#topicGroups.cached;
     const topics = new Map<string, TopicSummary>();
     for (const topic of found) {
-      const summary = summaryOf(this.#context, topic, topicGroups.get(topic.name) ?? [], this.#rates);
-      const known = this.#topics?.get(topic.name);
+      const summary = summarizeTopic(this.#context, topic, topicGroups.get(topic.name) ?? [], this.#rates);
+      const previous = this.#topics?.get(topic.name);
       // An unchanged summary stays the same object, so that it is not sent again.
-      topics.set(topic.name, known !== undefined && isSame(known, summary) ? known : summary);
+      topics.set(topic.name, previous !== undefined && isSame(previous, summary) ? previous : summary);
     }
     this.#rates.keepOnly(new Set(found.map(({ topicId }) => topicId)));
     return topics;

@@ -1,50 +1,50 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { topicsOfGroup } from '../../inspect/account/account.ts';
-import type { PageContext } from '../context.ts';
+import type { WebUiContext } from '../context.ts';
 import { readGroups } from '../groups/group-summary.ts';
 
 /** The names of the groups that read a topic, by topic. */
 export type GroupsByTopic = ReadonlyMap<string, readonly string[]>;
 
 /** A refresh is expensive, because it describes every group. */
-const FRESH_MS = 4000;
+const CACHE_TTL_MS = 4000;
 
 /** Caches the groups that consume each topic. */
 export class TopicGroups {
-  readonly #context: PageContext;
+  readonly #context: WebUiContext;
   #latest: GroupsByTopic = new Map();
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #question: Promise<void> | undefined;
+  #refreshedMs = Number.NEGATIVE_INFINITY;
+  #inFlight: Promise<void> | undefined;
 
-  constructor(context: PageContext) {
+  constructor(context: WebUiContext) {
     this.#context = context;
   }
 
   /** Only the first call waits for a refresh. */
-  async known(): Promise<GroupsByTopic> {
-    const { present } = this;
-    if (this.#askedMs !== Number.NEGATIVE_INFINITY) return present;
-    await this.#question;
+  async get(): Promise<GroupsByTopic> {
+    const { cached } = this;
+    if (this.#refreshedMs !== Number.NEGATIVE_INFINITY) return cached;
+    await this.#inFlight;
     return this.#latest;
   }
 
   /** The cached groups, without waiting. Starts a background refresh when they are stale. */
-  get present(): GroupsByTopic {
+  get cached(): GroupsByTopic {
     const nowMs = this.#context.clock.monotonicMs();
-    if (this.#question === undefined && nowMs - this.#askedMs > FRESH_MS) {
-      this.#question = this.#ask().finally(() => {
-        this.#question = undefined;
-        this.#askedMs = this.#context.clock.monotonicMs();
+    if (this.#inFlight === undefined && nowMs - this.#refreshedMs > CACHE_TTL_MS) {
+      this.#inFlight = this.#refresh().finally(() => {
+        this.#inFlight = undefined;
+        this.#refreshedMs = this.#context.clock.monotonicMs();
       });
     }
     return this.#latest;
   }
 
-  async #ask(): Promise<void> {
+  async #refresh(): Promise<void> {
     try {
       const topicGroups = new Map<string, string[]>();
-      for (const facts of await readGroups(await this.#context.admin())) {
-        for (const topic of topicsOfGroup(facts)) getOrInsert(topicGroups, topic, () => []).push(facts.groupId);
+      for (const group of await readGroups(await this.#context.admin())) {
+        for (const topic of topicsOfGroup(group)) getOrInsert(topicGroups, topic, () => []).push(group.groupId);
       }
       for (const groupIds of topicGroups.values()) groupIds.sort();
       this.#latest = topicGroups;

@@ -1,19 +1,19 @@
 import { isInternalTopic } from '../../base/internal-topics.ts';
-import { Slices } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/slices.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
+import { successfulResults } from '../../client/results.ts';
 import {
-  type Logs,
+  type LogOffsetsByPartition,
   readAllTopics,
   readLogOffsets,
   readReplicaSizes,
   readTopics,
-  type TopicFacts,
+  type TopicInfo,
 } from '../../inspect/topics.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
-import type { PageContext } from '../context.ts';
-import type { Rates } from '../rates.ts';
-import { counterOf, followLogs } from '../record-counts.ts';
+import type { WebUiContext } from '../context.ts';
+import type { RateTracker } from '../rates.ts';
+import { recordCounterOf, updateRecordCounts } from '../record-counts.ts';
 
 /** The state of a partition. The offsets of a remote one are filled in from its leader. */
 type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] } & {
@@ -32,7 +32,7 @@ export interface TopicState {
 }
 
 /** Reads the state of all topics, or of some, and updates the shared record counter. */
-export async function readTopicStates(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
+export async function readTopicStates(context: WebUiContext, names?: readonly string[]): Promise<TopicState[]> {
   const topics = await readOffsets(context, names);
   const logs = topics.flatMap(({ name: topic, topicId, partitions }) =>
     partitions.flatMap(({ partition, leader, hasOffsets, startOffset, endOffset, sizeBytes }) =>
@@ -41,8 +41,8 @@ export async function readTopicStates(context: PageContext, names?: readonly str
         : [],
     ),
   );
-  await followLogs(context, logs);
-  const counter = counterOf(context);
+  await updateRecordCounts(context, logs);
+  const counter = recordCounterOf(context);
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { partition, startOffset: offset, endOffset } = state;
@@ -55,13 +55,13 @@ export async function readTopicStates(context: PageContext, names?: readonly str
 }
 
 /** The broker that serves the web UI knows the metadata and its own replicas; other brokers are asked for the rest. */
-async function readOffsets(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
+async function readOffsets(context: WebUiContext, names?: readonly string[]): Promise<TopicState[]> {
   const { broker, clock } = context;
   const topics: TopicState[] = [];
   const remote: (TopicPartition & { readonly state: PartitionState })[] = [];
-  const slices = new Slices(clock);
-  for (const { name: topic, id, isInternal = isInternalTopic(topic), ...facts } of await findTopics(context, names)) {
-    const partitions = facts.partitions.map(({ leader, replicas, isr }, partition) => {
+  const timeSlicer = new TimeSlicer(clock);
+  for (const { name: topic, id, isInternal = isInternalTopic(topic), ...info } of await findTopics(context, names)) {
+    const partitions = info.partitions.map(({ leader, replicas, isr }, partition) => {
       const log = broker?.replica(topic, partition)?.log;
       const { logStartOffset: startOffset = 0, highWatermark: endOffset = 0, sizeBytes = null } = log ?? {};
       const state = {
@@ -79,13 +79,13 @@ async function readOffsets(context: PageContext, names?: readonly string[]): Pro
       return state;
     });
     topics.push({ name: topic, topicId: id, isInternal, partitions, isEstimate: false });
-    if (slices.isOver) await slices.rest();
+    if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
   if (remote.length === 0) return topics;
   const client = await context.admin();
-  const hasSizes = broker !== undefined || (await context.allowed()).onCluster('DESCRIBE');
+  const hasSizes = broker !== undefined || (await context.permissions()).onCluster('DESCRIBE');
   const [logs, sizes] = await Promise.all([
-    readLogOffsets(client, remote).then(succeeded),
+    readLogOffsets(client, remote).then(successfulResults),
     readReplicaSizes(client, hasSizes ? [...new Set(remote.map(({ state }) => state.leader))] : []),
   ]);
   for (const { topic, partition, state } of remote) {
@@ -98,7 +98,7 @@ async function readOffsets(context: PageContext, names?: readonly string[]): Pro
   return topics;
 }
 
-async function findTopics(context: PageContext, names: readonly string[] | undefined): Promise<Iterable<TopicFacts>> {
+async function findTopics(context: WebUiContext, names: readonly string[] | undefined): Promise<Iterable<TopicInfo>> {
   const image = context.broker?.metadata;
   if (image !== undefined)
     return names === undefined ? image.topics() : names.flatMap((name) => image.topic(name) ?? []);
@@ -107,7 +107,7 @@ async function findTopics(context: PageContext, names: readonly string[] | undef
 }
 
 /** The offsets of the partitions, as far as they are known. */
-export function logsOf(topics: readonly TopicState[]): Logs {
+export function logsOf(topics: readonly TopicState[]): LogOffsetsByPartition {
   return new Map(
     topics.flatMap(({ name, partitions }) =>
       partitions
@@ -118,18 +118,18 @@ export function logsOf(topics: readonly TopicState[]): Logs {
 }
 
 /** The records that a topic gains per second. */
-function rateOf({ name, topicId, partitions }: TopicState, rates: Rates, context: PageContext): number {
+function rateOf({ name, topicId, partitions }: TopicState, rates: RateTracker, context: WebUiContext): number {
   const ends = partitions.flatMap(({ partition, hasOffsets, endOffset }) =>
     hasOffsets ? { topic: name, partition, offset: endOffset } : [],
   );
-  return rates.ofOffsets(topicId, ends, counterOf(context), context.clock.monotonicMs());
+  return rates.sampleOffsets(topicId, ends, recordCounterOf(context), context.clock.monotonicMs());
 }
 
-export function summaryOf(
-  context: PageContext,
+export function summarizeTopic(
+  context: WebUiContext,
   topic: TopicState,
   groups: readonly string[],
-  rates: Rates,
+  rates: RateTracker,
 ): TopicSummary {
   const { name, isInternal, partitions } = topic;
   let recordCount = 0;

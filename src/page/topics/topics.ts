@@ -3,10 +3,10 @@ import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { Route, RouteRequest } from '../../http/answer.ts';
 import { RETENTION_CONFIGS, retentionOf, retentionText } from '../../inspect/topic-overview.ts';
 import { planTopicDeletion } from '../../operations/delete-topics.ts';
-import { planEmptying } from '../../operations/empty-topics.ts';
-import type { Plan, PlanItem, Site } from '../../operations/outcome.ts';
-import { answerOfChange, onlyReport } from '../changes.ts';
-import type { PageContext, PagePart } from '../context.ts';
+import { planTopicPurge } from '../../operations/empty-topics.ts';
+import type { AdminContext, ChangePlan, PlanItem } from '../../operations/outcome.ts';
+import { runAdminChange, singleItemResult } from '../changes.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
 import type { TopicRetentions } from './api.ts';
 import { planConfigs, planNewTopic, planPartitions } from './changes.ts';
 import { readPositions } from './positions.ts';
@@ -14,8 +14,8 @@ import { followTopic } from './topic-detail.ts';
 import { TopicFeed } from './topic-feed.ts';
 import { TopicGroups } from './topic-groups.ts';
 
-async function readRetentions(context: PageContext): Promise<TopicRetentions> {
-  const [client, { onTopic }] = await Promise.all([context.admin(), context.allowed()]);
+async function readRetentions(context: WebUiContext): Promise<TopicRetentions> {
+  const [client, { onTopic }] = await Promise.all([context.admin(), context.permissions()]);
   const resources = (await listTopics(client, { listInternal: true }))
     .filter(({ name }) => onTopic('DESCRIBE_CONFIGS', name))
     .map(({ name }) => ({ type: ConfigResourceType.TOPIC, name }));
@@ -26,21 +26,21 @@ async function readRetentions(context: PageContext): Promise<TopicRetentions> {
 }
 
 /** The routes of the Topics screen: the live list, one topic, and all changes. */
-export const topics: PagePart = (context) => {
+export const topicRoutes: RouteFactory = (context) => {
   const topicGroups = new TopicGroups(context);
   const feed = new TopicFeed(context, topicGroups);
   const nameOf = ({ params }: RouteRequest): string => params['topic'] ?? '';
   /** A route that applies a change and responds when it has completed. */
-  const change = (
+  const changeRoute = (
     method: Route['method'],
     path: string,
-    plan: (site: Site, request: RouteRequest) => Promise<Plan<PlanItem>>,
+    plan: (adminContext: AdminContext, request: RouteRequest) => Promise<ChangePlan<PlanItem>>,
   ): Route => ({
     method,
     path,
     handle: (request) =>
-      answerOfChange(context, context.controller(), async (site) =>
-        onlyReport(await (await plan(site, request)).apply()),
+      runAdminChange(context, context.controller(), async (adminContext) =>
+        singleItemResult(await (await plan(adminContext, request)).apply()),
       ),
   });
   return [
@@ -52,7 +52,7 @@ export const topics: PagePart = (context) => {
       }),
     },
     { method: 'GET', path: '/_/topics/retention', handle: async () => ({ json: await readRetentions(context) }) },
-    { method: 'GET', path: '/_/topics/live', handle: () => ({ events: feed.follow }) },
+    { method: 'GET', path: '/_/topics/live', handle: () => ({ events: feed.subscribe }) },
     {
       method: 'GET',
       path: '/_/topics/:topic/live',
@@ -62,19 +62,23 @@ export const topics: PagePart = (context) => {
       method: 'GET',
       path: '/_/topics/:topic/positions',
       handle: async (request) => {
-        const only = request.query.get('group') ?? '';
-        const groupIds = only === '' ? ((await topicGroups.known()).get(nameOf(request)) ?? []) : [only];
+        const groupFilter = request.query.get('group') ?? '';
+        const groupIds = groupFilter === '' ? ((await topicGroups.get()).get(nameOf(request)) ?? []) : [groupFilter];
         return { json: await readPositions(context, nameOf(request), groupIds) };
       },
     },
-    change('POST', '/_/topics', async (site, request) => planNewTopic(site, await request.json())),
-    change('PUT', '/_/topics/:topic/configs', async (site, request) =>
-      planConfigs(site, nameOf(request), await request.json()),
+    changeRoute('POST', '/_/topics', async (adminContext, request) => planNewTopic(adminContext, await request.json())),
+    changeRoute('PUT', '/_/topics/:topic/configs', async (adminContext, request) =>
+      planConfigs(adminContext, nameOf(request), await request.json()),
     ),
-    change('POST', '/_/topics/:topic/partitions', async (site, request) =>
-      planPartitions(site, nameOf(request), await request.json()),
+    changeRoute('POST', '/_/topics/:topic/partitions', async (adminContext, request) =>
+      planPartitions(adminContext, nameOf(request), await request.json()),
     ),
-    change('POST', '/_/topics/:topic/empty', (site, request) => planEmptying(site, [nameOf(request)])),
-    change('DELETE', '/_/topics/:topic', (site, request) => planTopicDeletion(site, [nameOf(request)])),
+    changeRoute('POST', '/_/topics/:topic/empty', (adminContext, request) =>
+      planTopicPurge(adminContext, [nameOf(request)]),
+    ),
+    changeRoute('DELETE', '/_/topics/:topic', (adminContext, request) =>
+      planTopicDeletion(adminContext, [nameOf(request)]),
+    ),
   ];
 };

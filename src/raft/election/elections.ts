@@ -29,8 +29,8 @@ import {
   hasValidClusterId,
   isMetadataPartition,
   leaderNodeEndpoints,
-  learnLeader,
   MAX_EPOCH,
+  maybeTransition,
 } from '../leader-discovery.ts';
 import type { RaftCore } from '../raft-core.ts';
 import type { RaftRequestContext, RaftResult, ReplicaKey } from '../raft-types.ts';
@@ -95,8 +95,8 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
     return quorumResponse(core, context, 'INVALID_VOTER_KEY', false);
   }
   const candidate = replicaKey(replicaId, partition.replicaDirectoryId);
-  const ownEnd = core.log.formerEnd ?? core.log.end;
-  const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) >= 0;
+  const localEnd = core.log.endBeforeLoss ?? core.log.end;
+  const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;
   // Another node with this node's id is a configuration error and must not win the election.
   const isOther = replicaId !== core.localKey.id;
   const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate, preVote);
@@ -122,10 +122,10 @@ export function handleBeginQuorumEpoch(
   const error = validateVoterRequest(core, leaderId, leaderEpoch);
   if (error !== undefined) return quorumResponse(core, context, error);
   const endpoints =
-    request.leaderEndpoints.length > 0 ? request.leaderEndpoints : core.control.voters.endpoints(leaderId);
-  if (!learnLeader(core, leaderEpoch, leaderId, endpoints)) return quorumResponse(core, context, 'INVALID_REQUEST');
-  const isRightVoter = isForThisNode(core, request.voterId, partition.voterDirectoryId);
-  return quorumResponse(core, context, isRightVoter ? 'NONE' : 'INVALID_VOTER_KEY');
+    request.leaderEndpoints.length > 0 ? request.leaderEndpoints : core.controlState.voters.endpoints(leaderId);
+  if (!maybeTransition(core, leaderEpoch, leaderId, endpoints)) return quorumResponse(core, context, 'INVALID_REQUEST');
+  const isValidVoterKey = isForThisNode(core, request.voterId, partition.voterDirectoryId);
+  return quorumResponse(core, context, isValidVoterKey ? 'NONE' : 'INVALID_VOTER_KEY');
 }
 
 /** Handles EndQuorumEpoch: the leader resigns. The first successor starts an election immediately, the others later. */
@@ -141,8 +141,8 @@ export function handleEndQuorumEpoch(
   const error = validateVoterRequest(core, leaderId, leaderEpoch);
   if (error !== undefined) return quorumResponse(core, context, error);
   const endpoints =
-    request.leaderEndpoints.length > 0 ? request.leaderEndpoints : core.control.voters.endpoints(leaderId);
-  if (!learnLeader(core, leaderEpoch, leaderId, endpoints)) return quorumResponse(core, context, 'INVALID_REQUEST');
+    request.leaderEndpoints.length > 0 ? request.leaderEndpoints : core.controlState.voters.endpoints(leaderId);
+  if (!maybeTransition(core, leaderEpoch, leaderId, endpoints)) return quorumResponse(core, context, 'INVALID_REQUEST');
   const { state } = core;
   if (state.name === 'Follower' && state.leaderId === leaderId) {
     const { preferredCandidates, preferredSuccessors } = partition;
@@ -234,9 +234,11 @@ export function logUnexpectedError(core: RaftCore, api: string, errorCode: numbe
   if (errorCode === ErrorCode.BROKER_NOT_AVAILABLE) return;
   const { logger, clusterId, directory } = core.options;
   const error = `a ${api} response has the unexpected error ${errorNameOf(errorCode)}`;
-  const isForeign = errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
+  const isOtherCluster = errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
   const path = join(dirname(directory), 'meta.properties');
-  logger.error(isForeign ? `${error}: ${path} has cluster.id=${clusterId}, the other node a different one` : error);
+  logger.error(
+    isOtherCluster ? `${error}: ${path} has cluster.id=${clusterId}, the other node a different one` : error,
+  );
 }
 
 export function handleVoteResponse(core: RaftCore, voterId: number, result: RaftResult<'Vote'>): boolean {

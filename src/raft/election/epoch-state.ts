@@ -35,7 +35,7 @@ export interface CandidateState extends CommonState {
 /** A snapshot that is being downloaded from the leader. */
 export interface SnapshotDownload {
   readonly id: OffsetAndEpoch;
-  readonly parts: Buffer[];
+  readonly chunks: Buffer[];
   sizeBytes: number;
 }
 
@@ -96,7 +96,7 @@ export const TRANSITIONS: Readonly<Record<StateName, Readonly<Partial<Record<Sta
 /** States that only a voter can enter. */
 const VOTER_STATES: ReadonlySet<StateName> = new Set(['Prospective', 'Candidate', 'Leader']);
 
-function keepsEpochRule(rule: EpochRule, from: number, to: number): boolean {
+function satisfiesEpochRule(rule: EpochRule, from: number, to: number): boolean {
   if (rule === 'same') return to === from;
   if (rule === 'next') return to === from + 1;
   return rule === 'higher' ? to > from : to >= from;
@@ -111,7 +111,7 @@ export function invalidTransition(from: EpochState, to: EpochState, isVoter: boo
   const transition = `${describe(from)} to ${describe(to)}`;
   const rule = TRANSITIONS[from.name][to.name];
   if (rule === undefined) return `there is no transition from ${transition}`;
-  if (!keepsEpochRule(rule, from.epoch, to.epoch)) return `the epoch must be ${rule} from ${transition}`;
+  if (!satisfiesEpochRule(rule, from.epoch, to.epoch)) return `the epoch must be ${rule} from ${transition}`;
   if (VOTER_STATES.has(to.name) && !isVoter) return `an observer cannot go from ${transition}`;
   if (from.epoch !== to.epoch) return undefined;
   // A node has one vote per epoch. Only a new leader drops it, because a leader does not vote.

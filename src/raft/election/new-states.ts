@@ -7,7 +7,7 @@ import type { EpochState, FollowerState, LeaderState, ResignedState } from './ep
 import type { ElectionState } from './quorum-state-file.ts';
 
 const NO_LEADER_AND_VOTE = { leaderId: undefined, votedKey: undefined } as const;
-const NOTHING_KNOWN = { leaderEndpoints: [], highWatermark: undefined } as const;
+const NO_ENDPOINTS_OR_WATERMARK = { leaderEndpoints: [], highWatermark: undefined } as const;
 
 /**
  * The state of a node after its start. A former leader becomes Resigned. In that epoch it must not vote for another node, and
@@ -16,7 +16,7 @@ const NOTHING_KNOWN = { leaderEndpoints: [], highWatermark: undefined } as const
 export function initialState(core: RaftCore, stored: ElectionState | undefined): EpochState {
   const logEpoch = core.log.lastEpoch;
   const electionDeadlineMs = core.isVoter ? core.firstElectionDeadlineMs() : Number.POSITIVE_INFINITY;
-  const common = { ...NOTHING_KNOWN, electionDeadlineMs, name: 'Unattached' } as const;
+  const common = { ...NO_ENDPOINTS_OR_WATERMARK, electionDeadlineMs, name: 'Unattached' } as const;
   if (stored === undefined) return { ...common, ...NO_LEADER_AND_VOTE, epoch: logEpoch };
   const { epoch, leaderId, votedKey } = stored;
   if (epoch < logEpoch) {
@@ -31,7 +31,7 @@ export function initialState(core: RaftCore, stored: ElectionState | undefined):
   if (votedKey !== undefined && core.isVoter && matchesReplica(votedKey, core.localKey)) {
     return candidateState(core, epoch);
   }
-  const endpoints = leaderId === undefined ? [] : core.control.voters.endpoints(leaderId);
+  const endpoints = leaderId === undefined ? [] : core.controlState.voters.endpoints(leaderId);
   if (leaderId === undefined || !core.canReach(endpoints)) return { ...common, epoch, leaderId, votedKey };
   return followerState(core, epoch, leaderId, endpoints, votedKey, undefined);
 }
@@ -41,14 +41,14 @@ export function initialState(core: RaftCore, stored: ElectionState | undefined):
  * itself. It then becomes leader only if a majority of other voters has no newer records either.
  */
 export function newElection(core: RaftCore): EpochElection {
-  const election = new EpochElection(core.control.voters);
-  election.record(core.localKey.id, core.log.formerEnd === undefined);
+  const election = new EpochElection(core.controlState.voters);
+  election.record(core.localKey.id, core.log.endBeforeLoss === undefined);
   return election;
 }
 
 export function candidateState(core: RaftCore, epoch: number): EpochState {
   return {
-    ...NOTHING_KNOWN,
+    ...NO_ENDPOINTS_OR_WATERMARK,
     name: 'Candidate',
     epoch,
     leaderId: undefined,
@@ -70,7 +70,7 @@ export function leaderState(core: RaftCore, epoch: number): LeaderState {
     // Unknown until a majority has reached this epoch, because other nodes may have seen a higher value.
     highWatermark: undefined,
     epochStartOffset,
-    progress: new LeaderProgress(core.localKey, core.control.voters, epochStartOffset, fetchTimeoutMs, core.nowMs),
+    progress: new LeaderProgress(core.localKey, core.controlState.voters, epochStartOffset, fetchTimeoutMs, core.nowMs),
     isResignRequested: false,
   };
 }
@@ -80,7 +80,7 @@ export function resignedState(
   epoch: number,
   preferredSuccessors: readonly ReplicaKey[],
 ): ResignedState {
-  const others = core.control.voters.ids.filter((id) => id !== core.localKey.id);
+  const others = core.controlState.voters.ids.filter((id) => id !== core.localKey.id);
   return {
     name: 'Resigned',
     epoch,

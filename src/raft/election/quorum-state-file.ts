@@ -17,7 +17,7 @@ export interface ElectionState {
   readonly votedKey: ReplicaKey | undefined;
 }
 
-interface Copy {
+interface BackupCopy {
   readonly text: Buffer;
   readonly state: ElectionState;
 }
@@ -27,21 +27,21 @@ const COPY_SUFFIX = '.copy';
 /** The length of the hexadecimal checksum at the start of a copy. */
 const CHECKSUM_LENGTH = 8;
 
-const REPAIR_ADVICE =
+const REPAIR_HINT =
   'It stores this controller\'s vote, and a second vote in the same election could lose metadata. Check with "kafka-metadata-quorum describe --replication" that all other controllers follow one leader. Then remove the file and start again';
 
 function checksumOf(text: Buffer): string {
   return crc32c(text).toString(16).padStart(CHECKSUM_LENGTH, '0');
 }
 
-function damaged(path: string, reason: string): KafkaError {
+function corruptFileError(path: string, reason: string): KafkaError {
   return new KafkaError('KAFKA_STORAGE_ERROR', `${path} is damaged: ${reason}`);
 }
 
 function intField(path: string, state: object, name: string): number {
   const value: unknown = (state as Record<string, unknown>)[name];
   if (typeof value !== 'number' || !Number.isInteger(value)) {
-    throw damaged(path, `${name} must be a whole number, received ${JSON.stringify(value)}`);
+    throw corruptFileError(path, `${name} must be a whole number, received ${JSON.stringify(value)}`);
   }
   return value;
 }
@@ -51,16 +51,16 @@ function parse(path: string, text: string): ElectionState {
   try {
     state = JSON.parse(text);
   } catch (error) {
-    throw damaged(path, `it is not valid JSON (${messageOf(error)})`);
+    throw corruptFileError(path, `it is not valid JSON (${messageOf(error)})`);
   }
-  if (typeof state !== 'object' || state === null) throw damaged(path, 'it is not a JSON object');
+  if (typeof state !== 'object' || state === null) throw corruptFileError(path, 'it is not a JSON object');
   const version = intField(path, state, 'data_version');
-  if (version !== 0 && version !== 1) throw damaged(path, `data_version ${version} is not supported`);
+  if (version !== 0 && version !== 1) throw corruptFileError(path, `data_version ${version} is not supported`);
   const leaderId = intField(path, state, 'leaderId');
   const votedId = intField(path, state, 'votedId');
   const directoryId = version === 1 && 'votedDirectoryId' in state ? state.votedDirectoryId : ZERO_UUID;
   if (typeof directoryId !== 'string' || !isUuid(directoryId)) {
-    throw damaged(path, `votedDirectoryId must be a UUID, received ${JSON.stringify(directoryId)}`);
+    throw corruptFileError(path, `votedDirectoryId must be a UUID, received ${JSON.stringify(directoryId)}`);
   }
   return {
     epoch: intField(path, state, 'leaderEpoch'),
@@ -102,7 +102,7 @@ export class QuorumStateFile {
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (copy !== undefined) return this.#restore(copy, error.message);
-      if (hasOtherVoters) throw new KafkaError(error.errorName, `${error.message}. ${REPAIR_ADVICE}`);
+      if (hasOtherVoters) throw new KafkaError(error.errorName, `${error.message}. ${REPAIR_HINT}`);
       this.#logger.warn(`${error.message}; the epoch in the metadata log is used`);
       return undefined;
     }
@@ -115,13 +115,13 @@ export class QuorumStateFile {
     return { ...stored, leaderId: leaderId ?? stored.leaderId, votedKey: votedKey ?? stored.votedKey };
   }
 
-  #restore({ text, state }: Copy, reason: string): ElectionState {
+  #restore({ text, state }: BackupCopy, reason: string): ElectionState {
     this.#logger.warn(`${reason}; the copy is used`);
     this.#fileSystem.writeFileAtomically(this.#path, text);
     return state;
   }
 
-  #readCopy(): Copy | undefined {
+  #readCopy(): BackupCopy | undefined {
     const path = this.#path + COPY_SUFFIX;
     if (!this.#fileSystem.exists(path)) return undefined;
     const bytes = this.#fileSystem.readFile(path);

@@ -87,8 +87,8 @@ export class LeaderProgress {
 
   observers(now: Instant): ReplicaProgress[] {
     for (const [name, observer] of this.#observers) {
-      const isGone = now.monotonicMs - observer.lastFetchMs >= OBSERVER_SESSION_TIMEOUT_MS;
-      if (isGone && !matchesReplica(observer.key, this.#localKey)) this.#observers.delete(name);
+      const isExpired = now.monotonicMs - observer.lastFetchMs >= OBSERVER_SESSION_TIMEOUT_MS;
+      if (isExpired && !matchesReplica(observer.key, this.#localKey)) this.#observers.delete(name);
     }
     return [...this.#observers.values()];
   }
@@ -113,12 +113,12 @@ export class LeaderProgress {
     replica.lastFetchTimestamp = Math.max(replica.lastFetchTimestamp, now.timestampMs);
     replica.lastFetchMs = now.monotonicMs;
     replica.endOffset = endOffset;
-    this.noteFetch(key, now);
+    this.updateCheckQuorum(key, now);
     return this.#isVoter(key) && this.#updateHighWatermark();
   }
 
   /** Counts a replica's fetch of the log or a snapshot for "check quorum". */
-  noteFetch(key: ReplicaKey, now: Instant): void {
+  updateCheckQuorum(key: ReplicaKey, now: Instant): void {
     if (this.#isVoter(key)) this.#fetchedVoters.add(key.id);
     const majority = (this.#voters.size >> 1) + 1;
     const needed = this.#voters.has(this.#localKey.id) ? majority - 1 : majority;
@@ -127,18 +127,18 @@ export class LeaderProgress {
     this.#checkQuorumDeadlineMs = now.monotonicMs + this.#fetchTimeoutMs * CHECK_QUORUM_TIMEOUT_FACTOR;
   }
 
-  get #isAlone(): boolean {
+  get #isOnlyVoter(): boolean {
     return this.#voters.size === 1 && this.#voters.has(this.#localKey.id);
   }
 
   /** The ms until the leader must resign because no majority fetches; Infinity for a single voter. */
   timeUntilCheckQuorumMs(monotonicMs: number): number {
-    return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#checkQuorumDeadlineMs - monotonicMs);
+    return this.#isOnlyVoter ? Number.POSITIVE_INFINITY : Math.max(0, this.#checkQuorumDeadlineMs - monotonicMs);
   }
 
   /** The ms until the leader must resend BeginQuorumEpoch; Infinity for a single voter. */
   timeUntilBeginQuorumEpochMs(monotonicMs: number): number {
-    return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#beginQuorumEpochDeadlineMs - monotonicMs);
+    return this.#isOnlyVoter ? Number.POSITIVE_INFINITY : Math.max(0, this.#beginQuorumEpochDeadlineMs - monotonicMs);
   }
 
   resetBeginQuorumEpoch(monotonicMs: number): void {
@@ -146,7 +146,7 @@ export class LeaderProgress {
   }
 
   /** The voters that have not fetched recently. The leader must announce itself to them again. */
-  votersToRemind(monotonicMs: number): ReplicaKey[] {
+  votersNeedingBeginQuorumEpoch(monotonicMs: number): ReplicaKey[] {
     const intervalMs = this.#fetchTimeoutMs / 2;
     return this.voters
       .filter((replica) => replica.key.id !== this.#localKey.id && monotonicMs - replica.lastFetchMs >= intervalMs)

@@ -18,8 +18,8 @@ export function logMismatchError(directory: string): KafkaError {
  * which repeat when controllers are formatted again. So the broker first fetches its last batch once more, and compares the bytes.
  * The methods throw {@link logMismatchError}.
  */
-export class LogMatch {
-  readonly #core: Pick<RaftCore, 'log' | 'control' | 'options'>;
+export class LogMatchCheck {
+  readonly #core: Pick<RaftCore, 'log' | 'controlState' | 'options'>;
   /** The latest epoch that is known to have had a leader. A majority of the voters has reached it. */
   readonly #electedEpoch: number;
   readonly #votersBehind = new Set<number>();
@@ -27,10 +27,10 @@ export class LogMatch {
   /** The log end whose last batch the leader does not have. The next ordinary fetch truncates or replaces it. */
   #unmatchedEnd = -1;
 
-  constructor(core: Pick<RaftCore, 'log' | 'control' | 'options' | 'state'>) {
+  constructor(core: Pick<RaftCore, 'log' | 'controlState' | 'options' | 'state'>) {
     this.#core = core;
     // In a dynamic quorum, voters that this log does not name yet may have elected a later leader.
-    const isElectedByKnownVoters = core.state.leaderId !== undefined && !core.control.isReconfigurable;
+    const isElectedByKnownVoters = core.state.leaderId !== undefined && !core.controlState.isReconfigurable;
     this.#electedEpoch = isElectedByKnownVoters ? core.state.epoch : core.log.lastEpoch;
     this.#isPending = !core.options.canBecomeVoter;
   }
@@ -48,7 +48,7 @@ export class LogMatch {
     if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
     const { leaderId, leaderEpoch } = partition.currentLeader;
     if (leaderId < 0 || leaderEpoch >= this.#electedEpoch) return;
-    const { voters } = this.#core.control;
+    const { voters } = this.#core.controlState;
     const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
     if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
   }
@@ -63,17 +63,17 @@ export class LogMatch {
    * appended.
    */
   compare(records: Buffer | null): boolean {
-    const own = this.probe;
-    if (own === undefined) {
+    const localBatch = this.probe;
+    if (localBatch === undefined) {
       this.#isPending = false;
       return false;
     }
     const isSameEpoch =
       records !== null &&
       records.length >= batch.BATCH_HEADER_SIZE &&
-      batch.partitionLeaderEpoch(records, 0) === batch.partitionLeaderEpoch(own, 0);
+      batch.partitionLeaderEpoch(records, 0) === batch.partitionLeaderEpoch(localBatch, 0);
     if (!isSameEpoch) this.#unmatchedEnd = this.#core.log.endOffset;
-    else if (batch.storedCrc(records, 0) === batch.storedCrc(own, 0)) this.#isPending = false;
+    else if (batch.storedCrc(records, 0) === batch.storedCrc(localBatch, 0)) this.#isPending = false;
     else this.#fail();
     return true;
   }

@@ -1,13 +1,13 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
-interface ParkedFetch {
+interface DelayedFetch {
   readonly fetchOffset: number;
   readonly timer: Timer;
-  readonly outcome: ParkedFetchOutcome;
+  readonly callbacks: DelayedFetchCallbacks;
 }
 
 /** The callbacks of a waiting fetch. Exactly one of them is called, once. */
-export interface ParkedFetchOutcome {
+export interface DelayedFetchCallbacks {
   /** Called when there are new records or a new high watermark. */
   complete(): void;
   /** Called when the wait time is over. */
@@ -17,9 +17,9 @@ export interface ParkedFetchOutcome {
 }
 
 /** Fetches of followers that wait for new data from this leader. */
-export class ParkedFetches {
+export class FetchPurgatory {
   readonly #clock: Clock;
-  readonly #fetches = new Set<ParkedFetch>();
+  readonly #fetches = new Set<DelayedFetch>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -29,43 +29,43 @@ export class ParkedFetches {
     return this.#fetches.size;
   }
 
-  park(fetchOffset: number, maxWaitMs: number, outcome: ParkedFetchOutcome): void {
+  add(fetchOffset: number, maxWaitMs: number, callbacks: DelayedFetchCallbacks): void {
     const timer = this.#clock.schedule(maxWaitMs, () => {
-      if (this.#fetches.delete(fetch)) outcome.expire();
+      if (this.#fetches.delete(fetch)) callbacks.expire();
     });
-    const fetch: ParkedFetch = { fetchOffset, timer, outcome };
+    const fetch: DelayedFetch = { fetchOffset, timer, callbacks };
     this.#fetches.add(fetch);
   }
 
   /** Completes the fetches that wait for records below `endOffset`. */
   completeBelow(endOffset: number): void {
-    this.#end(
+    this.#completeMatching(
       (fetch) => fetch.fetchOffset < endOffset,
-      (outcome) => outcome.complete(),
+      (callbacks) => callbacks.complete(),
     );
   }
 
   completeAll(): void {
-    this.#end(
+    this.#completeMatching(
       () => true,
-      (outcome) => outcome.complete(),
+      (callbacks) => callbacks.complete(),
     );
   }
 
   failAll(): void {
-    this.#end(
+    this.#completeMatching(
       () => true,
-      (outcome) => outcome.fail(),
+      (callbacks) => callbacks.fail(),
     );
   }
 
   // Removes the fetches first, because a callback may move the high watermark and so complete other fetches.
-  #end(matches: (fetch: ParkedFetch) => boolean, run: (outcome: ParkedFetchOutcome) => void): void {
-    const ended = [...this.#fetches].filter(matches);
-    for (const fetch of ended) {
+  #completeMatching(matches: (fetch: DelayedFetch) => boolean, run: (callbacks: DelayedFetchCallbacks) => void): void {
+    const matching = [...this.#fetches].filter(matches);
+    for (const fetch of matching) {
       fetch.timer.cancel();
       this.#fetches.delete(fetch);
     }
-    for (const { outcome } of ended) run(outcome);
+    for (const { callbacks } of matching) run(callbacks);
   }
 }

@@ -83,10 +83,10 @@ export function handleFetch(
   context: RaftRequestContext,
   reply: (response: FetchResponseInput) => void,
 ): void {
-  const refusal = refuseFetch(core, request, context);
+  const errorResponse = validateFetch(core, request, context);
   const partition = request.topics[0]?.partitions[0];
-  if (refusal !== undefined || partition === undefined) {
-    reply(refusal ?? { errorCode: ErrorCode.INVALID_REQUEST });
+  if (errorResponse !== undefined || partition === undefined) {
+    reply(errorResponse ?? { errorCode: ErrorCode.INVALID_REQUEST });
     return;
   }
   const fetch: ReplicaFetch = {
@@ -94,19 +94,19 @@ export function handleFetch(
     replicaId: request.replicaState.replicaId >= 0 ? request.replicaState.replicaId : request.replicaId,
     maxBytes: Math.min(request.maxBytes, MAX_RESPONSE_BYTES),
   };
-  const answer = serveFetch(core, fetch, context);
-  if (answer.mustReplyNow || request.maxWaitMs === 0) {
-    reply(answer.response);
+  const result = serveFetch(core, fetch, context);
+  if (result.mustReplyNow || request.maxWaitMs === 0) {
+    reply(result.response);
     return;
   }
-  core.parked.park(partition.fetchOffset, request.maxWaitMs, {
+  core.fetchPurgatory.add(partition.fetchOffset, request.maxWaitMs, {
     complete: () => reply(serveFetch(core, fetch, context).response),
-    expire: () => reply(answer.response),
+    expire: () => reply(result.response),
     fail: () => reply(fetchResponse(core, context, 'NOT_LEADER_OR_FOLLOWER')),
   });
 }
 
-function refuseFetch(
+function validateFetch(
   core: RaftCore,
   request: FetchRequest,
   context: RaftRequestContext,
@@ -132,13 +132,13 @@ interface ReplicaFetch {
   readonly maxBytes: number;
 }
 
-interface FetchAnswer {
+interface FetchResult {
   readonly response: FetchResponseInput;
   /** True when the response must not wait for new data. */
   readonly mustReplyNow: boolean;
 }
 
-function serveFetch(core: RaftCore, fetch: ReplicaFetch, context: RaftRequestContext): FetchAnswer {
+function serveFetch(core: RaftCore, fetch: ReplicaFetch, context: RaftRequestContext): FetchResult {
   const { partition, replicaId } = fetch;
   const error = validateLeaderRequest(core, partition.currentLeaderEpoch);
   if (error !== undefined) return { response: fetchResponse(core, context, error), mustReplyNow: true };
@@ -159,7 +159,7 @@ function serveFetch(core: RaftCore, fetch: ReplicaFetch, context: RaftRequestCon
   if (replicaId >= 0) {
     const key = replicaKey(replicaId, partition.replicaDirectoryId);
     const hasMoved = state.progress.updateReplica(key, partition.fetchOffset, log.endOffset, core.now);
-    if (hasMoved) core.leaderHighWatermarkMoved(state);
+    if (hasMoved) core.onUpdateLeaderHighWatermark(state);
   }
   const highWatermark = state.highWatermark ?? -1;
   const response = fetchResponse(core, context, 'NONE', { highWatermark, records: chunks });
@@ -186,7 +186,7 @@ export function handleFetchSnapshot(
   if (request.topics.length !== 1 || topic?.partitions.length !== 1 || partition === undefined) {
     return { errorCode: ErrorCode.INVALID_REQUEST };
   }
-  const answer = (error: ErrorName, fields: object = {}): FetchSnapshotResponseInput => ({
+  const buildResponse = (error: ErrorName, fields: object = {}): FetchSnapshotResponseInput => ({
     topics: [
       {
         name: topic.name,
@@ -203,22 +203,22 @@ export function handleFetchSnapshot(
     ],
     nodeEndpoints: leaderNodeEndpoints(core, context, FIRST_VERSION_WITH_SNAPSHOT_ENDPOINTS),
   });
-  if (topic.name !== METADATA_TOPIC || partition.partition !== 0) return answer('UNKNOWN_TOPIC_OR_PARTITION');
+  if (topic.name !== METADATA_TOPIC || partition.partition !== 0) return buildResponse('UNKNOWN_TOPIC_OR_PARTITION');
   const error = validateLeaderRequest(core, partition.currentLeaderEpoch);
-  if (error !== undefined) return answer(error);
+  if (error !== undefined) return buildResponse(error);
   const { state, log } = core;
   const id: OffsetAndEpoch = { offset: partition.snapshotId.endOffset, epoch: partition.snapshotId.epoch };
-  if (!log.snapshots.has(id) || isBootstrapSnapshot(id)) return answer('SNAPSHOT_NOT_FOUND');
+  if (!log.snapshots.has(id) || isBootstrapSnapshot(id)) return buildResponse('SNAPSHOT_NOT_FOUND');
   const size = log.snapshots.sizeBytes(id);
   const { position } = partition;
-  if (position < 0 || position >= size) return answer('POSITION_OUT_OF_RANGE');
-  const part = log.snapshots.readPart(id, position, Math.min(request.maxBytes, MAX_RESPONSE_BYTES));
+  if (position < 0 || position >= size) return buildResponse('POSITION_OUT_OF_RANGE');
+  const chunk = log.snapshots.readChunk(id, position, Math.min(request.maxBytes, MAX_RESPONSE_BYTES));
   const { replicaId } = request;
   if (state.name === 'Leader' && replicaId >= 0 && replicaId !== core.localKey.id) {
-    state.progress.noteFetch(replicaKey(replicaId, partition.replicaDirectoryId), core.now);
+    state.progress.updateCheckQuorum(replicaKey(replicaId, partition.replicaDirectoryId), core.now);
   }
   const snapshotId = { endOffset: id.offset, epoch: id.epoch };
-  return answer('NONE', { snapshotId, size, position, unalignedRecords: part });
+  return buildResponse('NONE', { snapshotId, size, position, unalignedRecords: chunk });
 }
 
 export function buildFetchRequest(core: RaftCore): FetchRequestInput {
@@ -259,7 +259,7 @@ export function buildFetchSnapshotRequest(core: RaftCore, download: SnapshotDown
 }
 
 /** Restarts the fetch timeout, because the leader has responded. */
-export function noteSuccessfulFetch(core: RaftCore, state: FollowerState): void {
+export function resetFetchTimeout(core: RaftCore, state: FollowerState): void {
   state.fetchDeadlineMs = core.nowMs + core.options.config.fetchTimeoutMs;
   state.hasFetchedFromLeader = true;
 }
@@ -293,12 +293,12 @@ export function handleFetchResponse(core: RaftCore, source: RaftDestination, res
   } else if (snapshotId.epoch >= 0 || snapshotId.endOffset >= 0) {
     if (snapshotId.epoch < 0 || snapshotId.endOffset < 0) return false;
     const id: OffsetAndEpoch = { offset: snapshotId.endOffset, epoch: snapshotId.epoch };
-    state.download = core.log.snapshots.has(id) ? undefined : { id, parts: [], sizeBytes: 0 };
+    state.download = core.log.snapshots.has(id) ? undefined : { id, chunks: [], sizeBytes: 0 };
   } else {
     if (!appendFromLeader(core, partition.records)) return false;
     updateFollowerHighWatermark(core, state, highWatermark);
   }
-  noteSuccessfulFetch(core, state);
+  resetFetchTimeout(core, state);
   return true;
 }
 
@@ -313,11 +313,11 @@ function truncate(core: RaftCore, state: FollowerState, leaderEnd: OffsetAndEpoc
     );
     return false;
   }
-  core.syncer.truncated(offset);
+  core.syncer.onTruncate(offset);
   core.options.onTruncation?.();
   const endOffset = core.log.truncateTo(offset);
-  core.control.truncateFrom(endOffset);
-  core.syncer.truncated(endOffset);
+  core.controlState.truncateFrom(endOffset);
+  core.syncer.onTruncate(endOffset);
   logger.info(`the metadata log is truncated to ${endOffset}: leader ${state.leaderId} has other records there`);
   return true;
 }
@@ -325,17 +325,17 @@ function truncate(core: RaftCore, state: FollowerState, leaderEnd: OffsetAndEpoc
 function appendFromLeader(core: RaftCore, records: Buffer | null): boolean {
   if (records === null || records.length === 0) return true;
   const endOffset = core.log.endOffset;
-  let isWhole = true;
+  let isValid = true;
   try {
     core.log.appendAsFollower(records, core.epoch);
   } catch (error) {
     if (!(error instanceof KafkaError) || error.errorName === 'KAFKA_STORAGE_ERROR') throw error;
     core.options.logger.error('records from the leader are damaged', error);
-    isWhole = false;
+    isValid = false;
   }
   core.observeFrom(endOffset);
   if (core.options.canBecomeVoter || core.isVoter) core.syncer.sync();
-  return isWhole;
+  return isValid;
 }
 
 function updateFollowerHighWatermark(core: RaftCore, state: FollowerState, leaderHighWatermark: number): void {
@@ -366,7 +366,7 @@ export function handleFetchSnapshotResponse(core: RaftCore, response: FetchSnaps
   if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || snapshotId.endOffset < 0 || snapshotId.epoch < 0) {
     core.options.logger.info(`leader ${state.leaderId} no longer has snapshot ${download.id.offset}: fetching again`);
     state.download = undefined;
-    noteSuccessfulFetch(core, state);
+    resetFetchTimeout(core, state);
     return true;
   }
   if (errorCode !== ErrorCode.NONE) {
@@ -382,17 +382,17 @@ export function handleFetchSnapshotResponse(core: RaftCore, response: FetchSnaps
     state.download = undefined;
     return false;
   }
-  download.parts.push(unalignedRecords);
+  download.chunks.push(unalignedRecords);
   download.sizeBytes += unalignedRecords.length;
   if (download.sizeBytes === size && !storeDownload(core, state, download)) return false;
-  noteSuccessfulFetch(core, state);
+  resetFetchTimeout(core, state);
   return true;
 }
 
 // Stores the snapshot and restarts the log after it. The voters and kraft.version are then read from the snapshot.
 function storeDownload(core: RaftCore, state: FollowerState, download: SnapshotDownload): boolean {
   state.download = undefined;
-  const bytes = Buffer.concat(download.parts);
+  const bytes = Buffer.concat(download.chunks);
   try {
     parseSnapshot(download.id, bytes);
   } catch (error) {
@@ -402,7 +402,7 @@ function storeDownload(core: RaftCore, state: FollowerState, download: SnapshotD
   }
   core.log.snapshots.store(download.id, bytes);
   if (!core.log.truncateToLatestSnapshot()) return true;
-  core.syncer.restarted(core.log.endOffset);
+  core.syncer.resetTo(core.log.endOffset);
   core.reloadControlState();
   updateFollowerHighWatermark(core, state, download.id.offset);
   core.options.logger.info(`leader ${state.leaderId} sent snapshot ${download.id.offset}-${download.id.epoch}`);

@@ -53,13 +53,13 @@ export class LogSyncer {
   }
 
   /** Lowers the synced offset after the log was truncated to `offset`. */
-  truncated(offset: number): void {
+  onTruncate(offset: number): void {
     this.#generation++;
     this.#syncedOffset = Math.min(this.#syncedOffset, offset);
   }
 
   /** Sets the synced offset after a snapshot replaced the log, or after the log was closed. */
-  restarted(offset: number): void {
+  resetTo(offset: number): void {
     this.#generation++;
     this.#syncedOffset = offset;
   }

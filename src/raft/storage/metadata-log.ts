@@ -27,14 +27,14 @@ export interface MetadataLoss {
   /** The offset of the first lost record. */
   readonly offset: number;
   /** A text that names the damaged file and the position in it. */
-  readonly what: string;
-  readonly formerEnd: OffsetAndEpoch;
+  readonly description: string;
+  readonly endBeforeLoss: OffsetAndEpoch;
 }
 
 const UNLIMITED = -1;
-const FOREIGN_WRITER_ENDS_MS = 3000;
+const EXTERNAL_WRITE_SETTLE_MS = 3000;
 /** The number of records to verify at the log end. It covers those written while another process starts up. */
-const LAST_OFFSETS = 1000;
+const TAIL_CHECK_RECORDS = 1000;
 
 /** `__cluster_metadata-0` on disk: the partition log and its snapshots. It does not know the node's role. */
 export class MetadataLog {
@@ -46,11 +46,11 @@ export class MetadataLog {
   readonly #directory: string;
   readonly #damage: DamageRegistry;
   #loss: MetadataLoss | undefined;
-  #formerEnd: OffsetAndEpoch | undefined;
+  #endBeforeLoss: OffsetAndEpoch | undefined;
   /** The active segment, with its mtime at the last append or check. */
-  #lastSeen: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
+  #lastFileStat: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
   /** The monotonic time in ms of the last write by another process. */
-  #foreignWriteMs: number | undefined;
+  #externalWriteMs: number | undefined;
 
   /** @param recoveryPoint the last recorded offset up to which the log was on disk */
   constructor(directory: string, config: RaftConfig, environment: LogEnvironment, recoveryPoint = 0) {
@@ -61,7 +61,9 @@ export class MetadataLog {
     const { fileSystem } = environment;
     fileSystem.makeDirectory(directory);
     const epochsPath = join(directory, LEADER_EPOCH_CHECKPOINT);
-    const formerEpochs = fileSystem.exists(epochsPath) ? LeaderEpochCache.read(fileSystem, epochsPath) : undefined;
+    const checkpointedEpochs = fileSystem.exists(epochsPath)
+      ? LeaderEpochCache.read(fileSystem, epochsPath)
+      : undefined;
     // The whole log is scanned below. The epochs in its records are right; this file may be older than a crash.
     fileSystem.remove(epochsPath);
     // There is only one metadata topic, so a damaged partition.metadata file loses nothing.
@@ -70,22 +72,22 @@ export class MetadataLog {
     // that another node has them.
     this.#log = this.#open(recoveryPoint);
     this.snapshots = new SnapshotFiles(environment, directory);
-    const badSnapshot = this.snapshots.find(this.#log.logStartOffset);
+    const snapshotError = this.snapshots.find(this.#log.logStartOffset);
     this.#dropDamageBeforeSnapshot();
-    const offset = this.#wholeEnd();
-    const isLost = offset < Math.max(recoveryPoint, this.startOffset) || (badSnapshot !== undefined && offset === 0);
+    const offset = this.#intactEndOffset();
+    const isLost = offset < Math.max(recoveryPoint, this.startOffset) || (snapshotError !== undefined && offset === 0);
     if (!isLost) {
       this.#continueFrom(offset);
       return;
     }
-    const formerOffset = Math.max(recoveryPoint, this.#log.logEndOffset);
-    const epoch = formerEpochs?.epochForOffset(formerOffset - 1) ?? this.lastEpoch;
-    const what = badSnapshot ?? this.#damageAt(offset);
-    this.#loss = { offset, what, formerEnd: { offset: formerOffset, epoch } };
+    const expectedEndOffset = Math.max(recoveryPoint, this.#log.logEndOffset);
+    const epoch = checkpointedEpochs?.epochForOffset(expectedEndOffset - 1) ?? this.lastEpoch;
+    const description = snapshotError ?? this.#damageAt(offset);
+    this.#loss = { offset, description, endBeforeLoss: { offset: expectedEndOffset, epoch } };
   }
 
-  /** @param keptUpTo if the log ends before this offset, the damaged bytes at its end are kept */
-  #open(keptUpTo: number): PartitionLog {
+  /** @param minTruncationOffset if the log ends before this offset, the damaged bytes at its end are kept */
+  #open(minTruncationOffset: number): PartitionLog {
     const { segmentBytes, segmentMs } = this.#config;
     return PartitionLog.open({
       directory: this.#directory,
@@ -103,12 +105,12 @@ export class MetadataLog {
       // Kafka also recovers the whole metadata log at every start.
       hadCleanShutdown: false,
       damageRegistry: this.#damage,
-      mayCutAt: (endOffset) => endOffset >= keptUpTo,
+      mayTruncateAt: (endOffset) => endOffset >= minTruncationOffset,
       environment: this.#environment,
     });
   }
 
-  /** The lost records. The log is not truncated until {@link giveUpLost} is called. */
+  /** The lost records. The log is not truncated until {@link acceptLoss} is called. */
   get loss(): MetadataLoss | undefined {
     return this.#loss;
   }
@@ -119,12 +121,12 @@ export class MetadataLog {
   }
 
   /** Continues with the undamaged part of the log. The lost records must come from a leader. */
-  giveUpLost(): void {
+  acceptLoss(): void {
     if (this.#loss === undefined) return;
-    const { offset, formerEnd, what } = this.#loss;
-    this.#damage.record(this.#log, { kind: 'truncated', firstOffset: offset, message: what });
+    const { offset, endBeforeLoss, description } = this.#loss;
+    this.#damage.record(this.#log, { kind: 'truncated', firstOffset: offset, message: description });
     this.#loss = undefined;
-    this.#formerEnd = formerEnd;
+    this.#endBeforeLoss = endBeforeLoss;
     this.#log.close(false);
     this.#log = this.#open(0);
     this.#dropDamageBeforeSnapshot();
@@ -132,10 +134,10 @@ export class MetadataLog {
   }
 
   /** The end of this node's log before it was damaged; undefined when the node has all its records (again). */
-  get formerEnd(): OffsetAndEpoch | undefined {
-    if (this.#formerEnd !== undefined && compareOffsetAndEpoch(this.end, this.#formerEnd) >= 0)
-      this.#formerEnd = undefined;
-    return this.#formerEnd;
+  get endBeforeLoss(): OffsetAndEpoch | undefined {
+    if (this.#endBeforeLoss !== undefined && compareOffsetAndEpoch(this.end, this.#endBeforeLoss) >= 0)
+      this.#endBeforeLoss = undefined;
+    return this.#endBeforeLoss;
   }
 
   /** Throws CORRUPT_MESSAGE when the file is damaged. */
@@ -170,7 +172,7 @@ export class MetadataLog {
   }
 
   /** The offset up to which the snapshot and the log have all records. */
-  #wholeEnd(): number {
+  #intactEndOffset(): number {
     const covered = this.snapshots.latest?.offset ?? 0;
     if (covered < this.startOffset) return 0;
     if (covered > this.#log.logEndOffset) return covered;
@@ -196,7 +198,7 @@ export class MetadataLog {
       this.truncateTo(offset);
     }
     // The data of damaged snapshots is also in an older snapshot and the log, or comes from a leader.
-    this.snapshots.removeBad();
+    this.snapshots.removeDamaged();
     this.truncateToLatestSnapshot();
     this.#log.flush();
   }
@@ -243,34 +245,38 @@ export class MetadataLog {
   // Runs an append and detects writes by other processes. Apache Kafka in combined mode briefly leads the metadata log
   // before it tries to lock the directory.
   #append(run: () => void): void {
-    this.lookForForeignWrite();
-    this.#lastSeen = undefined;
+    this.checkForExternalWrite();
+    this.#lastFileStat = undefined;
     run();
     const path = this.#activePath;
-    this.#lastSeen = { path, modifiedMs: this.#environment.fileSystem.modifiedMs(path) };
+    this.#lastFileStat = { path, modifiedMs: this.#environment.fileSystem.modifiedMs(path) };
   }
 
   /** Detects a write by another process since the last append or check. See {@link needsResetAt}. */
-  lookForForeignWrite(): void {
+  checkForExternalWrite(): void {
     const { fileSystem, clock, logger } = this.#environment;
     const path = this.#activePath;
     const modifiedMs = fileSystem.modifiedMs(path);
-    const isKnown = path === this.#lastSeen?.path && modifiedMs !== undefined;
-    if (isKnown && modifiedMs !== this.#lastSeen?.modifiedMs && !this.#isEndWhole(path)) {
-      if (this.#foreignWriteMs === undefined) {
+    const isKnown = path === this.#lastFileStat?.path && modifiedMs !== undefined;
+    if (isKnown && modifiedMs !== this.#lastFileStat?.modifiedMs && !this.#isTailIntact(path)) {
+      if (this.#externalWriteMs === undefined) {
         logger.error(`another program has written to ${path}: was Apache Kafka started on this directory?`);
       }
-      this.#foreignWriteMs = clock.monotonicMs();
+      this.#externalWriteMs = clock.monotonicMs();
     }
-    this.#lastSeen = { path, modifiedMs };
+    this.#lastFileStat = { path, modifiedMs };
   }
 
   // NFS and shared directories of virtual machines can change a file's time later, without a write.
-  #isEndWhole(path: string): boolean {
+  #isTailIntact(path: string): boolean {
     const { logEndOffset } = this.#log;
-    if (this.#environment.fileSystem.fileSizeBytes(path) !== this.#log.placeOf(logEndOffset).position) return false;
+    if (this.#environment.fileSystem.fileSizeBytes(path) !== this.#log.positionOf(logEndOffset).position) return false;
     try {
-      let expected = this.read(Math.max(this.startOffset, logEndOffset - LAST_OFFSETS), 1, logEndOffset).baseOffset;
+      let expected = this.read(
+        Math.max(this.startOffset, logEndOffset - TAIL_CHECK_RECORDS),
+        1,
+        logEndOffset,
+      ).baseOffset;
       while (expected < logEndOffset) {
         const { chunks } = this.read(expected, MAX_BATCH_SIZE_BYTES, logEndOffset);
         const bytes = Buffer.concat(chunks);
@@ -287,16 +293,16 @@ export class MetadataLog {
   }
 
   get #activePath(): string {
-    const { segmentBaseOffset } = this.#log.placeOf(this.#log.logEndOffset);
+    const { segmentBaseOffset } = this.#log.positionOf(this.#log.logEndOffset);
     return join(this.#directory, offsetFileName(segmentBaseOffset, LOG_SUFFIX));
   }
 
   /**
    * True when a snapshot up to `offset` must replace the log, some time after another process has overwritten records.
    */
-  mustStartAnewAt(offset: number): boolean {
-    if (this.#foreignWriteMs === undefined || offset !== this.endOffset) return false;
-    return this.#environment.clock.monotonicMs() - this.#foreignWriteMs >= FOREIGN_WRITER_ENDS_MS;
+  needsResetAt(offset: number): boolean {
+    if (this.#externalWriteMs === undefined || offset !== this.endOffset) return false;
+    return this.#environment.clock.monotonicMs() - this.#externalWriteMs >= EXTERNAL_WRITE_SETTLE_MS;
   }
 
   startEpoch(epoch: number): void {
@@ -355,7 +361,7 @@ export class MetadataLog {
 
   /** Removes all records from `offset` on and syncs the file. Returns the new log end. */
   truncateTo(offset: number): number {
-    this.#lastSeen = undefined;
+    this.#lastFileStat = undefined;
     this.#log.truncateTo(offset);
     return this.endOffset;
   }
@@ -364,12 +370,12 @@ export class MetadataLog {
   truncateToLatestSnapshot(): boolean {
     const latest = this.snapshots.latest;
     if (latest === undefined) return false;
-    if (compareOffsetAndEpoch(latest, this.end) <= 0 && !this.mustStartAnewAt(latest.offset)) return false;
+    if (compareOffsetAndEpoch(latest, this.end) <= 0 && !this.needsResetAt(latest.offset)) return false;
     this.#log.truncateFullyAndStartAt(latest.offset);
     this.snapshots.removeBefore(latest);
-    this.#lastSeen = undefined;
-    this.#foreignWriteMs = undefined;
-    this.lookForForeignWrite();
+    this.#lastFileStat = undefined;
+    this.#externalWriteMs = undefined;
+    this.checkForExternalWrite();
     return true;
   }
 

@@ -44,7 +44,7 @@ export class SnapshotFiles {
     for (const name of fileSystem.list(this.#directory)) {
       const parsed = parseSnapshotFileName(name);
       if (parsed === undefined) continue;
-      if (parsed.isWhole && parsed.id.offset >= logStartOffset) this.#ids.push(parsed.id);
+      if (parsed.isComplete && parsed.id.offset >= logStartOffset) this.#ids.push(parsed.id);
       else {
         logger.info(`snapshot file ${name} is not needed and is deleted`);
         fileSystem.remove(join(this.#directory, name));
@@ -68,7 +68,7 @@ export class SnapshotFiles {
   }
 
   /** Removes the damaged snapshots that {@link find} found. */
-  removeBad(): void {
+  removeDamaged(): void {
     for (const id of this.#damaged.splice(0)) this.#environment.fileSystem.remove(this.#path(id));
   }
 
@@ -81,12 +81,12 @@ export class SnapshotFiles {
   }
 
   /** Reads up to `maxBytes` of a snapshot file from `position` on. */
-  readPart(id: OffsetAndEpoch, position: number, maxBytes: number): Buffer {
+  readChunk(id: OffsetAndEpoch, position: number, maxBytes: number): Buffer {
     const file = this.#environment.fileSystem.open(this.#path(id), 'read');
     try {
       const length = Math.max(0, Math.min(maxBytes, file.sizeBytes() - position));
-      const part = Buffer.allocUnsafe(length);
-      return part.subarray(0, file.read(part, 0, length, position));
+      const chunk = Buffer.allocUnsafe(length);
+      return chunk.subarray(0, file.read(chunk, 0, length, position));
     } finally {
       file.close();
     }

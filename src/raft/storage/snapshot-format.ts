@@ -27,11 +27,11 @@ export function snapshotFileName(id: OffsetAndEpoch): string {
   return `${String(id.offset).padStart(20, '0')}-${String(id.epoch).padStart(10, '0')}.checkpoint`;
 }
 
-/** Reads the id from a snapshot's file name; undefined for other files. `isWhole` is false for unfinished or deleted ones. */
-export function parseSnapshotFileName(name: string): { id: OffsetAndEpoch; isWhole: boolean } | undefined {
+/** Reads the id from a snapshot's file name; undefined for other files. `isComplete` is false for unfinished or deleted ones. */
+export function parseSnapshotFileName(name: string): { id: OffsetAndEpoch; isComplete: boolean } | undefined {
   const match = SNAPSHOT_NAME.exec(name);
   if (match === null) return undefined;
-  return { id: { offset: Number(match[1]), epoch: Number(match[2]) }, isWhole: match[3] === undefined };
+  return { id: { offset: Number(match[1]), epoch: Number(match[2]) }, isComplete: match[3] === undefined };
 }
 
 export function isBootstrapSnapshot(id: OffsetAndEpoch): boolean {
@@ -47,7 +47,7 @@ export function compareOffsetAndEpoch(a: OffsetAndEpoch, b: OffsetAndEpoch): num
 export function encodeControl<S extends MessageSchema>(schema: S, version: number, value: Input<S>): Buffer {
   const writer = new Writer();
   schema.encode(writer, version, value);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** The KRaftVersion and KRaftVoters records that describe the quorum; empty for a static quorum. */

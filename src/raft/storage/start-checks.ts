@@ -27,14 +27,19 @@ export function openLog(
 }
 
 /** Lost records are fetched again from a leader, if there can be one. */
-export function checkLoss(log: MetadataLog, voters: VoterSet, localKey: ReplicaKey, options: RaftNodeOptions): void {
+export function checkMetadataLoss(
+  log: MetadataLog,
+  voters: VoterSet,
+  localKey: ReplicaKey,
+  options: RaftNodeOptions,
+): void {
   if (log.loss === undefined) return;
-  const { what, offset, formerEnd } = log.loss;
+  const { description, offset, endBeforeLoss } = log.loss;
   const { canBecomeVoter, bootstrapServers, directory, logger } = options;
   const hasOthers = voters.size > 0 ? !voters.isOnlyVoter(localKey) : bootstrapServers.length > 1;
-  const lost = `${what}: the metadata of the cluster from offset ${offset} to ${formerEnd.offset} cannot be read`;
+  const lost = `${description}: the metadata of the cluster from offset ${offset} to ${endBeforeLoss.offset} cannot be read`;
   const removal = `remove recovery-point-offset-checkpoint from ${dirname(directory)}`;
-  const giveUp =
+  const dataLossHint =
     offset === 0
       ? `move ${directory} away and ${removal} to start without topics, configs, users and ACLs: all partitions are set aside`
       : `${removal} to continue without the latest changes: topics that they created are set aside`;
@@ -42,12 +47,14 @@ export function checkLoss(log: MetadataLog, voters: VoterSet, localKey: ReplicaK
     log.close(false);
     throw new KafkaError(
       'KAFKA_STORAGE_ERROR',
-      `${lost}, and no other controller has it. Restore the directory from a backup. Or ${giveUp}`,
+      `${lost}, and no other controller has it. Restore the directory from a backup. Or ${dataLossHint}`,
     );
   }
-  const ifAll = canBecomeVoter ? `. If all of them have lost it, stop them, and for each one ${giveUp}` : '';
-  logger.error(`${lost}; it is fetched again from the other controllers${ifAll}`);
-  log.giveUpLost();
+  const quorumLossHint = canBecomeVoter
+    ? `. If all of them have lost it, stop them, and for each one ${dataLossHint}`
+    : '';
+  logger.error(`${lost}; it is fetched again from the other controllers${quorumLossHint}`);
+  log.acceptLoss();
 }
 
 /** A node would wait forever for a leader if it knows no voter, or is the only one and has a wrong directory id. */

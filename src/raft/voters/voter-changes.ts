@@ -58,22 +58,22 @@ export class VoterChanges {
   }
 
   handleAdd(request: AddRaftVoterRequest, reply: (response: AddRaftVoterResponseInput) => void): void {
-    this.#runChange(reply, (answer) => this.#add(request, answer));
+    this.#runChange(reply, (respond) => this.#add(request, respond));
   }
 
   handleRemove(request: RemoveRaftVoterRequest, reply: (response: RemoveRaftVoterResponseInput) => void): void {
-    this.#runChange(reply, (answer) => this.#remove(request, answer));
+    this.#runChange(reply, (respond) => this.#remove(request, respond));
   }
 
   /** Runs `change`, which sends the response. If it throws a KafkaError, the response contains that error. */
   #runChange(
     reply: (response: AddRaftVoterResponseInput & RemoveRaftVoterResponseInput) => void,
-    change: (answer: VoterChangeReply) => void,
+    change: (respond: VoterChangeReply) => void,
   ): void {
-    const answer: VoterChangeReply = (error, message) =>
+    const respond: VoterChangeReply = (error, message) =>
       reply({ errorCode: ErrorCode[error], errorMessage: message ?? null });
     try {
-      change(answer);
+      change(respond);
     } catch (error) {
       if (!(error instanceof KafkaError) || error.errorName === 'KAFKA_STORAGE_ERROR') throw error;
       const message = error.message === error.errorName ? null : error.message;
@@ -93,7 +93,7 @@ export class VoterChanges {
     if (error !== undefined) throw new KafkaError(error);
   }
 
-  #add(request: AddRaftVoterRequest, answer: VoterChangeReply): void {
+  #add(request: AddRaftVoterRequest, respond: VoterChangeReply): void {
     const core = this.#core;
     this.#checkLeader(request.clusterId);
     const voter = replicaKey(request.voterId, request.voterDirectoryId);
@@ -122,7 +122,7 @@ export class VoterChanges {
       'ApiVersions',
       () => ({ clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.4.0' }),
       (result) => {
-        core.attempt(() => {
+        core.runOrFail(() => {
           if (core.state === state) this.#handleApiVersions(voter, result);
         });
         return result.error === undefined;
@@ -131,7 +131,7 @@ export class VoterChanges {
     if (!sent.isSent) {
       throw new KafkaError('REQUEST_TIMED_OUT', `New voter ${replicaName(voter)} is not ready to receive requests`);
     }
-    this.#begin('add', voter, request.listeners, request.ackWhenCommitted, sent.waitMs, answer);
+    this.#begin('add', voter, request.listeners, request.ackWhenCommitted, sent.waitMs, respond);
   }
 
   #begin(
@@ -166,24 +166,24 @@ export class VoterChanges {
   }
 
   /** Returns the voters. Throws when they cannot be changed now. */
-  #changeableVoters(what: 'adding' | 'removing'): VoterSet {
-    const { state, control } = this.#core;
+  #changeableVoters(action: 'adding' | 'removing'): VoterSet {
+    const { state, controlState } = this.#core;
     const waitingFor = (text: string): KafkaError =>
       new KafkaError('REQUEST_TIMED_OUT', `Request timed out waiting for ${text}`);
     if (this.#pending !== undefined) throw waitingFor('leader to handle previous voter change request');
     const { highWatermark } = state;
     if (highWatermark === undefined) throw waitingFor('leader to establish HWM and fence previous voter changes');
-    if (!control.isReconfigurable) {
+    if (!controlState.isReconfigurable) {
       throw new KafkaError(
         'UNSUPPORTED_VERSION',
-        `Cluster doesn't support ${what} voter because the ${KRAFT_VERSION_FEATURE} feature is ${control.kraftVersion}`,
+        `Cluster doesn't support ${action} voter because the ${KRAFT_VERSION_FEATURE} feature is ${controlState.kraftVersion}`,
       );
     }
-    const { votersOffset } = control;
+    const { votersOffset } = controlState;
     if (votersOffset === undefined || votersOffset >= highWatermark) {
       throw waitingFor(`voters to commit the latest voter change at ${votersOffset} with HWM ${highWatermark}`);
     }
-    return control.voters;
+    return controlState.voters;
   }
 
   // The new voter must support the finalized kraft.version. It must have caught up, so that it does not delay commits.
@@ -213,7 +213,7 @@ export class VoterChanges {
       );
     }
     const range = result.response.supportedFeatures.find((feature) => feature.name === KRAFT_VERSION_FEATURE);
-    const { kraftVersion, voters } = core.control;
+    const { kraftVersion, voters } = core.controlState;
     if (range === undefined || range.minVersion > kraftVersion || range.maxVersion < kraftVersion) {
       throw new KafkaError(
         'INVALID_REQUEST',
@@ -234,7 +234,7 @@ export class VoterChanges {
     return updated;
   }
 
-  #remove(request: RemoveRaftVoterRequest, answer: VoterChangeReply): void {
+  #remove(request: RemoveRaftVoterRequest, respond: VoterChangeReply): void {
     const core = this.#core;
     this.#checkLeader(request.clusterId);
     const voter = replicaKey(request.voterId, request.voterDirectoryId);
@@ -249,14 +249,14 @@ export class VoterChanges {
         `Cannot remove voter ${replicaName(voter)} from the set of voters ${voters}`,
       );
     }
-    const pending = this.#begin('remove', voter, [], true, core.options.config.requestTimeoutMs, answer);
+    const pending = this.#begin('remove', voter, [], true, core.options.config.requestTimeoutMs, respond);
     // With one remaining voter, the record may be committed before this call returns.
     pending.offset = core.log.endOffset;
     core.appendControl([{ type: 'kraftVoters', value: updated.encode() }]);
   }
 
   /** Ends the pending change if its record is committed. */
-  highWatermarkMoved(state: LeaderState): void {
+  onHighWatermarkUpdated(state: LeaderState): void {
     const pending = this.#pending;
     if (pending?.offset === undefined || (state.highWatermark ?? 0) <= pending.offset) return;
     this.#end('NONE');
@@ -265,70 +265,71 @@ export class VoterChanges {
   }
 
   /** Ends the pending change, because this node is no longer the leader. */
-  leadershipLost(): void {
+  onLeadershipLost(): void {
     this.#volatileVoters = undefined;
     this.#end('NOT_LEADER_OR_FOLLOWER');
   }
 
   handleUpdate(request: UpdateRaftVoterRequest, context: RaftRequestContext): UpdateRaftVoterResponseInput {
     const core = this.#core;
-    const answer = (error: ErrorName): UpdateRaftVoterResponseInput => updateVoterResponse(core, context, error);
-    if (!hasValidClusterId(core, request.clusterId)) return answer('INCONSISTENT_CLUSTER_ID');
+    const respond = (error: ErrorName): UpdateRaftVoterResponseInput => updateVoterResponse(core, context, error);
+    if (!hasValidClusterId(core, request.clusterId)) return respond('INCONSISTENT_CLUSTER_ID');
     const leaderError = validateLeaderRequest(core, request.currentLeaderEpoch);
-    if (leaderError !== undefined) return answer(leaderError);
+    if (leaderError !== undefined) return respond(leaderError);
     const { minSupportedVersion: min, maxSupportedVersion: max } = request.kRaftVersionFeature;
     const key = replicaKey(request.voterId, request.voterDirectoryId);
     const hasEndpoint = request.listeners.some((listener) => listener.name === core.options.listenerName);
     if (key.id < 0 || key.directoryId === undefined || !hasEndpoint || min < 0 || max < min) {
-      return answer('INVALID_REQUEST');
+      return respond('INVALID_REQUEST');
     }
-    const { state, control } = core;
+    const { state, controlState } = core;
     if (state.name !== 'Leader' || this.#pending !== undefined || state.highWatermark === undefined) {
-      return answer('REQUEST_TIMED_OUT');
+      return respond('REQUEST_TIMED_OUT');
     }
-    const { kraftVersion, votersOffset } = control;
-    if (control.isReconfigurable && (votersOffset === undefined || votersOffset >= state.highWatermark)) {
-      return answer('REQUEST_TIMED_OUT');
+    const { kraftVersion, votersOffset } = controlState;
+    if (controlState.isReconfigurable && (votersOffset === undefined || votersOffset >= state.highWatermark)) {
+      return respond('REQUEST_TIMED_OUT');
     }
-    if (min > kraftVersion || max < kraftVersion) return answer('INVALID_REQUEST');
+    if (min > kraftVersion || max < kraftVersion) return respond('INVALID_REQUEST');
     const voter: VoterNode = {
       key,
       endpoints: request.listeners.map(({ name, host, port }) => ({ name, host, port })),
       supportedKRaftVersions: { min, max },
     };
-    if (!this.#storeUpdate(voter)) return answer('VOTER_NOT_FOUND');
-    state.progress.noteFetch(key, core.now);
-    return answer('NONE');
+    if (!this.#storeUpdate(voter)) return respond('VOTER_NOT_FOUND');
+    state.progress.updateCheckQuorum(key, core.now);
+    return respond('NONE');
   }
 
   /** Raises kraft.version from 0 to 1; see {@link RaftNode.upgradeKRaftVersion}. */
   upgradeKRaftVersion(version: number, isValidationOnly: boolean): boolean {
-    const { control, localVoterNode } = this.#core;
-    const from = control.kraftVersion;
+    const { controlState, localVoterNode } = this.#core;
+    const from = controlState.kraftVersion;
     if (version === from) return false;
-    const refuse = (reason: string): KafkaError =>
+    const invalidUpgrade = (reason: string): KafkaError =>
       new KafkaError(
         'INVALID_UPDATE_VERSION',
         `Invalid upgrade of ${KRAFT_VERSION_FEATURE} to KRAFT_VERSION_${version} because ${reason}`,
       );
-    if (version < from) throw refuse('the new version is a downgrade');
-    const voters = this.#volatileVoters ?? control.voters.withUpdatedIgnoringDirectory(localVoterNode);
+    if (version < from) throw invalidUpgrade('the new version is a downgrade');
+    const voters = this.#volatileVoters ?? controlState.voters.withUpdatedIgnoringDirectory(localVoterNode);
     const isSupported = voters?.nodes.every(({ key, supportedKRaftVersions: { min, max } }) => {
       return key.directoryId !== undefined && min <= version && version <= max;
     });
-    if (voters === undefined || isSupported !== true) throw refuse('not all of the voters support it');
+    if (voters === undefined || isSupported !== true) throw invalidUpgrade('not all of the voters support it');
     if (!isValidationOnly) this.#core.appendControl(quorumControlRecords(version, voters));
     return true;
   }
 
   #storeUpdate(voter: VoterNode): boolean {
     const core = this.#core;
-    if (core.control.isReconfigurable) {
-      const updated = core.control.voters.withUpdated(voter);
+    if (core.controlState.isReconfigurable) {
+      const updated = core.controlState.voters.withUpdated(voter);
       if (updated !== undefined) core.appendControl([{ type: 'kraftVoters', value: updated.encode() }]);
       return updated !== undefined;
     }
-    const currentVoters = this.#volatileVoters ?? core.control.voters.withUpdatedIgnoringDirectory(core.localVoterNode);
+    const currentVoters =
+      this.#volatileVoters ?? core.controlState.voters.withUpdatedIgnoringDirectory(core.localVoterNode);
     const updated = currentVoters?.withUpdatedIgnoringDirectory(voter);
     if (updated !== undefined) this.#volatileVoters = updated;
     return updated !== undefined;

@@ -186,7 +186,7 @@ export class VoterSet {
   encode(): Buffer {
     const writer = new Writer();
     votersRecord.encode(writer, 0, this.toRecord());
-    return writer.finishWhole();
+    return writer.toBuffer();
   }
 
   toString(): string {

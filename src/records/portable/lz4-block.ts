@@ -9,27 +9,27 @@ import { copyBytes, findMatches } from './matches.ts';
 const SIZE_BYTES = 4;
 const MIN_MATCH_BYTES = 4;
 /** This length in a token continues in the next bytes. */
-const LONG = 15;
+const EXTENDED_LENGTH = 15;
 
-export function compressSync(plain: Buffer): Buffer {
-  const block = Buffer.allocUnsafe(SIZE_BYTES + plain.length + Math.ceil(plain.length / 255) + 16);
-  let to = block.writeUInt32LE(plain.length, 0);
-  let done = 0;
+export function compressSync(uncompressed: Buffer): Buffer {
+  const block = Buffer.allocUnsafe(SIZE_BYTES + uncompressed.length + Math.ceil(uncompressed.length / 255) + 16);
+  let to = block.writeUInt32LE(uncompressed.length, 0);
+  let literalStart = 0;
   const writeLongLength = (length: number): void => {
-    for (let rest = length - LONG; rest >= 0; rest -= 255) block[to++] = Math.min(rest, 255);
+    for (let rest = length - EXTENDED_LENGTH; rest >= 0; rest -= 255) block[to++] = Math.min(rest, 255);
   };
   const writeLiterals = (end: number, matchLength: number): void => {
-    block[to++] = (Math.min(end - done, LONG) << 4) | Math.min(matchLength, LONG);
-    writeLongLength(end - done);
-    to = copyBytes(plain, done, block, to, end - done);
+    block[to++] = (Math.min(end - literalStart, EXTENDED_LENGTH) << 4) | Math.min(matchLength, EXTENDED_LENGTH);
+    writeLongLength(end - literalStart);
+    to = copyBytes(uncompressed, literalStart, block, to, end - literalStart);
   };
-  findMatches(plain, (at, distance, length) => {
+  findMatches(uncompressed, (at, distance, length) => {
     writeLiterals(at, length - MIN_MATCH_BYTES);
     to = block.writeUInt16LE(distance, to);
     writeLongLength(length - MIN_MATCH_BYTES);
-    done = at + length;
+    literalStart = at + length;
   });
-  writeLiterals(plain.length, 0);
+  writeLiterals(uncompressed.length, 0);
   return block.subarray(0, to);
 }
 
@@ -37,8 +37,8 @@ export function compressSync(plain: Buffer): Buffer {
 export function uncompressSync(block: Buffer, dictionary: Buffer = EMPTY_BUFFER): Buffer {
   const limit = block.readUInt32LE(0);
   // One byte of a block gives at most 255 bytes.
-  const plain = Buffer.allocUnsafe(dictionary.length + Math.min(limit, block.length * 255));
-  let to = dictionary.copy(plain);
+  const uncompressed = Buffer.allocUnsafe(dictionary.length + Math.min(limit, block.length * 255));
+  let to = dictionary.copy(uncompressed);
   let at = SIZE_BYTES;
   const nextByte = (): number => {
     const byte = block[at++];
@@ -47,24 +47,24 @@ export function uncompressSync(block: Buffer, dictionary: Buffer = EMPTY_BUFFER)
   };
   const readLength = (short: number): number => {
     let length = short;
-    for (let byte = short === LONG ? 255 : 0; byte === 255; length += byte) byte = nextByte();
+    for (let byte = short === EXTENDED_LENGTH ? 255 : 0; byte === 255; length += byte) byte = nextByte();
     return length;
   };
-  const checkRoom = (length: number): void => {
-    if (to + length > plain.length) throw new Error(`the limit of ${limit} bytes is too small`);
+  const checkCapacity = (length: number): void => {
+    if (to + length > uncompressed.length) throw new Error(`the limit of ${limit} bytes is too small`);
   };
   for (;;) {
     const token = nextByte();
     const literalBytes = readLength(token >> 4);
     if (at + literalBytes > block.length) throw new Error('the block ends within its literal bytes');
-    checkRoom(literalBytes);
-    to = copyBytes(block, at, plain, to, literalBytes);
+    checkCapacity(literalBytes);
+    to = copyBytes(block, at, uncompressed, to, literalBytes);
     at += literalBytes;
-    if (at === block.length) return plain.subarray(dictionary.length, to);
+    if (at === block.length) return uncompressed.subarray(dictionary.length, to);
     const distance = nextByte() | (nextByte() << 8);
-    const length = MIN_MATCH_BYTES + readLength(token & LONG);
+    const length = MIN_MATCH_BYTES + readLength(token & EXTENDED_LENGTH);
     if (distance === 0 || distance > to) throw new Error(`a match has the distance ${distance} at byte ${to}`);
-    checkRoom(length);
-    to = copyBytes(plain, to - distance, plain, to, length);
+    checkCapacity(length);
+    to = copyBytes(uncompressed, to - distance, uncompressed, to, length);
   }
 }

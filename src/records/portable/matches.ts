@@ -14,24 +14,24 @@ const LAST_LITERAL_BYTES = 5;
 const LAST_MATCH_DISTANCE = 12;
 
 /** Calls `onMatch` for repeated bytes, from the front to the back. The `length` bytes at `at` are also at `at - distance`. */
-export function findMatches(plain: Buffer, onMatch: (at: number, distance: number, length: number) => void): void {
-  if (plain.length > MAX_BLOCK_BYTES) throw new RangeError(`a block of ${plain.length} bytes is too large`);
+export function findMatches(input: Buffer, onMatch: (at: number, distance: number, length: number) => void): void {
+  if (input.length > MAX_BLOCK_BYTES) throw new RangeError(`a block of ${input.length} bytes is too large`);
   const lastSeen = new Uint16Array(1 << HASH_BITS);
-  const end = plain.length - LAST_LITERAL_BYTES;
+  const end = input.length - LAST_LITERAL_BYTES;
   let misses = 0;
-  for (let at = 1; at <= plain.length - LAST_MATCH_DISTANCE; ) {
-    const word = plain.readInt32LE(at);
+  for (let at = 1; at <= input.length - LAST_MATCH_DISTANCE; ) {
+    const word = input.readInt32LE(at);
     const hash = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS);
-    const earlier = lastSeen[hash] ?? 0;
+    const candidate = lastSeen[hash] ?? 0;
     lastSeen[hash] = at;
-    if (plain.readInt32LE(earlier) !== word) {
+    if (input.readInt32LE(candidate) !== word) {
       // The steps grow in data that does not repeat.
       at += 1 + (misses++ >> 6);
       continue;
     }
     let length = MIN_MATCH_BYTES;
-    while (at + length < end && plain[at + length] === plain[earlier + length]) length++;
-    onMatch(at, at - earlier, length);
+    while (at + length < end && input[at + length] === input[candidate + length]) length++;
+    onMatch(at, at - candidate, length);
     at += length;
     misses = 0;
   }

@@ -12,29 +12,29 @@ const COPY_2 = 2;
 const LONG_LITERAL = 60;
 const MAX_COPY_BYTES = 64;
 
-export function compressSync(plain: Buffer): Buffer {
-  const block = Buffer.allocUnsafe(32 + plain.length + Math.ceil(plain.length / 6));
+export function compressSync(uncompressed: Buffer): Buffer {
+  const block = Buffer.allocUnsafe(32 + uncompressed.length + Math.ceil(uncompressed.length / 6));
   let to = 0;
-  let size = plain.length;
+  let size = uncompressed.length;
   for (; size >= 0x80; size >>>= 7) block[to++] = (size & 0x7f) | 0x80;
   block[to++] = size;
-  let done = 0;
+  let literalStart = 0;
   const writeLiteral = (end: number): void => {
-    const length = end - done;
+    const length = end - literalStart;
     if (length === 0) return;
     if (length <= LONG_LITERAL) block[to++] = (length - 1) << 2;
     else to = block.writeUInt16LE(length - 1, block.writeUInt8((LONG_LITERAL + 1) << 2, to));
-    to = copyBytes(plain, done, block, to, length);
+    to = copyBytes(uncompressed, literalStart, block, to, length);
   };
-  findMatches(plain, (at, distance, length) => {
+  findMatches(uncompressed, (at, distance, length) => {
     writeLiteral(at);
     for (let rest = length; rest > 0; rest -= MAX_COPY_BYTES) {
       block[to++] = ((Math.min(rest, MAX_COPY_BYTES) - 1) << 2) | COPY_2;
       to = block.writeUInt16LE(distance, to);
     }
-    done = at + length;
+    literalStart = at + length;
   });
-  writeLiteral(plain.length);
+  writeLiteral(uncompressed.length);
   return block.subarray(0, to);
 }
 
@@ -51,7 +51,7 @@ export function uncompressSync(block: Buffer): Buffer {
     byte = readNumber(1);
     size += (byte & 0x7f) * factor;
   }
-  const plain = Buffer.allocUnsafe(size);
+  const uncompressed = Buffer.allocUnsafe(size);
   let to = 0;
   while (at < block.length) {
     const tag = readNumber(1);
@@ -62,14 +62,14 @@ export function uncompressSync(block: Buffer): Buffer {
     if (to + length > size) throw new Error(`the block has more than its ${size} bytes`);
     if (kind === LITERAL) {
       if (at + length > block.length) throw new Error('the block ends within a literal');
-      to = copyBytes(block, at, plain, to, length);
+      to = copyBytes(block, at, uncompressed, to, length);
       at += length;
     } else {
       const distance = kind === COPY_1 ? ((tag >> 5) << 8) | readNumber(1) : readNumber(kind === COPY_2 ? 2 : 4);
       if (distance === 0 || distance > to) throw new Error(`a copy has the distance ${distance} at byte ${to}`);
-      to = copyBytes(plain, to - distance, plain, to, length);
+      to = copyBytes(uncompressed, to - distance, uncompressed, to, length);
     }
   }
   if (to < size) throw new Error(`the block has ${to} of its ${size} bytes`);
-  return plain;
+  return uncompressed;
 }

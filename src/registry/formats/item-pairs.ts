@@ -1,11 +1,11 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 
 /** An item of a list before an edit. */
-export interface EarlierItem {
+export interface OriginalItem {
   /** The part that its JSON shows. */
-  readonly shown: string;
+  readonly displayText: string;
   /** The whole item, with the types of unions and the unknown fields that its JSON hides. */
-  readonly whole: string;
+  readonly fullText: string;
 }
 
 /**
@@ -13,20 +13,20 @@ export interface EarlierItem {
  * unchanged item is found wherever it has moved. A changed item is found when the list has kept its length and no item
  * has moved.
  */
-export function pairItems(items: readonly string[], earlier: readonly EarlierItem[]): (number | undefined)[] {
-  const alike = new Map<string, { index: number; isCertain: boolean }>();
-  for (const [index, { shown, whole }] of earlier.entries()) {
-    const first = getOrInsert(alike, shown, () => ({ index, isCertain: true }));
-    if (earlier[first.index]?.whole !== whole) first.isCertain = false;
+export function matchEditedItems(items: readonly string[], originals: readonly OriginalItem[]): (number | undefined)[] {
+  const byDisplayText = new Map<string, { index: number; isUnambiguous: boolean }>();
+  for (const [index, { displayText, fullText }] of originals.entries()) {
+    const first = getOrInsert(byDisplayText, displayText, () => ({ index, isUnambiguous: true }));
+    if (originals[first.index]?.fullText !== fullText) first.isUnambiguous = false;
   }
   const hasMoved = (item: string, index: number): boolean => {
-    const from = alike.get(item)?.index;
-    return item !== earlier[index]?.shown && from !== undefined && items[from] !== item;
+    const from = byDisplayText.get(item)?.index;
+    return item !== originals[index]?.displayText && from !== undefined && items[from] !== item;
   };
-  const isInPlace = items.length === earlier.length && !items.some(hasMoved);
+  const isInPlace = items.length === originals.length && !items.some(hasMoved);
   return items.map((item, index) => {
     if (isInPlace) return index;
-    const found = alike.get(item);
-    return found?.isCertain ? found.index : undefined;
+    const found = byDisplayText.get(item);
+    return found?.isUnambiguous ? found.index : undefined;
   });
 }

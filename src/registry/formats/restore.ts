@@ -7,17 +7,17 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { canonicalNumber } from '../../base/text/decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../base/text/json-values.ts';
 import { tryParseJson } from './json-text.ts';
-import { type Place, pathOf } from './mismatch.ts';
+import { formatJsonPath, type JsonPath } from './mismatch.ts';
 
 export interface RestoreOptions {
   /**
    * An unedited copy of the original that passed through the same tool; a number that is intact there was not rounded.
    */
-  readonly witness?: string | undefined;
+  readonly roundTripped?: string | undefined;
   /** False when numbers stay as the edited text has them. */
   readonly restoreNumbers?: boolean | undefined;
   /** Called when restoring changes a number's value, not only its notation. The user may have meant the rounded one. */
-  readonly onNewValue?: ((written: string, restored: string) => void) | undefined;
+  readonly onNumberRestored?: ((written: string, restored: string) => void) | undefined;
 }
 
 /**
@@ -25,13 +25,13 @@ export interface RestoreOptions {
  * Throws Error when a rounded number could be one of several.
  */
 export function restoreUnedited(edited: string, original: string, options: RestoreOptions = {}): string {
-  const { witness } = options;
+  const { roundTripped } = options;
   if (edited === original) return original;
   const [value, before] = [tryParseJson(edited), tryParseJson(original)];
   if (value === undefined || before === undefined) return edited;
   const [valueText, beforeText] = [print(value), print(before)];
   if (valueText === beforeText) return original;
-  const copy = witness === undefined ? undefined : tryParseJson(witness);
+  const copy = roundTripped === undefined ? undefined : tryParseJson(roundTripped);
   if (copy !== undefined && print(copy) === beforeText) return edited;
   const restored = print(new Restorer(before, copy, options).restore(value, before, true, undefined));
   return restored === beforeText ? original : restored === valueText ? edited : restored;
@@ -40,7 +40,7 @@ export function restoreUnedited(edited: string, original: string, options: Resto
 const print = (value: Json): string => printJson(value, AS_WRITTEN);
 
 /** Gives the same text for values that differ only by rounding or key order. */
-const printRoughly = (value: Json): string =>
+const printNormalized = (value: Json): string =>
   printJson(value, {
     number: (text) => String(Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE))),
     sorted: true,
@@ -60,41 +60,41 @@ function roundedForms(text: string): string[] {
 
 class Restorer {
   /** The original numbers that the tool is known to preserve. */
-  readonly #kept: ReadonlySet<string>;
+  readonly #preserved: ReadonlySet<string>;
   /** The original numbers by the forms that they may have become. */
   readonly #sources = new Map<string, Map<string, string>>();
   readonly #options: RestoreOptions;
 
-  constructor(original: Json, witness: Json | undefined, options: RestoreOptions) {
+  constructor(original: Json, roundTripped: Json | undefined, options: RestoreOptions) {
     this.#options = options;
-    this.#kept = numbersIn(witness);
+    this.#preserved = numbersIn(roundTripped);
     for (const text of numbersIn(original)) {
-      const own = canonicalNumber(text);
+      const canonical = canonicalNumber(text);
       // A number that a double holds exactly maps to itself. It is listed, because a longer number may round to the same form.
-      for (const form of this.#kept.has(text) ? [own] : roundedForms(text)) {
-        getOrInsert(this.#sources, form, () => new Map()).set(own, text);
+      for (const form of this.#preserved.has(text) ? [canonical] : roundedForms(text)) {
+        getOrInsert(this.#sources, form, () => new Map()).set(canonical, text);
       }
     }
   }
 
   /** `isInPlace` is false within a list that was changed, because its items may have moved. */
-  restore(value: Json, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+  restore(value: Json, original: Json | undefined, isInPlace: boolean, path: JsonPath | undefined): Json {
     if (value === null || value instanceof JsonNumber) {
       if (this.#options.restoreNumbers === false) return value;
-      const restored = this.#number(value, original, isInPlace, place);
+      const restored = this.#number(value, original, isInPlace, path);
       const written = value?.text ?? 'null';
       if (
         restored !== value &&
         restored instanceof JsonNumber &&
         canonicalNumber(restored.text) !== canonicalNumber(written)
       )
-        this.#options.onNewValue?.(written, restored.text);
+        this.#options.onNumberRestored?.(written, restored.text);
       return restored;
     }
     if (Array.isArray(value)) {
       const items = Array.isArray(original) ? original : [];
-      const isSame = isInPlace && items.length === value.length && printRoughly(items) === printRoughly(value);
-      return value.map((item, name) => this.restore(item, items[name], isSame, { parent: place, name }));
+      const isSame = isInPlace && items.length === value.length && printNormalized(items) === printNormalized(value);
+      return value.map((item, name) => this.restore(item, items[name], isSame, { parent: path, name }));
     }
     if (!(value instanceof Map)) return value;
     const members = original instanceof Map ? original : new Map<string, Json>();
@@ -102,28 +102,30 @@ class Restorer {
     return new Map(
       [...names].map((name) => [
         name,
-        this.restore(value.get(name) ?? null, members.get(name), isInPlace, { parent: place, name }),
+        this.restore(value.get(name) ?? null, members.get(name), isInPlace, { parent: path, name }),
       ]),
     );
   }
 
-  #number(value: JsonNumber | null, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+  #number(value: JsonNumber | null, original: Json | undefined, isInPlace: boolean, path: JsonPath | undefined): Json {
     if (value === null) {
       // JavaScript writes a number that is too large for it as null.
       const isTooLarge = original instanceof JsonNumber && !Number.isFinite(Number(original.text));
-      return isTooLarge && !this.#kept.has(original.text) ? original : value;
+      return isTooLarge && !this.#preserved.has(original.text) ? original : value;
     }
-    const own = canonicalNumber(value.text);
-    const sources = this.#sources.get(own);
+    const canonical = canonicalNumber(value.text);
+    const sources = this.#sources.get(canonical);
     if (sources === undefined) return value;
-    const isFromHere = original instanceof JsonNumber && sources.has(canonicalNumber(original.text));
-    if (isFromHere && (isInPlace || sources.size === 1)) return this.#kept.has(original.text) ? value : original;
+    const matchesOriginal = original instanceof JsonNumber && sources.has(canonicalNumber(original.text));
+    if (matchesOriginal && (isInPlace || sources.size === 1))
+      return this.#preserved.has(original.text) ? value : original;
     // A short number at another path is a deliberate edit, even if a long one rounds to it.
     const [first = value.text, second] = sources.values();
-    if (!isFromHere && own.replace(/^-|e.*/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53) return value;
-    if (second === undefined) return sources.has(own) ? value : new JsonNumber(first);
+    if (!matchesOriginal && canonical.replace(/^-|e.*/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53)
+      return value;
+    if (second === undefined) return sources.has(canonical) ? value : new JsonNumber(first);
     throw new Error(
-      `${pathOf(place)}: ${value.text} was rounded from ${first} or ${second}; edit with a program that keeps long numbers, such as jq 1.7`,
+      `${formatJsonPath(path)}: ${value.text} was rounded from ${first} or ${second}; edit with a program that keeps long numbers, such as jq 1.7`,
     );
   }
 }

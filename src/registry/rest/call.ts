@@ -2,8 +2,8 @@ import { type JsonObject, parseObject } from '../../base/json-object.ts';
 import { decodeText, TextError } from '../../base/text/decode.ts';
 import { badRequest, invalidSubject, invalidVersion, tooLarge, unknownRoute } from '../errors.ts';
 import { isDeeperThan } from '../json.ts';
-import type { Steps } from '../steps.ts';
-import type { ParsedSchemas } from '../store/parsed-schemas.ts';
+import type { TimeSlicer } from '../steps.ts';
+import type { ParsedSchemaCache } from '../store/parsed-schemas.ts';
 import type { SchemasRecord } from '../store/records.ts';
 import type { SchemaState } from '../store/state.ts';
 import { inContext, isValidSubject, normalizeSubject } from '../subject-names.ts';
@@ -20,7 +20,7 @@ export interface RegistryRequest {
 }
 
 /** The result of a request that changes something: the records to write, and the body of the response. */
-export interface Decision {
+export interface WriteResult {
   readonly records: readonly SchemasRecord[];
   /** Undefined for a response without content. */
   readonly body: unknown;
@@ -28,15 +28,15 @@ export interface Decision {
 
 /** A body that is sent as it is, not as JSON. */
 export class PlainText {
-  readonly text: string;
+  readonly queryParam: string;
 
   constructor(text: string) {
-    this.text = text;
+    this.queryParam = text;
   }
 }
 
 /** The parts of a request that its path gives. */
-export interface Target {
+export interface RouteMatch {
   readonly parameters: readonly string[];
   /** The context of a path that begins with `/contexts/NAME`, or the default one. */
   readonly context: string;
@@ -49,13 +49,13 @@ const MAX_BODY_DEPTH = 500;
 const MAX_INTEGER = 2 ** 31 - 1;
 
 /** The parts of a request that a route reads. The methods throw RegistryError when a part is invalid. */
-export class Call {
+export class RestCall {
   readonly state: SchemaState;
-  readonly schemas: ParsedSchemas;
+  readonly schemas: ParsedSchemaCache;
   readonly clusterId: string;
   /** Runs CPU-heavy work, first yielding to the event loop if this iteration has taken long. */
-  readonly step: Steps['run'];
-  readonly steps: Steps['runAll'];
+  readonly runStep: TimeSlicer['run'];
+  readonly runSteps: TimeSlicer['runAll'];
   readonly #results: Map<string, unknown>;
   readonly #request: RegistryRequest;
   readonly context: string;
@@ -63,9 +63,9 @@ export class Call {
 
   constructor(
     request: RegistryRequest,
-    { parameters, context }: Target,
+    { parameters, context }: RouteMatch,
     results: Map<string, unknown>,
-    registry: Pick<Call, 'state' | 'schemas' | 'clusterId' | 'step' | 'steps'>,
+    registry: Pick<RestCall, 'state' | 'schemas' | 'clusterId' | 'runStep' | 'runSteps'>,
   ) {
     this.#request = request;
     this.#parameters = parameters;
@@ -73,21 +73,21 @@ export class Call {
     this.state = registry.state;
     this.schemas = registry.schemas;
     this.clusterId = registry.clusterId;
-    this.step = registry.step;
-    this.steps = registry.steps;
+    this.runStep = registry.runStep;
+    this.runSteps = registry.runSteps;
     this.#results = results;
   }
 
   /**
    * Caches an expensive result across retries of the request. The key must cover everything that the result depends on.
    */
-  once<T>(key: string, work: () => T): T {
-    if (!this.#results.has(key)) this.#results.set(key, work());
+  memoize<T>(key: string, compute: () => T): T {
+    if (!this.#results.has(key)) this.#results.set(key, compute());
     return this.#results.get(key) as T;
   }
 
   /** A parameter of the path, by its position. */
-  parameter(index: number): string {
+  pathParam(index: number): string {
     return this.#parameters[index] ?? '';
   }
 
@@ -98,23 +98,23 @@ export class Call {
 
   /** The subject, which is the first parameter of all paths that have one. */
   get subject(): string {
-    return this.subjectOf(this.parameter(0));
+    return this.subjectOf(this.pathParam(0));
   }
 
   /** The subject of a request that writes. */
   get validSubject(): string {
-    if (!isValidSubject(this.subject)) throw invalidSubject(this.parameter(0));
+    if (!isValidSubject(this.subject)) throw invalidSubject(this.pathParam(0));
     return this.subject;
   }
 
   /** The subject or the context of a config or mode; undefined means the default context. An alias has settings of its own. */
   get scope(): string | undefined {
-    return normalizeSubject(inContext(this.context, this.parameter(0))) || undefined;
+    return normalizeSubject(inContext(this.context, this.pathParam(0))) || undefined;
   }
 
   /** The version, which is the second parameter; -1 means the latest one. */
   get version(): number {
-    const text = this.parameter(1).trim();
+    const text = this.pathParam(1).trim();
     if (text.toLowerCase() === 'latest' || text === '-1') return -1;
     const version = /^\+?\d{1,10}$/.test(text) ? Number(text) : 0;
     if (version < 1 || version > MAX_INTEGER) throw invalidVersion(text);
@@ -123,21 +123,21 @@ export class Call {
 
   /** The id of a schema, which is the first parameter. */
   get id(): number {
-    const text = this.parameter(0);
+    const text = this.pathParam(0);
     if (!/^-?\d{1,10}$/.test(text)) throw unknownRoute();
     return Number(text);
   }
 
-  text(name: string): string {
+  queryParam(name: string): string {
     return this.#request.query.get(name) ?? '';
   }
 
-  texts(name: string): string[] {
+  queryParams(name: string): string[] {
     return this.#request.query.getAll(name);
   }
 
-  isSet(name: string): boolean {
-    const text = this.text(name).toLowerCase();
+  queryFlag(name: string): boolean {
+    const text = this.queryParam(name).toLowerCase();
     // Confluent's registry takes every other text for false, and clients send such as `None` or `undefined`.
     if (text === '1' || text === 'yes' || text === 'on')
       throw badRequest(`The parameter ${name} must be true or false`);
@@ -145,23 +145,23 @@ export class Call {
   }
 
   /** The part of a list that `offset` and `limit` ask for. */
-  page<T>(list: readonly T[], maxItems = Number.POSITIVE_INFINITY): T[] {
+  paginate<T>(list: readonly T[], maxItems = Number.POSITIVE_INFINITY): T[] {
     const offset = this.#integer('offset', 0);
     const limit = this.#integer('limit', -1);
     const start = Math.max(0, offset);
     return list.slice(start, start + Math.min(limit < 0 ? maxItems : limit, maxItems));
   }
 
-  #integer(name: string, missing: number): number {
-    const text = this.text(name);
-    if (text === '') return missing;
+  #integer(name: string, defaultValue: number): number {
+    const text = this.queryParam(name);
+    if (text === '') return defaultValue;
     if (!/^-?\d{1,10}$/.test(text)) throw unknownRoute();
     return Number(text);
   }
 
   /** The body, which must be a JSON object. */
   get body(): JsonObject {
-    return this.once('body', () => parseBody(this.#request.body));
+    return this.memoize('body', () => parseBody(this.#request.body));
   }
 }
 

@@ -4,21 +4,21 @@ import { guidOf, type SchemaContent } from '../guid.ts';
 import { objectIn } from '../json.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH, type ParsedSchema, type Strictness } from '../types.ts';
-import type { Call } from './call.ts';
-import { merged, propertyOf, VERSION_PROPERTY, withoutVersion } from './metadata.ts';
+import type { RestCall } from './call.ts';
+import { mergeMetadata, propertyOf, VERSION_PROPERTY, withoutVersion } from './metadata.ts';
 import {
-  asFlag,
+  asBoolean,
   asInteger,
   asMetadata,
   asRuleSet,
   asSchemaText,
-  asText,
+  asString,
   optional,
   referencesIn,
 } from './request-fields.ts';
 
 /** A schema that a client sent to register it, to find it, or to compare it. */
-export interface Candidate extends Omit<StoredSchema, 'isDeleted' | 'guid'> {
+export interface CandidateSchema extends Omit<StoredSchema, 'isDeleted' | 'guid'> {
   readonly parsed: ParsedSchema;
   /**
    * The key for `RestCall.memoize`. Two candidates of a request have the same key when their parsed schemas are the
@@ -26,7 +26,7 @@ export interface Candidate extends Omit<StoredSchema, 'isDeleted' | 'guid'> {
    */
   readonly key: string;
   /** True when the request has the field, even an empty one. It is then not inherited from the latest version. */
-  readonly hasOwn: Readonly<Record<'metadata' | 'ruleSet', boolean>>;
+  readonly isExplicit: Readonly<Record<'metadata' | 'ruleSet', boolean>>;
 }
 
 /** Limits the longest step, because one step may have to process the whole text. */
@@ -42,41 +42,47 @@ export interface CandidateOptions {
 }
 
 /** Reads the schema in the body of a request. Throws RegistryError. */
-export async function candidateOf(call: Call, { subject, previous }: CandidateOptions): Promise<Candidate> {
-  const body = await call.step(() => call.body);
-  refuseTagChanges(body);
-  const sentText = optional(body, 'schema', asSchemaText) ?? '';
-  const base = sentText.trim() === '' ? previous : undefined;
-  const type = base?.type ?? (optional(body, 'schemaType', asText) || 'AVRO');
-  const sentReferences = base?.references ?? referencesIn(body);
+export async function parseCandidate(
+  call: RestCall,
+  { subject, previous }: CandidateOptions,
+): Promise<CandidateSchema> {
+  const body = await call.runStep(() => call.body);
+  rejectTagChanges(body);
+  const requestText = optional(body, 'schema', asSchemaText) ?? '';
+  const base = requestText.trim() === '' ? previous : undefined;
+  const type = base?.type ?? (optional(body, 'schemaType', asString) || 'AVRO');
+  const requestReferences = base?.references ?? referencesIn(body);
   const id = Math.max(NO_ID, optional(body, 'id', asInteger) ?? NO_ID);
   const version = Math.max(LATEST_VERSION, optional(body, 'version', asInteger) ?? NO_VERSION);
-  const sent = { metadata: optional(body, 'metadata', asMetadata), ruleSet: optional(body, 'ruleSet', asRuleSet) };
-  if (sentReferences === undefined) {
+  const requestFields = {
+    metadata: optional(body, 'metadata', asMetadata),
+    ruleSet: optional(body, 'ruleSet', asRuleSet),
+  };
+  if (requestReferences === undefined) {
     throw invalidSchema('Each reference needs a name and a subject, which are texts, and a version, which is a number');
   }
-  const text = base?.text ?? sentText;
+  const text = base?.text ?? requestText;
   if (text.trim() === '') throw invalidSchema('Empty schema');
   if (text.length > MAX_SCHEMA_LENGTH) {
     throw schemaTooLarge(`it has ${text.length} characters, at most ${MAX_SCHEMA_LENGTH} are allowed`);
   }
-  const request = { subject, version, id, type, text, references: sentReferences };
+  const request = { subject, version, id, type, text, references: requestReferences };
   try {
-    const referenced = sentReferences.map((reference) => call.schemas.referenced(subject, reference));
+    const referenced = requestReferences.map((reference) => call.schemas.resolveReference(subject, reference));
     const key = [subject, base?.guid, ...referenced.map(({ guid }) => guid)].join(' ');
-    const parsed = await call.once(`parse ${key}`, () =>
-      call.steps(call.schemas.parse(type, text, subject, sentReferences)),
+    const parsed = await call.memoize(`parse ${key}`, () =>
+      call.runSteps(call.schemas.parse(type, text, subject, requestReferences)),
     );
-    const isNormalized = call.isSet('normalize') || call.state.effectiveConfig(subject)['normalize'] === true;
+    const isNormalized = call.queryFlag('normalize') || call.state.effectiveConfig(subject)['normalize'] === true;
     const stored = isNormalized
-      ? await call.once(`normalize ${key}`, () => normalize(call, parsed))
+      ? await call.memoize(`normalize ${key}`, () => normalize(call, parsed))
       : parsed.canonicalText;
     if (stored.length > MAX_TEXT_LENGTH) {
       throw schemaTooLarge(
         `it has ${stored.length} characters as it is stored, at most ${MAX_TEXT_LENGTH} are allowed`,
       );
     }
-    const references = sentReferences.map((reference, i) => ({
+    const references = requestReferences.map((reference, i) => ({
       ...reference,
       version: referenced[i]?.version ?? reference.version,
     }));
@@ -86,32 +92,32 @@ export async function candidateOf(call: Call, { subject, previous }: CandidateOp
       key,
       text: stored,
       references,
-      metadata: objectIn(sent, 'metadata'),
-      ruleSet: objectIn(sent, 'ruleSet'),
-      hasOwn: { metadata: sent.metadata !== undefined, ruleSet: sent.ruleSet !== undefined },
+      metadata: objectIn(requestFields, 'metadata'),
+      ruleSet: objectIn(requestFields, 'ruleSet'),
+      isExplicit: { metadata: requestFields.metadata !== undefined, ruleSet: requestFields.ruleSet !== undefined },
     };
   } catch (error) {
-    throw refusalOf(error, request);
+    throw toRegistryError(error, request);
   }
 }
 
-function normalize(call: Call, parsed: ParsedSchema): Promise<string> {
-  const work = parsed.normalizedInSteps?.();
-  return work === undefined ? call.step(() => parsed.normalizedText) : call.steps(work);
+function normalize(call: RestCall, parsed: ParsedSchema): Promise<string> {
+  const task = parsed.normalizedInSteps?.();
+  return task === undefined ? call.runStep(() => parsed.normalizedText) : call.runSteps(task);
 }
 
-function refuseTagChanges(body: JsonObject): void {
+function rejectTagChanges(body: JsonObject): void {
   for (const field of ['schemaTagsToAdd', 'schemaTagsToRemove']) {
     const tags = body[field] ?? [];
     if (!Array.isArray(tags) || tags.length > 0) throw notSupported(field, 'Write the tags into the schema');
   }
-  if (optional(body, 'propagateSchemaTags', asFlag))
+  if (optional(body, 'propagateSchemaTags', asBoolean))
     throw notSupported('propagateSchemaTags', 'Write the tags into the schema');
 }
 
-function refusalOf(
+function toRegistryError(
   error: unknown,
-  request: Omit<Candidate, 'parsed' | 'key' | 'hasOwn' | 'metadata' | 'ruleSet'>,
+  request: Omit<CandidateSchema, 'parsed' | 'key' | 'isExplicit' | 'metadata' | 'ruleSet'>,
 ): unknown {
   if (!(error instanceof InvalidSchemaError)) return error;
   const { subject, version, id, type, text, references } = request;
@@ -122,36 +128,38 @@ function refusalOf(
 }
 
 /** Applies the rules that only new schemas must keep, as far as the config asks for them. Throws RegistryError. */
-export async function checkNew(call: Call, candidate: Candidate): Promise<void> {
+export async function validateNewSchema(call: RestCall, candidate: CandidateSchema): Promise<void> {
   const { state } = call;
   const { validateNewSchemas, validateFields } = state.effectiveConfig(candidate.subject);
   const strictness: Strictness = validateNewSchemas === true ? 'strict' : 'usual';
   try {
     if (validateNewSchemas !== false)
-      await call.once(`${strictness} ${candidate.key}`, () => call.step(() => candidate.parsed.validate?.(strictness)));
+      await call.memoize(`${strictness} ${candidate.key}`, () =>
+        call.runStep(() => candidate.parsed.validate?.(strictness)),
+      );
     const internal = validateFields === true && candidate.type === 'JSON' ? candidate.parsed.fieldNames : [];
     const name = internal.find((field) => field.startsWith('$$'));
     if (name !== undefined) throw new InvalidSchemaError(`With validateFields, no field begins with $$: ${name}`);
   } catch (error) {
-    throw refusalOf(error, candidate);
+    throw toRegistryError(error, candidate);
   }
 }
 
 /** The schema as a registration would store it: with the metadata and rules of the config, and of the latest version. */
-export function inheriting({ state }: Call, candidate: Candidate): Candidate {
+export function withInheritedMetadata({ state }: RestCall, candidate: CandidateSchema): CandidateSchema {
   const config = state.effectiveConfig(candidate.subject);
   const previous = state.versions(candidate.subject, false).at(-1);
-  const { metadata, ruleSet, hasOwn } = candidate;
-  const between = (defaults: string, own: JsonObject | undefined, overrides: string) =>
-    merged(merged(objectIn(config, defaults), own), objectIn(config, overrides));
+  const { metadata, ruleSet, isExplicit } = candidate;
+  const mergeWithConfig = (defaults: string, value: JsonObject | undefined, overrides: string) =>
+    mergeMetadata(mergeMetadata(objectIn(config, defaults), value), objectIn(config, overrides));
   return {
     ...candidate,
-    metadata: between(
+    metadata: mergeWithConfig(
       'defaultMetadata',
-      hasOwn.metadata ? metadata : withoutVersion(previous?.metadata),
+      isExplicit.metadata ? metadata : withoutVersion(previous?.metadata),
       'overrideMetadata',
     ),
-    ruleSet: between('defaultRuleSet', hasOwn.ruleSet ? ruleSet : previous?.ruleSet, 'overrideRuleSet'),
+    ruleSet: mergeWithConfig('defaultRuleSet', isExplicit.ruleSet ? ruleSet : previous?.ruleSet, 'overrideRuleSet'),
   };
 }
 
@@ -159,30 +167,31 @@ const hashOfParts = ({ metadata, ruleSet }: SchemaContent, references: SchemaCon
   guidOf({ text: '', references, metadata: withoutVersion(metadata), ruleSet });
 
 /** Finds the newest of the versions that has the same schema. A version in the metadata counts only when the client has sent one. */
-export async function sameVersion(
-  call: Call,
-  candidate: Candidate,
+export async function findMatchingVersion(
+  call: RestCall,
+  candidate: CandidateSchema,
   versions: readonly StoredSchema[],
 ): Promise<StoredSchema | undefined> {
-  const wanted = propertyOf(candidate.metadata, VERSION_PROPERTY);
-  const possible = versions.toReversed().filter(({ type, metadata, version }) => {
+  const requestedVersion = propertyOf(candidate.metadata, VERSION_PROPERTY);
+  const eligible = versions.toReversed().filter(({ type, metadata, version }) => {
     return (
       type === candidate.type &&
-      (wanted === undefined || wanted === (propertyOf(metadata, VERSION_PROPERTY) ?? String(version)))
+      (requestedVersion === undefined ||
+        requestedVersion === (propertyOf(metadata, VERSION_PROPERTY) ?? String(version)))
     );
   });
   const parts = hashOfParts(candidate, candidate.references);
-  const same = possible.find(
-    (known) => known.text === candidate.text && hashOfParts(known, known.references) === parts,
+  const same = eligible.find(
+    (stored) => stored.text === candidate.text && hashOfParts(stored, stored.references) === parts,
   );
   if (same !== undefined || candidate.references.length > 0 || candidate.type !== 'AVRO') return same;
   // Avro clients in Java send a schema with the text of all schemas that it refers to.
-  const resolve = (parsed: ParsedSchema): Promise<string> => call.step(() => parsed.formatted('resolved'));
-  for (const known of possible.filter(({ references }) => references.length > 0)) {
-    const resolved = await call.once(`resolve ${candidate.key}`, () => resolve(candidate.parsed));
+  const resolve = (parsed: ParsedSchema): Promise<string> => call.runStep(() => parsed.formatted('resolved'));
+  for (const stored of eligible.filter(({ references }) => references.length > 0)) {
+    const resolved = await call.memoize(`resolve ${candidate.key}`, () => resolve(candidate.parsed));
     const isSame = async (): Promise<boolean> =>
-      (await resolve(await call.steps(call.schemas.inSteps(known)))) === resolved;
-    if (await call.once(`equals ${candidate.key} ${known.guid}`, isSame)) return known;
+      (await resolve(await call.runSteps(call.schemas.getInSteps(stored)))) === resolved;
+    if (await call.memoize(`equals ${candidate.key} ${stored.guid}`, isSame)) return stored;
   }
   return undefined;
 }

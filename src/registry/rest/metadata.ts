@@ -12,7 +12,7 @@ export function propertyOf(metadata: JsonObject | undefined, name: string): stri
 }
 
 export const withVersion = (metadata: JsonObject | undefined, version: number): JsonObject | undefined =>
-  merged(metadata, { properties: { [VERSION_PROPERTY]: String(version) } });
+  mergeMetadata(metadata, { properties: { [VERSION_PROPERTY]: String(version) } });
 
 /** Is undefined when the version was all that the metadata had. */
 export function withoutVersion(metadata: JsonObject | undefined): JsonObject | undefined {
@@ -30,7 +30,7 @@ export function reservedFields(metadata: JsonObject | undefined): ReadonlySet<st
 }
 
 /** Combines metadata or rules. Keys and rules of `later` replace those with the same name. */
-export function merged(earlier: JsonObject | undefined, later: JsonObject | undefined): JsonObject | undefined {
+export function mergeMetadata(earlier: JsonObject | undefined, later: JsonObject | undefined): JsonObject | undefined {
   if (earlier === undefined || later === undefined) return later ?? earlier;
   const fields = Object.entries(later).map(([field, value]): [string, unknown] => {
     const old = earlier[field];

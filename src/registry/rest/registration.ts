@@ -4,19 +4,19 @@ import { guidOf } from '../guid.ts';
 import { contextRecord, type SchemasRecord, schemaRecord, schemaTombstone } from '../store/records.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf } from '../subject-names.ts';
-import type { Call, Decision } from './call.ts';
+import type { RestCall, WriteResult } from './call.ts';
 import {
-  type Candidate,
-  candidateOf,
-  checkNew,
-  inheriting,
+  type CandidateSchema,
+  findMatchingVersion,
   LATEST_VERSION,
   NO_ID,
   NO_VERSION,
-  sameVersion,
+  parseCandidate,
+  validateNewSchema,
+  withInheritedMetadata,
 } from './candidates.ts';
-import { problemsWith } from './compatibility.ts';
-import { contentOf } from './lookups.ts';
+import { compatibilityErrors } from './compatibility.ts';
+import { schemaFields } from './lookups.ts';
 import { propertyOf, VERSION_PROPERTY, withVersion } from './metadata.ts';
 import { checkWritable } from './removal.ts';
 import { asInteger, optional } from './request-fields.ts';
@@ -27,38 +27,42 @@ const MAX_ID = 2 ** 31 - 1;
 const CONFIG_PARTS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'];
 
 /** Registers a schema as the next version of a subject. The same schema again gets the version that exists. */
-export async function register(call: Call): Promise<Decision> {
-  const body = await call.step(() => call.body);
+export async function register(call: RestCall): Promise<WriteResult> {
+  const body = await call.runStep(() => call.body);
   const { state, validSubject: subject } = call;
   const isImport = checkMode(call, (optional(body, 'id', asInteger) ?? NO_ID) > NO_ID);
   const all = state.versions(subject, true);
-  const present = all.filter(({ isDeleted }) => !isDeleted);
-  const sent = await candidateOf(call, { subject, previous: isImport ? undefined : present.at(-1) });
-  const candidate = isImport ? sent : inheriting(call, sent);
-  const same = await registeredAlready(call, sent, candidate, present);
-  if (same !== undefined) return { records: [], body: await answerOf(call, same) };
+  const liveVersions = all.filter(({ isDeleted }) => !isDeleted);
+  const requested = await parseCandidate(call, { subject, previous: isImport ? undefined : liveVersions.at(-1) });
+  const candidate = isImport ? requested : withInheritedMetadata(call, requested);
+  const existing = await findRegistered(call, requested, candidate, liveVersions);
+  if (existing !== undefined) return { records: [], body: await registerResponse(call, existing) };
   checkLimits(call, candidate, all.length);
   const nextVersion = (all.at(-1)?.version ?? 0) + 1;
   const version = candidate.version > 0 ? candidate.version : nextVersion;
   if (!isImport) {
-    await checkNew(call, candidate);
-    const problems = await problemsWith(call, candidate, present);
+    await validateNewSchema(call, candidate);
+    const problems = await compatibilityErrors(call, candidate, liveVersions);
     if (problems.length > 0) throw incompatible(subject, problems);
     if (version !== nextVersion) throw invalidSchema('Version is not one more than previous version');
   }
-  const { parsed, key, hasOwn, ...parts } = candidate;
+  const { parsed, key, isExplicit, ...parts } = candidate;
   // The version in the metadata makes the schema differ from an earlier version with the same text.
-  const marked = hasOwn.metadata ? candidate : present.at(-1);
-  const isMarked =
-    !isImport && (candidate.version !== NO_VERSION || propertyOf(marked?.metadata, VERSION_PROPERTY) !== undefined);
-  const content = { ...parts, metadata: isMarked ? withVersion(parts.metadata, version) : parts.metadata };
-  const unnumbered = { ...content, version, guid: guidOf(content), isDeleted: false };
-  const schema = { ...unnumbered, id: idFor(call, unnumbered) };
-  return { records: [...recordsBefore(call, schema, all), schemaRecord(schema)], body: await answerOf(call, schema) };
+  const metadataSource = isExplicit.metadata ? candidate : liveVersions.at(-1);
+  const hasVersionProperty =
+    !isImport &&
+    (candidate.version !== NO_VERSION || propertyOf(metadataSource?.metadata, VERSION_PROPERTY) !== undefined);
+  const content = { ...parts, metadata: hasVersionProperty ? withVersion(parts.metadata, version) : parts.metadata };
+  const withoutId = { ...content, version, guid: guidOf(content), isDeleted: false };
+  const schema = { ...withoutId, id: idFor(call, withoutId) };
+  return {
+    records: [...recordsBefore(call, schema, all), schemaRecord(schema)],
+    body: await registerResponse(call, schema),
+  };
 }
 
 /** Returns true in import mode, in which clients choose ids and versions. */
-function checkMode(call: Call, hasId: boolean): boolean {
+function checkMode(call: RestCall, hasId: boolean): boolean {
   const { state, subject } = call;
   checkWritable(call, subject);
   const mode = state.effectiveMode(subject);
@@ -68,21 +72,28 @@ function checkMode(call: Call, hasId: boolean): boolean {
 }
 
 /** The version that has the schema, among those that the request allows: all, the latest one, or the one that it names. */
-async function registeredAlready(
-  call: Call,
-  sent: Candidate,
-  inherited: Candidate,
-  present: readonly StoredSchema[],
+async function findRegistered(
+  call: RestCall,
+  requested: CandidateSchema,
+  inherited: CandidateSchema,
+  liveVersions: readonly StoredSchema[],
 ): Promise<StoredSchema | undefined> {
-  const allowed = (sent.version === LATEST_VERSION ? present.slice(-1) : present).filter(({ id, version }) => {
-    return (sent.id === NO_ID || sent.id === id) && (sent.version <= NO_VERSION || sent.version === version);
-  });
-  const config = call.state.effectiveConfig(sent.subject);
-  const asSent = CONFIG_PARTS.some((part) => part in config) ? undefined : await sameVersion(call, sent, allowed);
-  return asSent ?? sameVersion(call, inherited, allowed);
+  const allowed = (requested.version === LATEST_VERSION ? liveVersions.slice(-1) : liveVersions).filter(
+    ({ id, version }) => {
+      return (
+        (requested.id === NO_ID || requested.id === id) &&
+        (requested.version <= NO_VERSION || requested.version === version)
+      );
+    },
+  );
+  const config = call.state.effectiveConfig(requested.subject);
+  const exactMatch = CONFIG_PARTS.some((part) => part in config)
+    ? undefined
+    : await findMatchingVersion(call, requested, allowed);
+  return exactMatch ?? findMatchingVersion(call, inherited, allowed);
 }
 
-function checkLimits({ state }: Call, { text }: Candidate, versionCount: number): void {
+function checkLimits({ state }: RestCall, { text }: CandidateSchema, versionCount: number): void {
   if (versionCount >= MAX_VERSIONS) throw notPermitted(`A subject can have at most ${MAX_VERSIONS} versions`);
   if (state.textLength + text.length > MAX_TOTAL_LENGTH) {
     throw notPermitted(`All schemas together can have at most ${MAX_TOTAL_LENGTH} characters`);
@@ -90,7 +101,7 @@ function checkLimits({ state }: Call, { text }: Candidate, versionCount: number)
 }
 
 /** The id of a schema that the context knows already, the one that the client chose, or the next one. */
-function idFor({ state }: Call, { subject, guid, id, type }: StoredSchema): number {
+function idFor({ state }: RestCall, { subject, guid, id, type }: StoredSchema): number {
   const context = contextOf(subject);
   // The type is no part of a GUID, and some texts are valid in two formats.
   const isSame = (owner: StoredSchema): boolean => owner.guid === guid && owner.type === type;
@@ -108,10 +119,14 @@ function idFor({ state }: Call, { subject, guid, id, type }: StoredSchema): numb
 /**
  * The records that precede a new version: its context, and tombstones for soft-deleted versions with the same schema.
  */
-function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly StoredSchema[]): SchemasRecord[] {
+function recordsBefore({ state }: RestCall, schema: StoredSchema, versions: readonly StoredSchema[]): SchemasRecord[] {
   const context = contextOf(schema.subject);
   const overwritten = versions.find(({ version }) => version === schema.version);
-  if (overwritten !== undefined && overwritten.guid !== schema.guid && state.usersOf(overwritten, true).length > 0) {
+  if (
+    overwritten !== undefined &&
+    overwritten.guid !== schema.guid &&
+    state.referencedBy(overwritten, true).length > 0
+  ) {
     // The schemas that refer to it would change, and keep their ids.
     throw notPermitted(
       `Version ${schema.version} of ${schema.subject} cannot be replaced, because other schemas refer to it`,
@@ -123,7 +138,7 @@ function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly
   return [
     ...(state.contexts.includes(context) ? [] : [contextRecord(context)]),
     ...(overwritten === undefined ? [] : [schemaTombstone(overwritten)]),
-    ...replaced.filter((old) => state.usersOf(old, true).length === 0).map(schemaTombstone),
+    ...replaced.filter((old) => state.referencedBy(old, true).length === 0).map(schemaTombstone),
   ];
 }
 
@@ -131,30 +146,31 @@ function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly
  * Serializers take the rules from this response, and use its text in place of their own. So base64 Protobuf is returned
  * in base64.
  */
-async function answerOf(call: Call, schema: StoredSchema): Promise<JsonObject> {
-  const sent = call.body['schema'];
-  const isSerialized = schema.type === 'PROTOBUF' && typeof sent === 'string' && /^[A-Za-z0-9+/]+=*$/.test(sent.trim());
-  const content = await contentOf(call, schema);
+async function registerResponse(call: RestCall, schema: StoredSchema): Promise<JsonObject> {
+  const requested = call.body['schema'];
+  const isSerialized =
+    schema.type === 'PROTOBUF' && typeof requested === 'string' && /^[A-Za-z0-9+/]+=*$/.test(requested.trim());
+  const content = await schemaFields(call, schema);
   return {
     id: schema.id,
     version: schema.version,
     ...content,
-    ...(isSerialized && call.text('format') === '' ? { schema: sent } : {}),
+    ...(isSerialized && call.queryParam('format') === '' ? { schema: requested } : {}),
   };
 }
 
 /** Tells whether a registration would accept a schema after these versions. */
-export async function checkCompatibility(call: Call, versions: readonly StoredSchema[]): Promise<unknown> {
-  const isVerbose = call.isSet('verbose');
-  const answer = (messages: readonly string[]) => {
+export async function checkCompatibility(call: RestCall, versions: readonly StoredSchema[]): Promise<unknown> {
+  const isVerbose = call.queryFlag('verbose');
+  const toResponse = (messages: readonly string[]) => {
     return { is_compatible: messages.length === 0, messages: isVerbose ? messages : undefined };
   };
   try {
-    const candidate = inheriting(call, await candidateOf(call, { subject: call.subject }));
-    await checkNew(call, candidate);
-    return answer(await problemsWith(call, candidate, versions));
+    const candidate = withInheritedMetadata(call, await parseCandidate(call, { subject: call.subject }));
+    await validateNewSchema(call, candidate);
+    return toResponse(await compatibilityErrors(call, candidate, versions));
   } catch (error) {
-    if (isVerbose && error instanceof RegistryError && error.code === 42201) return answer([error.message]);
+    if (isVerbose && error instanceof RegistryError && error.code === 42201) return toResponse([error.message]);
     throw error;
   }
 }

@@ -4,7 +4,7 @@
  */
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { badRequest, invalidRuleSet, invalidSchema, type RegistryError } from '../errors.ts';
-import { withoutMissing } from '../json.ts';
+import { omitUndefined } from '../json.ts';
 import type { SchemaReference } from '../types.ts';
 
 const MAX_SHOWN_LENGTH = 60;
@@ -31,12 +31,12 @@ function wrongType(name: string, expected: string, value: unknown): RegistryErro
   return badRequest(`${name} must be ${expected}, not ${JSON.stringify(value).slice(0, MAX_SHOWN_LENGTH)}`);
 }
 
-export const asText: FieldReader<string> = (value, name) => {
+export const asString: FieldReader<string> = (value, name) => {
   if (typeof value === 'object') throw wrongType(name, 'a text', value);
   return String(value);
 };
 
-export const asFlag: FieldReader<boolean> = (value, name) => {
+export const asBoolean: FieldReader<boolean> = (value, name) => {
   const text = typeof value === 'object' ? '' : String(value).toLowerCase();
   if (text !== 'true' && text !== 'false') throw wrongType(name, 'true or false', value);
   return text === 'true';
@@ -99,11 +99,11 @@ export const asSchemaText: FieldReader<string> = (value) => {
  */
 export const asMetadata: FieldReader<JsonObject> = (value, name) => {
   const metadata = asObject(value, name);
-  return withoutMissing({
+  return omitUndefined({
     ...metadata,
-    tags: optional(metadata, 'tags', mapOf(listOf(asText))),
-    properties: optional(metadata, 'properties', mapOf(asText)),
-    sensitive: optional(metadata, 'sensitive', listOf(asText)),
+    tags: optional(metadata, 'tags', mapOf(listOf(asString))),
+    properties: optional(metadata, 'properties', mapOf(asString)),
+    sensitive: optional(metadata, 'sensitive', listOf(asString)),
   });
 };
 
@@ -113,23 +113,23 @@ export const asRuleSet: FieldReader<JsonObject> = (value, name) => {
   const lists = [...RULE_LISTS].map(([list, modes]) => {
     const rules = optional(ruleSet, list, listOf(asObject))?.map((rule) => {
       checkRule(rule, names, list, modes);
-      return withoutMissing({ ...rule, params: optional(rule, 'params', mapOf(asText)) });
+      return omitUndefined({ ...rule, params: optional(rule, 'params', mapOf(asString)) });
     });
     return [list, rules];
   });
-  return withoutMissing({ ...ruleSet, ...Object.fromEntries(lists) });
+  return omitUndefined({ ...ruleSet, ...Object.fromEntries(lists) });
 };
 
 function checkRule(rule: JsonObject, names: Set<string>, list: string, modes: readonly string[]): void {
-  const name = optional(rule, 'name', asText) ?? '';
+  const name = optional(rule, 'name', asString) ?? '';
   if (name.length > MAX_RULE_NAME_LENGTH || !RULE_NAME.test(name)) {
-    const shown = JSON.stringify(name.slice(0, MAX_SHOWN_LENGTH));
-    throw invalidRuleSet(`The name of a rule has letters, digits, _ and -, and begins with a letter or _: ${shown}`);
+    const excerpt = JSON.stringify(name.slice(0, MAX_SHOWN_LENGTH));
+    throw invalidRuleSet(`The name of a rule has letters, digits, _ and -, and begins with a letter or _: ${excerpt}`);
   }
   if (names.has(name)) throw invalidRuleSet(`Two rules have the name ${name}`);
   names.add(name);
-  if (optional(rule, 'type', asText) === undefined) throw invalidRuleSet(`The rule ${name} has no type`);
-  if (!modes.includes(optional(rule, 'mode', asText) ?? 'WRITEREAD')) {
+  if (optional(rule, 'type', asString) === undefined) throw invalidRuleSet(`The rule ${name} has no type`);
+  if (!modes.includes(optional(rule, 'mode', asString) ?? 'WRITEREAD')) {
     throw invalidRuleSet(`The rule ${name} is one of the ${list}, so its mode must be ${modes.join(', ')}`);
   }
 }

@@ -1,33 +1,33 @@
 import { badRequest, missingFeature, notSupported, unknownRoute, wrongMethod } from '../errors.ts';
 import { FORMAT_TYPES } from '../store/parsed-schemas.ts';
 import { DEFAULT_CONTEXT } from '../subject-names.ts';
-import type { Call, Decision, RegistryRequest, Target } from './call.ts';
+import type { RegistryRequest, RestCall, RouteMatch, WriteResult } from './call.ts';
 import * as lookups from './lookups.ts';
 import { checkCompatibility, register } from './registration.ts';
 import { deleteSubject, deleteVersion, versionToDelete } from './removal.ts';
 import * as settings from './settings.ts';
 
 /** A route that only reads. Its result is the body of the response. */
-export interface ReadingRoute {
-  readonly read: (call: Call) => unknown;
+export interface ReadRoute {
+  readonly read: (call: RestCall) => unknown;
   /** True when the response never changes, so that a node may serve it without having caught up. */
-  readonly isFinal?: boolean;
+  readonly isImmutable?: boolean;
 }
 
 /** A route that writes. It runs only on the leader; `decide` computes the records to append and the response. */
-export interface WritingRoute {
-  readonly decide: (call: Call) => Decision | Promise<Decision>;
+export interface WriteRoute {
+  readonly decide: (call: RestCall) => WriteResult | Promise<WriteResult>;
   /**
    * Resolves the last path segment to a fixed value. A request is retried when its outcome is unknown, and `latest`
    * would then name another version.
    */
-  readonly pin?: (call: Call) => string;
+  readonly pin?: (call: RestCall) => string;
 }
 
-export type Route = ReadingRoute | WritingRoute;
+export type Route = ReadRoute | WriteRoute;
 
 /** The version of Confluent's registry whose requests and responses these routes have. */
-const INTERFACE_VERSION = '8.1.0';
+const API_VERSION = '8.1.0';
 
 const CONFIG_ROUTES = {
   GET: { read: settings.getConfig },
@@ -52,14 +52,14 @@ export const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> =
     DELETE: { decide: deleteVersion, pin: (call) => String(versionToDelete(call).version) },
   },
   '/subjects/{subject}/versions/{version}/schema': { GET: { read: lookups.getVersionText } },
-  '/subjects/{subject}/versions/{version}/referencedby': { GET: { read: lookups.listUsers } },
+  '/subjects/{subject}/versions/{version}/referencedby': { GET: { read: lookups.listReferencedBy } },
   '/schemas': { GET: { read: lookups.listSchemas } },
   '/schemas/types': { GET: { read: () => FORMAT_TYPES } },
-  '/schemas/ids/{id}': { GET: { read: lookups.getById, isFinal: true } },
-  '/schemas/ids/{id}/schema': { GET: { read: lookups.getTextById, isFinal: true } },
+  '/schemas/ids/{id}': { GET: { read: lookups.getById, isImmutable: true } },
+  '/schemas/ids/{id}/schema': { GET: { read: lookups.getTextById, isImmutable: true } },
   '/schemas/ids/{id}/subjects': { GET: { read: lookups.listSubjectsOfId } },
   '/schemas/ids/{id}/versions': { GET: { read: lookups.listVersionsOfId } },
-  '/schemas/guids/{guid}': { GET: { read: lookups.getByGuid, isFinal: true } },
+  '/schemas/guids/{guid}': { GET: { read: lookups.getByGuid, isImmutable: true } },
   '/schemas/guids/{guid}/ids': { GET: { read: lookups.listIdsOfGuid } },
   '/compatibility/subjects/{subject}/versions': {
     POST: { read: (call) => checkCompatibility(call, call.state.versions(call.subject, false)) },
@@ -75,11 +75,11 @@ export const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> =
   '/associations/resources/{id}': { GET: { read: () => [] } },
   '/associations/subjects/{subject}': { GET: { read: () => [] } },
   '/v1/metadata/id': { GET: { read: clusterIds } },
-  '/v1/metadata/version': { GET: { read: () => ({ version: INTERFACE_VERSION, commitId: 'ottla' }) } },
+  '/v1/metadata/version': { GET: { read: () => ({ version: API_VERSION, commitId: 'ottla' }) } },
 };
 
 /** The paths of Confluent's registry that this one does not have. */
-const MISSING_FEATURES: readonly (readonly [RegExp, string])[] = [
+const UNSUPPORTED_FEATURES: readonly (readonly [RegExp, string])[] = [
   [/^exporters(?:\/|$)/, 'exporters'],
   [/^dek-registry(?:\/|$)/, 'keys for the encryption of fields'],
   [/^associations/, 'associations'],
@@ -87,7 +87,7 @@ const MISSING_FEATURES: readonly (readonly [RegExp, string])[] = [
 ];
 const NO_ASSOCIATIONS = 'It has no associations';
 /** The parameters of `/schemas` and `/subjects` that would have no effect. */
-const MISSING_PARAMETERS: Readonly<Record<string, string>> = {
+const UNSUPPORTED_PARAMETERS: Readonly<Record<string, string>> = {
   findTags: 'Read the tags from the schema',
   resourceType: NO_ASSOCIATIONS,
   associationType: NO_ASSOCIATIONS,
@@ -95,12 +95,12 @@ const MISSING_PARAMETERS: Readonly<Record<string, string>> = {
 };
 export const CONTEXT_ROUTES: Readonly<Record<string, Route>> = { DELETE: { decide: settings.deleteContext } };
 
-function compareWithVersion(call: Call): Promise<unknown> {
+function compareWithVersion(call: RestCall): Promise<unknown> {
   const isFirst = call.version === -1 && call.state.versions(call.subject, false).length === 0;
   return checkCompatibility(call, isFirst ? [] : [lookups.findVersion(call, false, [call.subject])]);
 }
 
-function clusterIds({ clusterId }: Call): unknown {
+function clusterIds({ clusterId }: RestCall): unknown {
   const clusters = { 'kafka-cluster': clusterId, 'schema-registry-cluster': 'schema-registry' };
   return { scope: { path: [], clusters }, id: '' };
 }
@@ -124,7 +124,7 @@ function partsOf(path: string): string[] {
 }
 
 /** Finds the route of a request and the parameters in its path. Throws RegistryError. */
-export function findRoute({ method, path, query }: RegistryRequest): Target & { readonly route: Route } {
+export function findRoute({ method, path, query }: RegistryRequest): RouteMatch & { readonly route: Route } {
   const all = partsOf(path);
   const contextName = all[0] === 'contexts' ? all[1] : undefined;
   const parts = contextName === undefined ? all : all.slice(2);
@@ -140,7 +140,7 @@ export function findRoute({ method, path, query }: RegistryRequest): Target & { 
   const name = method === 'HEAD' ? 'GET' : method;
   const route = pattern !== undefined && Object.hasOwn(pattern.methods, name) ? pattern.methods[name] : undefined;
   if (pattern === undefined || route === undefined) {
-    const feature = MISSING_FEATURES.find(([start]) => start.test(parts.join('/')))?.[1];
+    const feature = UNSUPPORTED_FEATURES.find(([start]) => start.test(parts.join('/')))?.[1];
     throw feature !== undefined ? missingFeature(feature) : pattern === undefined ? unknownRoute() : wrongMethod();
   }
   if (parts[0] !== 'associations') checkParameters(query);
@@ -153,8 +153,8 @@ export function findRoute({ method, path, query }: RegistryRequest): Target & { 
 }
 
 function checkParameters(query: URLSearchParams): void {
-  for (const [name, advice] of Object.entries(MISSING_PARAMETERS))
-    if (query.get(name)) throw notSupported(name, advice);
+  for (const [name, hint] of Object.entries(UNSUPPORTED_PARAMETERS))
+    if (query.get(name)) throw notSupported(name, hint);
   if (query.get('format')?.toLowerCase() === 'ignore_extensions') {
     throw notSupported('format=ignore_extensions', 'Its formats are resolved for Avro and serialized for Protobuf');
   }

@@ -1,13 +1,13 @@
 /** Converts a key or value of `ottla produce` to JSON text, whatever the source of its schema. */
 
 import { isUtf8 } from 'node:buffer';
-import type { PartNotes } from '../../client/record-json.ts';
+import type { EncodingInfo } from '../../client/record-json.ts';
 import { parseRecordJson, tryParseJson } from '../formats/json-text.ts';
 import { restoreUnedited } from '../formats/restore.ts';
 import type { FileSchema } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
-import { DECODED_FIELD, isEdited, type OnRemark } from './line-remarks.ts';
-import type { Part } from './schema-marks.ts';
+import { DECODED_FIELD, isEdited, type WarningHandler } from './line-remarks.ts';
+import type { KeyOrValue } from './schema-marks.ts';
 
 export interface EncoderOptions {
   /** The subject or id of the schema for the values; the topic's own subject by default. */
@@ -22,36 +22,36 @@ export interface EncoderOptions {
   /** False when numbers that look rounded stay as the line has them. */
   readonly restoreNumbers?: boolean | undefined;
   /** The schemas of files. A key or value that has one gets no prefix, and needs no registry. */
-  readonly files?: { readonly [part in Part]?: FileSchema | undefined } | undefined;
+  readonly files?: { readonly [part in KeyOrValue]?: FileSchema | undefined } | undefined;
   /** True when a key or value without a file stays as it is. */
   readonly hasOnlyFiles?: boolean | undefined;
-  readonly onRemark?: OnRemark | undefined;
+  readonly onWarning?: WarningHandler | undefined;
 }
 
 /** A key or value before it is encoded. */
-export interface Given {
-  readonly part: Part;
+export interface EncoderInput {
+  readonly part: KeyOrValue;
   readonly content: Buffer;
-  readonly notes: PartNotes | undefined;
+  readonly encodingInfo: EncodingInfo | undefined;
   /** The header that names its schema. */
   readonly header: Buffer | undefined;
 }
 
 /** Restores the number precision and key order that an editing tool such as jq has lost. */
-export function restoredText(
+export function restorePrecision(
   text: string,
   original: string,
-  witness: string | undefined,
-  { restoreNumbers, onRemark }: EncoderOptions,
+  roundTripped: string | undefined,
+  { restoreNumbers, onWarning }: EncoderOptions,
 ): string {
-  const onNewValue = (written: string, restored: string): void => {
+  const onNumberRestored = (written: string, restored: string): void => {
     const guess = `${written.slice(0, 100)} is taken for a rounded ${restored.slice(0, 100)}`;
-    onRemark?.(
+    onWarning?.(
       'number',
       `${guess}. Such numbers are restored, here and in later lines; --no-restore-numbers sends them as they are written`,
     );
   };
-  const result = restoreUnedited(text, original, { witness, restoreNumbers, onNewValue });
+  const result = restoreUnedited(text, original, { roundTripped, restoreNumbers, onNumberRestored });
   // The restored text would hide a member that is there twice.
   if (result !== text && result !== original) parseRecordJson(text);
   return result;
@@ -61,13 +61,13 @@ export function restoredText(
  * The content as JSON. Plain text needs no quotes when the schema allows strings; malformed JSON is never treated as a
  * string.
  */
-export function jsonOf(
-  { content, notes }: Given,
+export function inputToJson(
+  { content, encodingInfo }: EncoderInput,
   shapes: ReadonlySet<ValueShape>,
   original: string | undefined,
   options: EncoderOptions,
 ): string {
-  const form = notes?.form ?? (options.isFromJson ? 'string' : 'text');
+  const form = encodingInfo?.form ?? (options.isFromJson ? 'string' : 'text');
   const isForBytes = shapes.has('bytes') && !shapes.has('string');
   const isOnlyText = [...shapes].every((shape) => shape === 'string' || shape === 'bytes' || shape === 'null');
   if (isForBytes && (form === 'base64' || (isOnlyText && !isUtf8(content))))
@@ -87,18 +87,18 @@ export function jsonOf(
   return isJson ? text : JSON.stringify(isForBytes ? content.toString('latin1') : text);
 }
 
-export class TwoEditsError extends Error {}
+export class ConflictingEditsError extends Error {}
 
 /** Only `text` would be sent, so an edit of the decoded content that it lacks would be lost. */
-export function refuseTwoEdits(
-  part: Part,
+export function rejectConflictingEdits(
+  part: KeyOrValue,
   text: string,
   decoded: string | undefined,
   original: string | undefined,
 ): void {
   if (decoded === undefined || original === undefined || !isEdited(decoded, original) || !isEdited(text, decoded))
     return;
-  throw new TwoEditsError(
+  throw new ConflictingEditsError(
     `both "${part}" and "${DECODED_FIELD[part]}" were changed, and they differ; edit only one of them`,
   );
 }

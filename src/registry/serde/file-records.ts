@@ -4,14 +4,14 @@ import { attempt, messageOf } from '../../base/errors.ts';
 import { tryParseJson } from '../formats/json-text.ts';
 import type { FileSchema } from '../sources/source.ts';
 import {
+  ConflictingEditsError,
+  type EncoderInput,
   type EncoderOptions,
-  type Given,
-  jsonOf,
-  refuseTwoEdits,
-  restoredText,
-  TwoEditsError,
+  inputToJson,
+  rejectConflictingEdits,
+  restorePrecision,
 } from './content-text.ts';
-import { lengthOfName } from './schema-marks.ts';
+import { schemaPrefixLength } from './schema-marks.ts';
 
 export interface FileContent {
   readonly json: string;
@@ -24,15 +24,15 @@ export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?
   try {
     return { json: schema.toJson(bytes, onUnknownFields), prefixBytes: 0 };
   } catch (error) {
-    const nameBytes = lengthOfName(bytes);
+    const idBytes = schemaPrefixLength(bytes);
     // Registries count ids from 1.
-    if (nameBytes === undefined || bytes.readInt32BE(1) === 0) throw error;
+    if (idBytes === undefined || bytes.readInt32BE(1) === 0) throw error;
     try {
-      const prefixBytes = nameBytes + schema.lengthOfIndexes(bytes.subarray(nameBytes));
+      const prefixBytes = idBytes + schema.messageIndexesLength(bytes.subarray(idBytes));
       return { json: schema.toJson(bytes.subarray(prefixBytes), onUnknownFields), prefixBytes };
-    } catch (second) {
+    } catch (retryError) {
       throw new Error(
-        `${messageOf(error)}. It begins like a registry's prefix, and the rest does not fit either: ${messageOf(second)}`,
+        `${messageOf(error)}. It begins like a registry's prefix, and the rest does not fit either: ${messageOf(retryError)}`,
       );
     }
   }
@@ -42,45 +42,51 @@ export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?
  * Encodes a key or value. An unedited one keeps its exact original bytes. Throws Error when it does not match the
  * schema.
  */
-export function encodeWithFile(schema: FileSchema, given: Given, options: EncoderOptions): Buffer {
+export function encodeWithFile(schema: FileSchema, input: EncoderInput, options: EncoderOptions): Buffer {
   try {
-    return encode(schema, given, options);
+    return encode(schema, input, options);
   } catch (error) {
-    if (error instanceof TwoEditsError) throw error;
+    if (error instanceof ConflictingEditsError) throw error;
     throw new Error(
-      `the ${given.part} does not fit ${schema.message ?? 'the schema'} of ${schema.path}: ${messageOf(error)}`,
+      `the ${input.part} does not fit ${schema.message ?? 'the schema'} of ${schema.path}: ${messageOf(error)}`,
     );
   }
 }
 
-function encode(schema: FileSchema, given: Given, options: EncoderOptions): Buffer {
-  const { part, content, notes, header } = given;
-  const hasHeader = header !== undefined && notes?.original?.subarray(0, header.length).equals(header) === true;
-  const original = hasHeader ? notes?.original?.subarray(header.length) : notes?.original;
+function encode(schema: FileSchema, input: EncoderInput, options: EncoderOptions): Buffer {
+  const { part, content, encodingInfo, header } = input;
+  const hasHeader = header !== undefined && encodingInfo?.original?.subarray(0, header.length).equals(header) === true;
+  const original = hasHeader ? encodingInfo?.original?.subarray(header.length) : encodingInfo?.original;
   const source = original && attempt(() => readWithFile(schema, original));
-  const isOriginal = notes?.form !== 'json' && original?.equals(content) === true;
-  const decoded = notes?.decoded ?? source?.json;
-  if (!isOriginal && isEncoded(schema, given, options)) {
-    refuseTwoEdits(part, readWithFile(schema, content).json, decoded, source?.json);
+  const isOriginal = encodingInfo?.form !== 'json' && original?.equals(content) === true;
+  const decoded = encodingInfo?.decoded ?? source?.json;
+  if (!isOriginal && isEncoded(schema, input, options)) {
+    rejectConflictingEdits(part, readWithFile(schema, content).json, decoded, source?.json);
     return content;
   }
   if (isOriginal && decoded === undefined) readWithFile(schema, content);
-  let text = isOriginal ? (decoded ?? '') : jsonOf(given, schema.shapes, source?.json ?? decoded, options);
-  if (!isOriginal) refuseTwoEdits(part, text, decoded, source?.json);
+  let text = isOriginal ? (decoded ?? '') : inputToJson(input, schema.shapes, source?.json ?? decoded, options);
+  if (!isOriginal) rejectConflictingEdits(part, text, decoded, source?.json);
   if (original === undefined || source === undefined) return schema.fromJson(text, undefined, options.avroJson);
-  text = restoredText(text, source.json, notes?.decoded, options);
+  text = restorePrecision(text, source.json, encodingInfo?.decoded, options);
   if (text === source.json) return original;
   const payload = schema.fromJson(text, original.subarray(source.prefixBytes), options.avroJson);
   return Buffer.concat([original.subarray(0, source.prefixBytes), payload]);
 }
 
 /** True when a line of JSON has the payload itself. `ottla consume --raw` writes it in base64, or as a string if it is UTF-8. */
-function isEncoded(schema: FileSchema, { content, notes }: Given, { isFromJson }: EncoderOptions): boolean {
-  if (isFromJson !== true || notes?.form === 'json') return false;
-  const fits = (): boolean => attempt(() => readWithFile(schema, content)) !== undefined;
-  if (notes?.form === 'base64') return !schema.shapes.has('bytes') || fits();
+function isEncoded(
+  schema: FileSchema,
+  { content, encodingInfo }: EncoderInput,
+  { isFromJson }: EncoderOptions,
+): boolean {
+  if (isFromJson !== true || encodingInfo?.form === 'json') return false;
+  const isDecodable = (): boolean => attempt(() => readWithFile(schema, content)) !== undefined;
+  if (encodingInfo?.form === 'base64') return !schema.shapes.has('bytes') || isDecodable();
   const isText = schema.shapes.has('string') || schema.shapes.has('bytes');
   // Hand-written text has no control characters, and nearly every binary payload has some.
   const isBinary = content.length === 0 || content.some((byte) => byte < 0x20);
-  return notes === undefined && !isText && isBinary && tryParseJson(content.toString()) === undefined && fits();
+  return (
+    encodingInfo === undefined && !isText && isBinary && tryParseJson(content.toString()) === undefined && isDecodable()
+  );
 }

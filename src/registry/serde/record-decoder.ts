@@ -1,12 +1,12 @@
 import { messageOf } from '../../base/errors.ts';
 import { guidText } from '../guid.ts';
-import type { SchemaName, SchemaSource } from '../sources/source.ts';
+import type { SchemaIdOrGuid, SchemaSource } from '../sources/source.ts';
 import { TopicSource } from '../sources/topic-source.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../store/schemas-topic.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, DEFAULT_CONTEXT, inContext } from '../subject-names.ts';
-import type { EncodingChoices, ValueShape } from '../types.ts';
-import { ID_BYTES, lengthOfName, type Part, schemaHeaderIn } from './schema-marks.ts';
+import type { EncodingOptions, ValueShape } from '../types.ts';
+import { ID_BYTES, type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from './schema-marks.ts';
 
 /** A key or value that was written with a schema. */
 export interface DecodedRecord {
@@ -37,7 +37,7 @@ export interface RecordHeader {
 const ID_MAGIC = 0;
 const MAX_ID = 0x7fff_ffff;
 /** Confluent Cloud counts its ids from 100,001, and other registries from 1. */
-const UNUSUAL_ID = 1_000_000;
+const MIN_IMPLAUSIBLE_ID = 1_000_000;
 /** The length of a long or double. Small ones begin with zero bytes, too. */
 const NUMBER_BYTES = 8;
 
@@ -81,47 +81,51 @@ export class RecordDecoder {
 
   /**
    * Decodes the key or value of a record. Returns undefined when it does not name a schema that exists: then it is something else,
-   * even if it begins with a zero byte. Rejects with SourceFailure.
+   * even if it begins with a zero byte. Rejects with SchemaSourceError.
    */
   async decode(
     topic: string,
-    part: Part,
+    part: KeyOrValue,
     bytes: Buffer | null,
     headers: readonly RecordHeader[] = [],
   ): Promise<DecodedRecord | undefined> {
     if (bytes === null) return undefined;
-    const whole = withHeader(bytes, headers, part);
-    const name = nameIn(whole);
-    if (name === undefined) return undefined;
-    const schema = await this.#find(name, `${topic}-${part}`, whole === bytes && isGuess(part, bytes, name));
-    return schema && this.#decodeWith(schema, topic, whole, whole !== bytes);
+    const framed = withHeader(bytes, headers, part);
+    const idOrGuid = readSchemaId(framed);
+    if (idOrGuid === undefined) return undefined;
+    const schema = await this.#find(
+      idOrGuid,
+      `${topic}-${part}`,
+      framed === bytes && mayBeRawData(part, bytes, idOrGuid),
+    );
+    return schema && this.#decodeWith(schema, topic, framed, framed !== bytes);
   }
 
   /**
    * True when {@link decode} has left keys or values of this topic undecoded because the registry denied the lookup.
    */
-  isDenied(topic: string, part: Part): boolean {
-    return this.source.hasDeniedGuess?.(inContext(this.#context, `${topic}-${part}`)) === true;
+  isDenied(topic: string, part: KeyOrValue): boolean {
+    return this.source.wasLookupDenied?.(inContext(this.#context, `${topic}-${part}`)) === true;
   }
 
   /** Does the same as {@link decode} without a request. Returns `unknown` when the schema must be looked up first. */
-  decodeKnown(
+  decodeCached(
     topic: string,
-    part: Part,
+    part: KeyOrValue,
     bytes: Buffer,
     headers: readonly RecordHeader[],
   ): DecodedRecord | 'unknown' | undefined {
-    const whole = withHeader(bytes, headers, part);
-    const name = nameIn(whole);
-    if (name === undefined) return undefined;
-    const schema = this.source.known(name, inContext(this.#context, `${topic}-${part}`));
+    const framed = withHeader(bytes, headers, part);
+    const idOrGuid = readSchemaId(framed);
+    if (idOrGuid === undefined) return undefined;
+    const schema = this.source.getCached(idOrGuid, inContext(this.#context, `${topic}-${part}`));
     if (schema === undefined) return 'unknown';
-    return schema === 'missing' ? undefined : this.#decodeWith(schema, topic, whole, whole !== bytes);
+    return schema === 'missing' ? undefined : this.#decodeWith(schema, topic, framed, framed !== bytes);
   }
 
-  #decodeWith(schema: StoredSchema, topic: string, whole: Buffer, hasHeader: boolean): DecodedRecord | undefined {
-    const found = this.#read(schema, whole);
-    if (hasHeader || whole.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`)) return found;
+  #decodeWith(schema: StoredSchema, topic: string, framed: Buffer, hasHeader: boolean): DecodedRecord | undefined {
+    const found = this.#read(schema, framed);
+    if (hasHeader || framed.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`)) return found;
     // Longs from 16,777,216 on begin like an id. Most of them fit a schema of one number or string, and few fit one of a record.
     if (found.json === undefined || (found.type === 'AVRO' && !/^[[{]/.test(found.json))) return undefined;
     return /-(?:key|value)$/.test(found.subject) ? { ...found, mayBeNumber: true } : found;
@@ -135,8 +139,8 @@ export class RecordDecoder {
 
   /** The schema that {@link read} would use. */
   async schemaOf(bytes: Buffer, subject = ''): Promise<StoredSchema | undefined> {
-    const name = nameIn(bytes);
-    return name === undefined ? undefined : this.#find(name, subject);
+    const idOrGuid = readSchemaId(bytes);
+    return idOrGuid === undefined ? undefined : this.#find(idOrGuid, subject);
   }
 
   /** The schema with a GUID: that of this context, or else of another one. Older registries find it only by its id. */
@@ -147,10 +151,10 @@ export class RecordDecoder {
   }
 
   /** Replaces the id in front of a payload by the schema's id in this context, or by its GUID if it is in another context. */
-  renamed(bytes: Buffer, schema: StoredSchema): Buffer {
-    if (lengthOfName(bytes) !== ID_BYTES) return bytes;
-    const name = contextOf(schema.subject) === this.#context ? idName(schema.id) : guidName(schema.guid);
-    return Buffer.concat([name, bytes.subarray(ID_BYTES)]);
+  withLocalSchemaId(bytes: Buffer, schema: StoredSchema): Buffer {
+    if (schemaPrefixLength(bytes) !== ID_BYTES) return bytes;
+    const prefix = contextOf(schema.subject) === this.#context ? idPrefix(schema.id) : guidPrefix(schema.guid);
+    return Buffer.concat([prefix, bytes.subarray(ID_BYTES)]);
   }
 
   /**
@@ -158,37 +162,37 @@ export class RecordDecoder {
    * value before an edit, with its prefix. It resolves whatever the JSON leaves ambiguous, and unchanged JSON gives its
    * exact bytes. Throws Error when the JSON does not match, or there is no such schema.
    */
-  async encode(schemaId: number, text: string, example?: Buffer, choices?: EncodingChoices): Promise<Buffer> {
+  async encode(schemaId: number, text: string, original?: Buffer, options?: EncodingOptions): Promise<Buffer> {
     const schema = await this.#get(schemaId);
     const parsed = this.source.parsed(schema);
-    if (choices?.message !== undefined && parsed.messageOf === undefined) {
+    if (options?.message !== undefined && parsed.messageOf === undefined) {
       throw new Error(`Only Protobuf has messages, and schema ${schemaId} is of the type ${schema.type}`);
     }
-    const nameBytes = example && lengthOfName(example);
-    const earlier = example && this.#lookUp(example);
-    if (!earlier) return Buffer.concat([idName(schemaId), parsed.fromJson(text, undefined, choices)]);
-    const payload = example.subarray(nameBytes);
-    const { json, message } = this.#read(earlier, example);
-    const isSame = earlier.guid === schema.guid;
-    if (isSame && json === text && (choices?.message ?? message) === message) return example;
-    const encoded = parsed.fromJson(text, isSame ? payload : undefined, choices);
+    const prefixBytes = original && schemaPrefixLength(original);
+    const originalSchema = original && this.#findCached(original);
+    if (!originalSchema) return Buffer.concat([idPrefix(schemaId), parsed.fromJson(text, undefined, options)]);
+    const payload = original.subarray(prefixBytes);
+    const { json, message } = this.#read(originalSchema, original);
+    const isSame = originalSchema.guid === schema.guid;
+    if (isSame && json === text && (options?.message ?? message) === message) return original;
+    const encoded = parsed.fromJson(text, isSame ? payload : undefined, options);
     if (json !== undefined && message !== undefined && !(isSame && parsed.messageOf?.(encoded).name === message)) {
-      this.#refuseLoss(earlier, json, payload, message);
+      this.#rejectUnknownFieldLoss(originalSchema, json, payload, message);
     }
-    return Buffer.concat([isSame ? example.subarray(0, nameBytes) : idName(schemaId), encoded]);
+    return Buffer.concat([isSame ? original.subarray(0, prefixBytes) : idPrefix(schemaId), encoded]);
   }
 
   /**
    * Splits the result of {@link encode} into a header value and a payload. The header has an id or a GUID, like
    * `originalHeader`.
    */
-  apart(encoded: Buffer, like: Buffer): { name: Buffer; payload: Buffer } {
-    const nameBytes = lengthOfName(encoded) ?? 0;
-    const schema = this.#lookUp(encoded);
+  splitHeader(encoded: Buffer, originalHeader: Buffer): { headerValue: Buffer; payload: Buffer } {
+    const prefixBytes = schemaPrefixLength(encoded) ?? 0;
+    const schema = this.#findCached(encoded);
     if (schema === undefined) throw new Error('The schema was deleted a moment ago');
-    const end = nameBytes + (this.source.parsed(schema).messageOf?.(encoded.subarray(nameBytes)).length ?? 0);
-    const name = like[0] === ID_MAGIC ? idName(schema.id) : guidName(schema.guid);
-    return { name: Buffer.concat([name, encoded.subarray(nameBytes, end)]), payload: encoded.subarray(end) };
+    const end = prefixBytes + (this.source.parsed(schema).messageOf?.(encoded.subarray(prefixBytes)).length ?? 0);
+    const prefix = originalHeader[0] === ID_MAGIC ? idPrefix(schema.id) : guidPrefix(schema.guid);
+    return { headerValue: Buffer.concat([prefix, encoded.subarray(prefixBytes, end)]), payload: encoded.subarray(end) };
   }
 
   /** Throws Error when there is no such schema. */
@@ -210,12 +214,13 @@ export class RecordDecoder {
   }
 
   /** The unknown fields of a Protobuf message cannot be carried to another type, where their numbers may mean something else. */
-  #refuseLoss(schema: StoredSchema, json: string, payload: Buffer, message: string): void {
+  #rejectUnknownFieldLoss(schema: StoredSchema, json: string, payload: Buffer, message: string): void {
     const parsed = this.source.parsed(schema);
-    const [whole, known] = [parsed.fromJson(json, payload), parsed.fromJson(json, undefined, { message })].map(
-      (bytes) => bytes.length - (parsed.messageOf?.(bytes).length ?? 0),
-    );
-    if (whole !== known)
+    const [fullLength, knownFieldsLength] = [
+      parsed.fromJson(json, payload),
+      parsed.fromJson(json, undefined, { message }),
+    ].map((bytes) => bytes.length - (parsed.messageOf?.(bytes).length ?? 0));
+    if (fullLength !== knownFieldsLength)
       throw new Error(`The record has fields that schema ${schema.id} lacks; another type would lose them`);
   }
 
@@ -223,17 +228,19 @@ export class RecordDecoder {
    * The id or GUID in a key or value for which {@link decode} has found no schema. Undefined when the bytes look like something else,
    * such as a number.
    */
-  missingName(part: Part, bytes: Buffer, headers: readonly RecordHeader[]): SchemaName | undefined {
-    const whole = withHeader(bytes, headers, part);
-    const name = nameIn(whole);
-    if (whole !== bytes) return name;
-    return name !== undefined && this.source.isLikely(name, bytes.length === NUMBER_BYTES) ? name : undefined;
+  unresolvedSchemaId(part: KeyOrValue, bytes: Buffer, headers: readonly RecordHeader[]): SchemaIdOrGuid | undefined {
+    const framed = withHeader(bytes, headers, part);
+    const idOrGuid = readSchemaId(framed);
+    if (framed !== bytes) return idOrGuid;
+    return idOrGuid !== undefined && this.source.isPlausibleId(idOrGuid, bytes.length === NUMBER_BYTES)
+      ? idOrGuid
+      : undefined;
   }
 
   /** @param framed the payload with its schema id or GUID prefix */
-  #read(schema: StoredSchema, whole: Buffer): DecodedRecord {
+  #read(schema: StoredSchema, framed: Buffer): DecodedRecord {
     const { id: schemaId, guid, type, subject, version } = schema;
-    const payload = whole.subarray(lengthOfName(whole));
+    const payload = framed.subarray(schemaPrefixLength(framed));
     try {
       const parsed = this.source.parsed(schema);
       const json = parsed.toJson(payload);
@@ -253,18 +260,18 @@ export class RecordDecoder {
     }
   }
 
-  async #find(name: SchemaName, subject: string, mayBeData = false): Promise<StoredSchema | undefined> {
-    if (typeof name === 'number' && name > MAX_ID) return undefined;
+  async #find(idOrGuid: SchemaIdOrGuid, subject: string, mayBeData = false): Promise<StoredSchema | undefined> {
+    if (typeof idOrGuid === 'number' && idOrGuid > MAX_ID) return undefined;
     const scope = inContext(this.#context, subject);
-    const known = this.source.known(name, scope);
-    return known === 'missing' ? undefined : (known ?? this.source.find(name, scope, mayBeData));
+    const cached = this.source.getCached(idOrGuid, scope);
+    return cached === 'missing' ? undefined : (cached ?? this.source.find(idOrGuid, scope, mayBeData));
   }
 
   /** The schema that bytes name, if an earlier call has found it. */
-  #lookUp(bytes: Buffer): StoredSchema | undefined {
-    const name = nameIn(bytes);
-    const known = name === undefined ? undefined : this.source.known(name, inContext(this.#context, ''));
-    return known === 'missing' ? undefined : known;
+  #findCached(bytes: Buffer): StoredSchema | undefined {
+    const idOrGuid = readSchemaId(bytes);
+    const cached = idOrGuid === undefined ? undefined : this.source.getCached(idOrGuid, inContext(this.#context, ''));
+    return cached === 'missing' ? undefined : cached;
   }
 }
 
@@ -276,28 +283,30 @@ export class TopicDecoder extends RecordDecoder {
 }
 
 /** Protobuf also needs the bytes that follow the id in a header: they name the message within the schema. */
-export function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part: Part): Buffer {
+export function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part: KeyOrValue): Buffer {
   const header = schemaHeaderIn(headers, part);
   return header === undefined ? bytes : Buffer.concat([header, bytes]);
 }
 
 /** True when the bytes may only look like a schema id prefix. Keys are often numbers or UUIDs. */
-function isGuess(part: Part, bytes: Buffer, name: SchemaName): boolean {
-  return part === 'key' || bytes.length === NUMBER_BYTES || typeof name === 'string' || name >= UNUSUAL_ID;
+function mayBeRawData(part: KeyOrValue, bytes: Buffer, idOrGuid: SchemaIdOrGuid): boolean {
+  return (
+    part === 'key' || bytes.length === NUMBER_BYTES || typeof idOrGuid === 'string' || idOrGuid >= MIN_IMPLAUSIBLE_ID
+  );
 }
 
-export function nameIn(bytes: Buffer): SchemaName | undefined {
-  const length = lengthOfName(bytes);
+export function readSchemaId(bytes: Buffer): SchemaIdOrGuid | undefined {
+  const length = schemaPrefixLength(bytes);
   if (length === undefined) return undefined;
   return length === ID_BYTES ? bytes.readInt32BE(1) : guidText(bytes.subarray(1, length));
 }
 
-export function idName(schemaId: number): Buffer {
-  const name = Buffer.alloc(ID_BYTES);
-  name.writeInt32BE(schemaId, 1);
-  return name;
+export function idPrefix(schemaId: number): Buffer {
+  const prefix = Buffer.alloc(ID_BYTES);
+  prefix.writeInt32BE(schemaId, 1);
+  return prefix;
 }
 
-function guidName(guid: string): Buffer {
+function guidPrefix(guid: string): Buffer {
   return Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex');
 }

@@ -2,23 +2,23 @@
 import type { RecordFromJson } from '../../client/record-json.ts';
 
 const SCHEMA_HEADER = /^__(?:key|value)_schema_id$/;
-export const SCHEMA_HEADER_ENDING = '_schema_id';
+export const SCHEMA_HEADER_SUFFIX = '_schema_id';
 const HIGHEST_MAGIC = 1;
 /** Serializers write a zero byte and the id of the schema, or a one and its GUID. */
 export const ID_BYTES = 5;
 const GUID_BYTES = 17;
 
-export type Part = 'key' | 'value';
+export type KeyOrValue = 'key' | 'value';
 
 /** The header in which some serializers name the schema of a key or value. */
-export function schemaHeader(part: Part): string {
-  return `__${part}${SCHEMA_HEADER_ENDING}`;
+export function schemaHeader(part: KeyOrValue): string {
+  return `__${part}${SCHEMA_HEADER_SUFFIX}`;
 }
 
 /** The value of the schema id header of a key or value. Deserializers use the last one. */
 export function schemaHeaderIn<Bytes extends Uint8Array>(
   headers: readonly { readonly key: string; readonly value: Bytes | null }[],
-  part: Part,
+  part: KeyOrValue,
 ): Bytes | undefined {
   if (headers.length === 0) return undefined;
   const name = schemaHeader(part);
@@ -26,7 +26,7 @@ export function schemaHeaderIn<Bytes extends Uint8Array>(
 }
 
 /** The length of the schema id or GUID prefix; undefined when there is none. */
-export function lengthOfName(bytes: Uint8Array): number | undefined {
+export function schemaPrefixLength(bytes: Uint8Array): number | undefined {
   if (bytes[0] === 0 && bytes.length >= ID_BYTES) return ID_BYTES;
   return bytes[0] === 1 && bytes.length >= GUID_BYTES ? GUID_BYTES : undefined;
 }
@@ -34,11 +34,11 @@ export function lengthOfName(bytes: Uint8Array): number | undefined {
 /** Replaces the value of the last schema id header, which is the one that deserializers use. */
 export function withSchemaHeader<T extends { readonly key: string }>(
   headers: readonly T[],
-  part: Part,
-  name: Buffer,
+  part: KeyOrValue,
+  schemaId: Buffer,
 ): T[] {
   const last = headers.findLastIndex(({ key }) => key === schemaHeader(part));
-  return headers.map((header, index) => (index === last ? { ...header, value: name } : header));
+  return headers.map((header, index) => (index === last ? { ...header, value: schemaId } : header));
 }
 
 interface WrittenRecord {
@@ -65,13 +65,19 @@ export function mayHaveSchema({ key, value, headers }: WrittenRecord): boolean {
 /**
  * Drops the schema id header when decoded Avro or Protobuf is sent as plain text, because consumers would misread it.
  */
-export function withoutWrongHeaders(record: RecordFromJson): RecordFromJson {
+export function withoutStaleSchemaHeaders(record: RecordFromJson): RecordFromJson {
   let { headers } = record;
   for (const part of ['key', 'value'] as const) {
-    const [content, notes] = [record[part], record[`${part}Notes`]];
-    if (content === null || notes?.original === undefined || notes.form === 'base64' || notes.type === 'JSON') continue;
+    const [content, encodingInfo] = [record[part], record[`${part}EncodingInfo`]];
+    if (
+      content === null ||
+      encodingInfo?.original === undefined ||
+      encodingInfo.form === 'base64' ||
+      encodingInfo.type === 'JSON'
+    )
+      continue;
     const header = headers.findLast(({ key }) => key === schemaHeader(part))?.value;
-    if (!header || notes.original.equals(Buffer.concat([header, content]))) continue;
+    if (!header || encodingInfo.original.equals(Buffer.concat([header, content]))) continue;
     headers = headers.filter(({ key }) => key !== schemaHeader(part));
   }
   return headers === record.headers ? record : { ...record, headers };

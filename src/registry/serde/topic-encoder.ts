@@ -1,24 +1,30 @@
 import { messageOf } from '../../base/errors.ts';
-import { SourceFailure } from '../sources/source.ts';
+import { SchemaSourceError } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
 import {
+  ConflictingEditsError,
+  type EncoderInput,
   type EncoderOptions,
-  type Given,
-  jsonOf,
-  refuseTwoEdits,
-  restoredText,
-  TwoEditsError,
+  inputToJson,
+  rejectConflictingEdits,
+  restorePrecision,
 } from './content-text.ts';
 import { encodeWithFile } from './file-records.ts';
-import { DECODED_FIELD, headerOf, type RecordToEncode, remarkOnChangedBytes, remarkOnReaders } from './line-remarks.ts';
+import {
+  DECODED_FIELD,
+  type RecordToEncode,
+  schemaIdHeaderOf,
+  warnAboutChangedBytes,
+  warnIfSchemaIdDiffers,
+} from './line-remarks.ts';
 import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
-import { hasSchema, type Part, withSchemaHeader } from './schema-marks.ts';
+import { hasSchema, type KeyOrValue, withSchemaHeader } from './schema-marks.ts';
 
 /**
  * The writer schema of a key or value, resolved in this cluster. The id in an input line may be from another cluster or
  * context.
  */
-interface Origin {
+interface WriterSchemaInfo {
   /** The decoder for the target context. */
   readonly decoder: RecordDecoder;
   /** Undefined when that context lacks the schema. */
@@ -26,25 +32,30 @@ interface Origin {
   /** The bytes before the edit, with the id or GUID that their schema has for this decoder; undefined when the cluster lacks the schema. */
   readonly original: Buffer | undefined;
   /** The bytes that supply what JSON lacks: union branches, the Protobuf message type, unknown fields. */
-  readonly example: Buffer | undefined;
+  readonly template: Buffer | undefined;
 }
 
 /** Encodes the keys and values of one topic as serializers do. */
 export class TopicEncoder {
   /** The subjects of keys and values may be in different contexts. */
-  readonly #decoders: Readonly<Record<Part, RecordDecoder>>;
-  readonly #readers: RecordDecoder;
+  readonly #decoders: Readonly<Record<KeyOrValue, RecordDecoder>>;
+  readonly #consumerDecoder: RecordDecoder;
   readonly #topic: string;
   readonly #options: EncoderOptions;
   /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
-  readonly #ids: Readonly<Record<Part, readonly number[]>>;
+  readonly #ids: Readonly<Record<KeyOrValue, readonly number[]>>;
 
-  private constructor(decoder: RecordDecoder, topic: string, options: EncoderOptions, ids: Record<Part, number[]>) {
+  private constructor(
+    decoder: RecordDecoder,
+    topic: string,
+    options: EncoderOptions,
+    ids: Record<KeyOrValue, number[]>,
+  ) {
     this.#decoders = {
       key: decoder.forSubject(`${topic}-key`),
       value: decoder.forSubject(options.schema ?? `${topic}-value`),
     };
-    this.#readers = decoder;
+    this.#consumerDecoder = decoder;
     this.#topic = topic;
     this.#options = options;
     this.#ids = ids;
@@ -53,14 +64,14 @@ export class TopicEncoder {
   /** Finds the schemas of a topic. Throws Error when there are none, or when they lack a named message. */
   static async create(decoder: RecordDecoder, topic: string, options: EncoderOptions = {}): Promise<TopicEncoder> {
     const { schema, isFromJson } = options;
-    const idsOf = async (part: Part, subject = `${topic}-${part}`) =>
+    const idsOf = async (part: KeyOrValue, subject = `${topic}-${part}`) =>
       usesRegistry(part, options) ? decoder.idsOf(subject) : [];
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
-      const advice = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
+      const hint = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
         ? `; register the file with ottla schemas create ${topic}-value ${schema}, or use --schema-file for records without a schema id`
         : '';
-      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${advice}`);
+      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${hint}`);
     }
     if (!isFromJson) {
       if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');
@@ -83,90 +94,101 @@ export class TopicEncoder {
   async encode<T extends RecordToEncode>(record: T): Promise<T> {
     let result = record;
     for (const part of ['key', 'value'] as const) {
-      const notes = record[`${part}Notes`];
-      const header = headerOf(record, part);
+      const encodingInfo = record[`${part}EncodingInfo`];
+      const header = schemaIdHeaderOf(record, part);
       // A payload can be the JSON `null`, which a line cannot tell from a missing value.
-      const isNull = record[part] === null && notes?.decoded === 'null' && notes.original !== undefined;
+      const isNull = record[part] === null && encodingInfo?.decoded === 'null' && encodingInfo.original !== undefined;
       const content = isNull ? Buffer.from('null') : record[part];
       if (content === null) continue;
-      const given = { part, content, notes, header };
+      const input = { part, content, encodingInfo, header };
       const file = this.#options.files?.[part];
-      if (file !== undefined) result = { ...result, [part]: encodeWithFile(file, given, this.#options) };
+      if (file !== undefined) result = { ...result, [part]: encodeWithFile(file, input, this.#options) };
       if (!usesRegistry(part, this.#options)) continue;
-      const origin = await this.#originOf(given);
-      const named = await this.#encodePart(given, origin);
-      await this.#remarkOn(given, origin, named);
-      if (!named) continue;
-      if (header === undefined) result = { ...result, [part]: named };
+      const writer = await this.#resolveWriterSchema(input);
+      const encodedBytes = await this.#encodePart(input, writer);
+      await this.#reportWarnings(input, writer, encodedBytes);
+      if (!encodedBytes) continue;
+      if (header === undefined) result = { ...result, [part]: encodedBytes };
       else {
-        const { name, payload } = origin.decoder.apart(named, header);
-        result = { ...result, [part]: payload, headers: withSchemaHeader(result.headers, part, name) };
+        const { headerValue, payload } = writer.decoder.splitHeader(encodedBytes, header);
+        result = { ...result, [part]: payload, headers: withSchemaHeader(result.headers, part, headerValue) };
       }
     }
     return result;
   }
 
-  async #originOf({ part, notes, header }: Given): Promise<Origin> {
-    const own = this.#decoders[part];
-    if (notes?.guid === undefined) {
-      const schemaId = notes?.schemaId ?? (header && (await own.schemaOf(header))?.id);
-      return { decoder: own, schemaId, original: notes?.original, example: notes?.original ?? header };
+  async #resolveWriterSchema({ part, encodingInfo, header }: EncoderInput): Promise<WriterSchemaInfo> {
+    const partDecoder = this.#decoders[part];
+    if (encodingInfo?.guid === undefined) {
+      const schemaId = encodingInfo?.schemaId ?? (header && (await partDecoder.schemaOf(header))?.id);
+      return {
+        decoder: partDecoder,
+        schemaId,
+        original: encodingInfo?.original,
+        template: encodingInfo?.original ?? header,
+      };
     }
-    const schema = await own.withGuid(notes.guid, notes.schemaId);
-    if (schema === undefined) return { decoder: own, schemaId: undefined, original: undefined, example: undefined };
-    const home = own.inContextOf(schema.subject);
-    const decoder = this.#ids[part].length === 0 ? home : own;
-    const original = notes.original && decoder.renamed(notes.original, schema);
-    const example = original ?? (header && decoder.renamed(header, schema));
-    return { decoder, schemaId: decoder === home ? schema.id : undefined, original, example };
+    const schema = await partDecoder.withGuid(encodingInfo.guid, encodingInfo.schemaId);
+    if (schema === undefined)
+      return { decoder: partDecoder, schemaId: undefined, original: undefined, template: undefined };
+    const schemaDecoder = partDecoder.inContextOf(schema.subject);
+    const decoder = this.#ids[part].length === 0 ? schemaDecoder : partDecoder;
+    const original = encodingInfo.original && decoder.withLocalSchemaId(encodingInfo.original, schema);
+    const template = original ?? (header && decoder.withLocalSchemaId(header, schema));
+    return { decoder, schemaId: decoder === schemaDecoder ? schema.id : undefined, original, template };
   }
 
-  async #remarkOn(given: Given, origin: Origin, named: Buffer | undefined): Promise<void> {
-    const { part, notes } = given;
-    const remark = this.#options.onRemark;
-    if (remark === undefined || (named === undefined && notes?.guid === undefined)) return;
-    const bytes = named ?? wholeOf(given);
-    if (notes?.original && named === undefined && !bytes.equals(notes.original)) {
-      remarkOnChangedBytes(part, remark);
+  async #reportWarnings(
+    input: EncoderInput,
+    writer: WriterSchemaInfo,
+    encodedBytes: Buffer | undefined,
+  ): Promise<void> {
+    const { part, encodingInfo } = input;
+    const warn = this.#options.onWarning;
+    if (warn === undefined || (encodedBytes === undefined && encodingInfo?.guid === undefined)) return;
+    const bytes = encodedBytes ?? framedBytesOf(input);
+    if (encodingInfo?.original && encodedBytes === undefined && !bytes.equals(encodingInfo.original)) {
+      warnAboutChangedBytes(part, warn);
       return;
     }
-    if (notes?.original && origin.original === undefined) {
+    if (encodingInfo?.original && writer.original === undefined) {
       const loss = 'numbers that a program rounded, and unknown fields, are not restored';
-      remark(
+      warn(
         `foreign ${part}`,
         `the schema of its ${part} is not in this cluster, so the decoded content is encoded anew: ${loss}`,
       );
     }
-    const written = named && (await origin.decoder.schemaOf(named));
-    const meant = written ? { schemaId: written.id, guid: written.guid } : (notes ?? {});
-    await remarkOnReaders(this.#readers, { topic: this.#topic, part }, bytes, meant, remark);
+    const usedSchema = encodedBytes && (await writer.decoder.schemaOf(encodedBytes));
+    const intended = usedSchema ? { schemaId: usedSchema.id, guid: usedSchema.guid } : (encodingInfo ?? {});
+    await warnIfSchemaIdDiffers(this.#consumerDecoder, { topic: this.#topic, part }, bytes, intended, warn);
   }
 
   /** Returns the payload with its schema id prefix; undefined when the content is sent unchanged. */
-  async #encodePart(given: Given, origin: Origin): Promise<Buffer | undefined> {
-    const { part, content, notes, header } = given;
-    const { decoder, original } = origin;
-    const whole = wholeOf(given);
+  async #encodePart(input: EncoderInput, writer: WriterSchemaInfo): Promise<Buffer | undefined> {
+    const { part, content, encodingInfo, header } = input;
+    const { decoder, original } = writer;
+    const framed = framedBytesOf(input);
     const source = original && (await decoder.read(original));
-    const isOriginal = notes?.form !== 'json' && notes?.original?.equals(whole) === true;
+    const isOriginal = encodingInfo?.form !== 'json' && encodingInfo?.original?.equals(framed) === true;
     // The original bytes can be reused only when their schema has an id in the target context.
-    const canStay = isOriginal && (notes?.guid === undefined || origin.schemaId !== undefined);
-    const decoded = notes?.decoded ?? source?.json;
-    if (canStay && notes?.decoded === undefined) return original?.equals(whole) ? undefined : original;
+    const canReuseBytes = isOriginal && (encodingInfo?.guid === undefined || writer.schemaId !== undefined);
+    const decoded = encodingInfo?.decoded ?? source?.json;
+    if (canReuseBytes && encodingInfo?.decoded === undefined) return original?.equals(framed) ? undefined : original;
     if (isOriginal && decoded === undefined) {
       throw new Error(`the schema of the ${part} is not in this cluster, and the line has no "${DECODED_FIELD[part]}"`);
     }
     // A string in a line that names its schema is decoded content, whatever it looks like, unless it is the original.
-    const mayBeEncoded = !isOriginal && (notes === undefined || notes.form === 'base64');
-    const encoded = mayBeEncoded ? await decoder.read(whole) : undefined;
-    const [id, ...fallbacks] = await this.#idsFor(part, origin.schemaId);
+    const mayBeEncoded = !isOriginal && (encodingInfo === undefined || encodingInfo.form === 'base64');
+    const encoded = mayBeEncoded ? await decoder.read(framed) : undefined;
+    const [id, ...fallbacks] = await this.#idsFor(part, writer.schemaId);
     if (id === undefined && encoded?.json === undefined) {
-      if (part === 'key' && notes?.original === undefined && this.#options.keyMessage === undefined) return undefined;
+      if (part === 'key' && encodingInfo?.original === undefined && this.#options.keyMessage === undefined)
+        return undefined;
       throw noSubject(this.#topic, part);
     }
     try {
       if (encoded?.json !== undefined) {
-        refuseTwoEdits(part, encoded.json, decoded, source?.json);
+        rejectConflictingEdits(part, encoded.json, decoded, source?.json);
         // Reading JSON does not compare it with its schema.
         if (encoded.type === 'JSON') await decoder.encode(encoded.schemaId, encoded.json);
         return undefined;
@@ -175,46 +197,49 @@ export class TopicEncoder {
       if (mayBeEncoded && hasSchema(content) && !header && !shapes.has('bytes')) {
         throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
       }
-      let text = isOriginal ? (decoded ?? '') : jsonOf(given, shapes, source?.json ?? decoded, this.#options);
-      if (!isOriginal) refuseTwoEdits(part, text, decoded, source?.json);
-      if (source?.json !== undefined) text = restoredText(text, source.json, notes?.decoded, this.#options);
-      const isSameMessage = (this.#messageFor(part) ?? notes?.message ?? source?.message) === source?.message;
-      if (canStay && text === source?.json && isSameMessage) return original?.equals(whole) ? undefined : original;
-      return await this.#write([id ?? 0, ...fallbacks], text, given, origin, source);
+      let text = isOriginal ? (decoded ?? '') : inputToJson(input, shapes, source?.json ?? decoded, this.#options);
+      if (!isOriginal) rejectConflictingEdits(part, text, decoded, source?.json);
+      if (source?.json !== undefined) text = restorePrecision(text, source.json, encodingInfo?.decoded, this.#options);
+      const isSameMessage = (this.#messageFor(part) ?? encodingInfo?.message ?? source?.message) === source?.message;
+      if (canReuseBytes && text === source?.json && isSameMessage)
+        return original?.equals(framed) ? undefined : original;
+      return await this.#write([id ?? 0, ...fallbacks], text, input, writer, source);
     } catch (error) {
-      if (error instanceof TwoEditsError || error instanceof SourceFailure) throw error;
+      if (error instanceof ConflictingEditsError || error instanceof SchemaSourceError) throw error;
       throw new Error(`the ${part} does not fit its schema: ${messageOf(error)}`);
     }
   }
 
   /** The schema that wrote a record comes first, if it is a version of the subject. An edit may need the newest one. */
-  async #idsFor(part: Part, ownId: number | undefined): Promise<number[]> {
+  async #idsFor(part: KeyOrValue, writerSchemaId: number | undefined): Promise<number[]> {
     const ids = this.#ids[part];
     const subject = (part === 'value' ? this.#options.schema : undefined) ?? `${this.#topic}-${part}`;
     const isAllowed =
-      ownId !== undefined &&
-      (ids.length === 0 || ids.includes(ownId) || (await this.#readers.isVersionOf(subject, ownId)));
-    return [...new Set([...(isAllowed ? [ownId] : []), ...ids.slice(-1)])];
+      writerSchemaId !== undefined &&
+      (ids.length === 0 ||
+        ids.includes(writerSchemaId) ||
+        (await this.#consumerDecoder.isVersionOf(subject, writerSchemaId)));
+    return [...new Set([...(isAllowed ? [writerSchemaId] : []), ...ids.slice(-1)])];
   }
 
-  #messageFor(part: Part): string | undefined {
+  #messageFor(part: KeyOrValue): string | undefined {
     return part === 'key' ? this.#options.keyMessage : this.#options.message;
   }
 
   async #write(
     ids: readonly number[],
     text: string,
-    { part, notes }: Given,
-    { decoder, example }: Origin,
+    { part, encodingInfo }: EncoderInput,
+    { decoder, template }: WriterSchemaInfo,
     source: DecodedRecord | undefined,
   ): Promise<Buffer> {
-    const named = this.#messageFor(part);
+    const messageName = this.#messageFor(part);
     let failure: unknown;
     for (const id of ids) {
-      const isProtobuf = named !== undefined || (await decoder.typeOf(id)) === 'PROTOBUF';
-      const message = named ?? (isProtobuf ? (notes?.message ?? source?.message) : undefined);
+      const isProtobuf = messageName !== undefined || (await decoder.typeOf(id)) === 'PROTOBUF';
+      const message = messageName ?? (isProtobuf ? (encodingInfo?.message ?? source?.message) : undefined);
       try {
-        return await decoder.encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
+        return await decoder.encode(id, text, template, { message, isAvroJson: this.#options.avroJson });
       } catch (error) {
         failure ??= error;
       }
@@ -223,14 +248,14 @@ export class TopicEncoder {
   }
 }
 
-function usesRegistry(part: Part, { files, hasOnlyFiles }: EncoderOptions): boolean {
+function usesRegistry(part: KeyOrValue, { files, hasOnlyFiles }: EncoderOptions): boolean {
   return hasOnlyFiles !== true && files?.[part] === undefined;
 }
 
-function wholeOf({ header, content }: Given): Buffer {
+function framedBytesOf({ header, content }: EncoderInput): Buffer {
   return header ? Buffer.concat([header, content]) : content;
 }
 
-function noSubject(topic: string, part: Part): Error {
+function noSubject(topic: string, part: KeyOrValue): Error {
   return new Error(`${topic} has no schema${part === 'key' ? ' for keys' : ''}: there is no subject ${topic}-${part}`);
 }

@@ -7,21 +7,21 @@ import { type JsonReader, unquoted } from '../../base/text/json-reader.ts';
 import { AS_WRITTEN, type Json, printJson, readJson } from '../../base/text/json-values.ts';
 import { decodeToJson } from '../formats/avro/decoder.ts';
 import { encodeJson } from '../formats/avro/encoder.ts';
-import { AvroParser, UndefinedType } from '../formats/avro/parser.ts';
+import { AvroParser, UndefinedTypeError } from '../formats/avro/parser.ts';
 import { shapesOf } from '../formats/avro/payload.ts';
 import type { AvroType, NamedType } from '../formats/avro/types.ts';
 import { validateTypes } from '../formats/avro/validation.ts';
 import {
   cycleError,
-  type FileChoice,
   filesIn,
   findTypeName,
-  Lines,
-  readEditedJson,
-  readNeededText,
+  readDependencyText,
+  readLenientJson,
+  type SchemaFileOptions,
   type SchemaImport,
   type SchemaText,
   type SchemaUnit,
+  SourceLocations,
 } from './schema-files.ts';
 import type { FileSchema } from './source.ts';
 
@@ -30,55 +30,56 @@ interface AvroFile {
   readonly root: AvroType;
   readonly defined: readonly NamedType[];
   /** The paths of the files whose names it uses itself. */
-  readonly needed: readonly string[];
+  readonly dependencies: readonly string[];
 }
 
 class AvroFiles {
   readonly #main: SchemaText;
-  readonly #choice: FileChoice;
-  readonly #lines = new Lines();
+  readonly #options: SchemaFileOptions;
+  readonly #locations = new SourceLocations();
   /** A marker object for each string in a JSON object or array, under which its source location is recorded. */
-  readonly #words = new Map<object, Map<string, object>>();
+  readonly #stringMarkers = new Map<object, Map<string, object>>();
   /** The files that may define a name and are not used yet, with the names that they define. */
   #candidates: Map<string, readonly string[]> | undefined;
 
-  constructor(main: SchemaText, choice: FileChoice) {
+  constructor(main: SchemaText, options: SchemaFileOptions) {
     this.#main = main;
-    this.#choice = choice;
+    this.#options = options;
   }
 
   read(): AvroFile {
     const json = this.#readJson(this.#main);
-    const own = new Set(this.#words.keys());
+    const mainFileNodes = new Set(this.#stringMarkers.keys());
     const others: Json[] = [];
-    const needed: string[] = [];
-    return this.#lines.checking(this.#main, () => {
+    const dependencies: string[] = [];
+    return this.#locations.withErrorLocation(this.#main, () => {
       for (;;) {
-        const parser = new AvroParser((declaration, from) => this.#lines.copy(declaration, from));
+        const parser = new AvroParser((declaration, from) => this.#locations.copy(declaration, from));
         try {
           const root = parser.parseTogether(json, others);
           // An invalid default only fails a record that needs it, as in the registry.
           validateTypes(parser.defined, 'usual');
-          return { json, root, defined: parser.defined, needed };
+          return { json, root, defined: parser.defined, dependencies };
         } catch (error) {
-          if (!(error instanceof UndefinedType)) throw error;
+          if (!(error instanceof UndefinedTypeError)) throw error;
           const path = this.#takeFileWith(error);
-          if (path === undefined) throw this.#placed(error);
-          if (error.culprit === undefined || own.has(error.culprit)) needed.push(path);
-          others.push(this.#readJson(readNeededText(path, this.#choice)));
+          if (path === undefined) throw this.#withLocation(error);
+          if (error.invalidNode === undefined || mainFileNodes.has(error.invalidNode)) dependencies.push(path);
+          others.push(this.#readJson(readDependencyText(path, this.#options)));
         }
       }
     });
   }
 
-  #placed(error: UndefinedType): UndefinedType {
+  #withLocation(error: UndefinedTypeError): UndefinedTypeError {
     error.message += '; no .avsc file in its directory or in one of --import-path has it';
-    error.culprit = (error.culprit && this.#words.get(error.culprit)?.get(error.writtenName)) ?? error.culprit;
+    error.invalidNode =
+      (error.invalidNode && this.#stringMarkers.get(error.invalidNode)?.get(error.writtenName)) ?? error.invalidNode;
     return error;
   }
 
   /** A file that is named after the type comes first. It is also taken when it is broken, so that its error is shown. */
-  #takeFileWith({ fullName, writtenName }: UndefinedType): string | undefined {
+  #takeFileWith({ fullName, writtenName }: UndefinedTypeError): string | undefined {
     this.#candidates ??= new Map(this.#otherFiles().map((path) => [path, this.#namesIn(path)]));
     const fileNames = [fullName, fullName.slice(fullName.lastIndexOf('.') + 1)].map((name) =>
       `${name}.avsc`.toLowerCase(),
@@ -92,7 +93,7 @@ class AvroFiles {
   }
 
   #otherFiles(): string[] {
-    const { importDirectories, cwd } = this.#choice;
+    const { importDirectories, cwd } = this.#options;
     return filesIn([...importDirectories, dirname(this.#main.path)], /\.avsc$/i, cwd).filter(
       (path) => path !== this.#main.path,
     );
@@ -100,22 +101,22 @@ class AvroFiles {
 
   #namesIn(path: string): string[] {
     const parser = new AvroParser();
-    attempt(() => parser.parseTogether(this.#readJson(readNeededText(path, this.#choice)), []));
+    attempt(() => parser.parseTogether(this.#readJson(readDependencyText(path, this.#options)), []));
     return parser.defined.map(({ fullName }) => fullName);
   }
 
   #readJson(file: SchemaText): Json {
-    return readEditedJson(file, (reader) => this.#readValue(reader, file));
+    return readLenientJson(file, (reader) => this.#readValue(reader, file));
   }
 
   #readValue(reader: JsonReader, file: SchemaText): Json {
     const kind = reader.enter();
     if (kind === undefined) return readJson(reader);
     const container = kind === 'array' ? ([] as Json[]) : new Map<string, Json>();
-    const words = new Map<string, object>();
-    const note = (marker: object, line = reader.line): void => this.#lines.set(marker, file, () => line);
-    note(container);
-    this.#words.set(container, words);
+    const markers = new Map<string, object>();
+    const recordLocation = (marker: object, line = reader.line): void => this.#locations.set(marker, file, () => line);
+    recordLocation(container);
+    this.#stringMarkers.set(container, markers);
     while (reader.hasMember()) {
       const name = kind === 'object' ? unquoted(reader.name()) : '';
       const value = this.#readValue(reader, file);
@@ -123,23 +124,23 @@ class AvroFiles {
       else container.set(name, value);
       if (typeof value !== 'string' || name === 'name') continue;
       const marker = {};
-      note(marker);
-      words.set(value, marker);
+      recordLocation(marker);
+      markers.set(value, marker);
     }
     return container;
   }
 }
 
 /** The subject of an imported file is the full name of its first type. Throws Error and TextError. */
-export function readAvroUnit(main: SchemaText, given: FileChoice): SchemaUnit {
-  const choice = { ...given, importDirectories: [...given.importDirectories, dirname(main.path)] };
+export function readAvroUnit(main: SchemaText, baseOptions: SchemaFileOptions): SchemaUnit {
+  const options = { ...baseOptions, importDirectories: [...baseOptions.importDirectories, dirname(main.path)] };
   const imported = new Map<string, SchemaImport>();
-  const read = (source: SchemaText, open: readonly string[]): SchemaImport => {
-    const { json, defined, needed } = new AvroFiles(source, choice).read();
-    const imports = needed.map((path) => {
-      const file = readNeededText(path, choice);
-      if (open.includes(path)) throw cycleError(source, file.name);
-      return getOrInsert(imported, path, () => read(file, [...open, path]));
+  const read = (source: SchemaText, importStack: readonly string[]): SchemaImport => {
+    const { json, defined, dependencies } = new AvroFiles(source, options).read();
+    const imports = dependencies.map((path) => {
+      const file = readDependencyText(path, options);
+      if (importStack.includes(path)) throw cycleError(source, file.name);
+      return getOrInsert(imported, path, () => read(file, [...importStack, path]));
     });
     const name = defined[0]?.fullName ?? '';
     return {
@@ -152,18 +153,18 @@ export function readAvroUnit(main: SchemaText, given: FileChoice): SchemaUnit {
 }
 
 /** Throws Error and TextError. */
-export function readAvroSchema(source: SchemaText, choice: FileChoice): FileSchema {
-  const { root, defined } = new AvroFiles(source, choice).read();
+export function readAvroSchema(source: SchemaText, options: SchemaFileOptions): FileSchema {
+  const { root, defined } = new AvroFiles(source, options).read();
   const names = [...new Set(defined.map(({ fullName }) => fullName))];
-  const name = choice.message === undefined ? undefined : findTypeName(choice.message, names, [], choice);
+  const name = options.message === undefined ? undefined : findTypeName(options.message, names, [], options);
   const type = defined.find(({ fullName }) => fullName === name) ?? root;
   return {
     type: 'AVRO',
-    path: choice.path,
+    path: options.path,
     message: undefined,
     shapes: shapesOf(type),
     toJson: (payload) => decodeToJson(type, payload),
     fromJson: (text, example, isAvroJson) => encodeJson(type, text, example, isAvroJson),
-    lengthOfIndexes: () => 0,
+    messageIndexesLength: () => 0,
   };
 }

@@ -11,25 +11,25 @@ import { safeLine } from '../../base/text/escape.ts';
 import { connectError, TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { type Tunnel, tunnelTo } from '../../network/tunnels.ts';
 import { BackPressure, MAX_WAIT_MS, retryAfterMsOf } from './back-pressure.ts';
-import { SourceFailure } from './source.ts';
+import { SchemaSourceError } from './source.ts';
 
 /** One URL of a registry, with its credentials. */
 export interface RegistryEndpoint {
   /** The URL without credentials, query or trailing slash. */
   readonly url: string;
-  readonly login: { readonly user: string; readonly password: string } | undefined;
+  readonly credentials: { readonly user: string; readonly password: string } | undefined;
   /** Explains how to supply credentials, for the error when there are none. */
-  readonly loginAdvice: string;
+  readonly credentialsHint: string;
   /** True when basic auth or a client certificate is configured for this endpoint. */
-  readonly hasProof: boolean;
+  readonly isAuthenticated: boolean;
   readonly tls: ConnectionOptions | undefined;
   readonly tunnels?: readonly Tunnel[];
 }
 
 /** The addresses of one registry. */
-export interface RegistryAccess {
+export interface RegistryConnection {
   /** For messages, such as `the schema registry at https://example.com`. */
-  readonly place: string;
+  readonly displayName: string;
   /** The context of a URL that ends in `/contexts/NAME`. */
   readonly context?: string | undefined;
   /** True for the URL in a file of client settings. Such a file may be an application's, with a URL that only a container reaches. */
@@ -39,7 +39,7 @@ export interface RegistryAccess {
 }
 
 /** A regular response of a registry: the requested JSON, or an API error such as "not found". */
-export interface RegistryAnswer {
+export interface RegistryHttpResult {
   readonly status: number;
   readonly body: string;
 }
@@ -50,14 +50,14 @@ export interface RegistryCall {
   readonly path: string;
   readonly body?: object;
   /** A mutation is not retried once it may have reached the registry. */
-  readonly isChange?: true;
+  readonly isMutation?: true;
   /** Not every registry has this route, so {@link UNKNOWN_ROUTE_STATUSES} are no failures. */
   readonly isOptional?: true;
 }
 
 export const UNKNOWN_ROUTE_STATUSES = [404, 405, 501];
 
-interface HttpResponse extends RegistryAnswer {
+interface HttpResponse extends RegistryHttpResult {
   readonly location: string | undefined;
   readonly retryAfterMs: number | undefined;
 }
@@ -66,43 +66,43 @@ const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json';
 const ACCEPT =
   'application/vnd.schemaregistry.v1+json, application/vnd.schemaregistry+json;q=0.9, application/json;q=0.8';
 const TIMEOUT_MS = 10_000;
-const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_REDIRECTS = 5;
 const MAX_SHOWN_LENGTH = 200;
-const RETRY_PAUSES_MS = [100, 400];
+const RETRY_BACKOFFS_MS = [100, 400];
 
 /** The failure of one endpoint. The caller prefixes the message with the registry's URL. */
-class Refusal extends Error {
-  readonly mayPass: boolean;
+class EndpointError extends Error {
+  readonly isRetriable: boolean;
   /** True when the registry may have executed the request. */
-  readonly isInDoubt: boolean;
+  readonly isOutcomeUnknown: boolean;
   /** Set when the registry is throttling; 0 without a Retry-After header. */
   retryAfterMs?: number;
 
-  constructor(message: string, mayPass = false, isInDoubt = mayPass) {
+  constructor(message: string, isRetriable = false, isOutcomeUnknown = isRetriable) {
     super(message);
-    this.mayPass = mayPass;
-    this.isInDoubt = isInDoubt;
+    this.isRetriable = isRetriable;
+    this.isOutcomeUnknown = isOutcomeUnknown;
   }
 }
 
 /** The registry is reachable, but has responded to one request with HTTP 403 or a server error. */
-export class ErrorResponse extends SourceFailure {}
+export class RegistryResponseError extends SchemaSourceError {}
 
 /** No address of the registry has responded. */
-export class Unreachable extends SourceFailure {}
+export class RegistryUnreachableError extends SchemaSourceError {}
 
 /** The registry kept throttling until the timeout. */
-export class RateLimited extends SourceFailure {}
+export class RateLimitedError extends SchemaSourceError {}
 
 /** The registry has rejected one request, because the user may not read this subject. */
-export class Forbidden extends ErrorResponse {}
+export class ForbiddenError extends RegistryResponseError {}
 
 /** A mutation got no definite response, so it may have been applied. */
-export class ChangeInDoubt extends SourceFailure {}
+export class UnknownOutcomeError extends SchemaSourceError {}
 
 export class RegistryClient {
-  readonly #access: RegistryAccess;
+  readonly #connection: RegistryConnection;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
   readonly #backPressure: BackPressure;
@@ -110,8 +110,8 @@ export class RegistryClient {
   /** The endpoint that responded last. It is tried first. */
   #preferred = 0;
 
-  constructor(access: RegistryAccess, clock: Clock) {
-    this.#access = access;
+  constructor(connection: RegistryConnection, clock: Clock) {
+    this.#connection = connection;
     this.#clock = clock;
     this.#backPressure = new BackPressure(clock, this.#closing.signal);
     // Each request listens until its socket has closed.
@@ -122,80 +122,85 @@ export class RegistryClient {
     this.#closing.abort();
   }
 
-  get(path: string): Promise<RegistryAnswer> {
+  get(path: string): Promise<RegistryHttpResult> {
     return this.send({ method: 'GET', path });
   }
 
-  /** Tries each endpoint until one responds. Rejects with {@link SourceFailure}. */
-  async send(call: RegistryCall): Promise<RegistryAnswer> {
-    this.#endpoints ??= this.#access.endpoints();
+  /** Tries each endpoint until one responds. Rejects with {@link SchemaSourceError}. */
+  async send(call: RegistryCall): Promise<RegistryHttpResult> {
+    this.#endpoints ??= this.#connection.endpoints();
     const endpoints = await this.#endpoints.catch((error: unknown) => {
-      throw new SourceFailure(messageOf(error));
+      throw new SchemaSourceError(messageOf(error));
     });
-    const refusals = new Map<RegistryEndpoint, Refusal>();
+    const failures = new Map<RegistryEndpoint, EndpointError>();
     const startMs = this.#clock.monotonicMs();
-    const pausesMs = [...RETRY_PAUSES_MS];
+    const backoffsMs = [...RETRY_BACKOFFS_MS];
     do {
       await this.#backPressure.ready();
       if (this.#closing.signal.aborted) break;
       const ordered = [...endpoints.slice(this.#preferred), ...endpoints.slice(0, this.#preferred)];
-      for (const endpoint of ordered.filter((one) => refusals.get(one)?.mayPass !== false)) {
+      for (const endpoint of ordered.filter((one) => failures.get(one)?.isRetriable !== false)) {
         try {
-          const answer = await this.#ask(endpoint, call);
+          const response = await this.#sendFollowingRedirects(endpoint, call);
           this.#preferred = endpoints.indexOf(endpoint);
           this.#backPressure.onAccepted();
-          return answer;
+          return response;
         } catch (error) {
-          const refusal =
-            error instanceof Refusal ? error : Object.assign(await networkRefusal(error), { cause: error });
-          if (call.isChange && refusal.isInDoubt)
-            throw new ChangeInDoubt(safeLine(`the schema registry at ${endpoint.url} ${refusal.message}`));
-          refusals.set(endpoint, refusal);
+          const failure =
+            error instanceof EndpointError ? error : Object.assign(await toEndpointError(error), { cause: error });
+          if (call.isMutation && failure.isOutcomeUnknown)
+            throw new UnknownOutcomeError(safeLine(`the schema registry at ${endpoint.url} ${failure.message}`));
+          failures.set(endpoint, failure);
         }
       }
-    } while (await this.#mayRetry([...refusals.values()], startMs, pausesMs));
-    const texts = [...refusals].map(([{ url }, { message }]) => `at ${url} ${message}`);
+    } while (await this.#mayRetry([...failures.values()], startMs, backoffsMs));
+    const texts = [...failures].map(([{ url }, { message }]) => `at ${url} ${message}`);
     const text = safeLine(`the schema registry ${texts.join('; that ') || 'is no longer used'}`);
-    const all = [...refusals.values()];
-    if (all.some(({ retryAfterMs }) => retryAfterMs !== undefined)) throw new RateLimited(text);
-    if (all.some(({ cause }) => cause === 403)) throw new Forbidden(text);
-    if (all.every(({ cause }) => cause instanceof Error)) throw new Unreachable(text);
-    throw all.some(({ cause }) => Number(cause) >= 500) ? new ErrorResponse(text) : new SourceFailure(text);
+    const all = [...failures.values()];
+    if (all.some(({ retryAfterMs }) => retryAfterMs !== undefined)) throw new RateLimitedError(text);
+    if (all.some(({ cause }) => cause === 403)) throw new ForbiddenError(text);
+    if (all.every(({ cause }) => cause instanceof Error)) throw new RegistryUnreachableError(text);
+    throw all.some(({ cause }) => Number(cause) >= 500) ? new RegistryResponseError(text) : new SchemaSourceError(text);
   }
 
   /** Backs off before a retry. Throttled attempts use up none of `backoffsMs`. */
-  async #mayRetry(refusals: readonly Refusal[], startMs: number, pausesMs: number[]): Promise<boolean> {
-    const askedMs = refusals.flatMap(({ retryAfterMs }) => retryAfterMs ?? []);
-    if (askedMs.length > 0) return this.#backPressure.pause(startMs, Math.min(...askedMs));
-    const pauseMs = pausesMs.shift();
-    if (pauseMs === undefined || this.#closing.signal.aborted || !refusals.some(({ mayPass }) => mayPass)) return false;
-    await sleep(this.#clock, pauseMs);
+  async #mayRetry(failures: readonly EndpointError[], startMs: number, backoffsMs: number[]): Promise<boolean> {
+    const retryAftersMs = failures.flatMap(({ retryAfterMs }) => retryAfterMs ?? []);
+    if (retryAftersMs.length > 0) return this.#backPressure.pause(startMs, Math.min(...retryAftersMs));
+    const backoffMs = backoffsMs.shift();
+    if (backoffMs === undefined || this.#closing.signal.aborted || !failures.some(({ isRetriable }) => isRetriable))
+      return false;
+    await sleep(this.#clock, backoffMs);
     return true;
   }
 
-  async #ask(endpoint: RegistryEndpoint, call: RegistryCall): Promise<RegistryAnswer> {
+  async #sendFollowingRedirects(endpoint: RegistryEndpoint, call: RegistryCall): Promise<RegistryHttpResult> {
     let url = new URL(endpoint.url + call.path);
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-      const answer = await this.#send(endpoint, url, call);
-      const { location } = answer;
-      if (answer.status < 300 || answer.status >= 400) return checked(answer, endpoint, call);
+      const response = await this.#send(endpoint, url, call);
+      const { location } = response;
+      if (response.status < 300 || response.status >= 400) return checkResponse(response, endpoint, call);
       if (location === undefined || !URL.canParse(location, url.href)) break;
       const next = new URL(location, url);
       // The credentials and the client certificate are only for the origin that the user has configured.
       if (next.origin !== url.origin)
-        throw new Refusal(
+        throw new EndpointError(
           `redirects to ${next.origin}, which is not followed; if the registry is there, name that address`,
         );
       url = new URL(`${url.origin}${next.pathname}${next.search}`);
     }
-    throw new Refusal('redirects without end, or to no address');
+    throw new EndpointError('redirects without end, or to no address');
   }
 
-  async #send({ login, tls, tunnels = [] }: RegistryEndpoint, url: URL, call: RegistryCall): Promise<HttpResponse> {
+  async #send(
+    { credentials, tls, tunnels = [] }: RegistryEndpoint,
+    url: URL,
+    call: RegistryCall,
+  ): Promise<HttpResponse> {
     const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
-    const authorization = login && { authorization: `Basic ${basicToken(login)}` };
+    const authorization = credentials && { authorization: `Basic ${basicToken(credentials)}` };
     const { signal } = this.#closing;
-    const sent = request(url, {
+    const httpRequest = request(url, {
       ...tls,
       ...(await throughTunnel(url, tunnels, tls)),
       ...TRY_ALL_ADDRESSES,
@@ -204,14 +209,14 @@ export class RegistryClient {
       agent: false,
       signal,
     });
-    let isLate = false;
+    let hasTimedOut = false;
     const timer = this.#clock.schedule(TIMEOUT_MS, () => {
-      isLate = true;
-      sent.destroy();
+      hasTimedOut = true;
+      httpRequest.destroy();
     });
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        sent
+        httpRequest
           .on('error', reject)
           .on('response', resolve)
           .end(call.body && JSON.stringify(call.body));
@@ -220,17 +225,20 @@ export class RegistryClient {
       let sizeBytes = 0;
       for await (const chunk of response) {
         sizeBytes += chunk.length;
-        if (sizeBytes > MAX_ANSWER_BYTES) throw new Refusal(`sends a response of more than ${MAX_ANSWER_BYTES} bytes`);
+        if (sizeBytes > MAX_RESPONSE_BYTES)
+          throw new EndpointError(`sends a response of more than ${MAX_RESPONSE_BYTES} bytes`);
         chunks.push(chunk);
       }
       const body = Buffer.concat(chunks).toString();
       const { statusCode: status = 0, headers } = response;
       return { status, body, location: headers.location, retryAfterMs: retryAfterMsOf(headers, this.#clock.nowMs()) };
     } catch (error) {
-      throw isLate ? new Refusal(`does not respond within ${TIMEOUT_MS / 1000} s`, false, true) : connectError(error);
+      throw hasTimedOut
+        ? new EndpointError(`does not respond within ${TIMEOUT_MS / 1000} s`, false, true)
+        : connectError(error);
     } finally {
       timer.cancel();
-      sent.destroy();
+      httpRequest.destroy();
     }
   }
 }
@@ -248,76 +256,88 @@ async function throughTunnel(url: URL, tunnels: readonly Tunnel[], tls: Connecti
   return { ...address, servername: isIP(host) === 0 ? host : '', checkServerIdentity };
 }
 
-function basicToken({ user, password }: NonNullable<RegistryEndpoint['login']>): string {
+function basicToken({ user, password }: NonNullable<RegistryEndpoint['credentials']>): string {
   return Buffer.from(`${user}:${password}`).toString('base64');
 }
 
 /** Throws EndpointError unless the response is one that a working registry gives. */
-function checked(
+function checkResponse(
   { status, body, retryAfterMs }: HttpResponse,
-  { login, loginAdvice }: RegistryEndpoint,
+  { credentials, credentialsHint }: RegistryEndpoint,
   call: RegistryCall,
-): RegistryAnswer {
-  const answer = { status, body };
-  if (call.isOptional && UNKNOWN_ROUTE_STATUSES.includes(status)) return answer;
+): RegistryHttpResult {
+  const response = { status, body };
+  if (call.isOptional && UNKNOWN_ROUTE_STATUSES.includes(status)) return response;
   const { error_code: code, message } = parseObject(body) ?? {};
-  if (status === 200 && /^\s*[[{]/.test(body)) return answer;
+  if (status === 200 && /^\s*[[{]/.test(body)) return response;
   // The deletion of a version returns its number.
-  if (call.method === 'DELETE' && (status === 204 || (status === 200 && /^\s*\d+\s*$/.test(body)))) return answer;
+  if (call.method === 'DELETE' && (status === 204 || (status === 200 && /^\s*\d+\s*$/.test(body)))) return response;
   const errorStatuses = call.method === 'GET' ? [404, 422] : [400, 404, 405, 409, 413, 422];
-  if (errorStatuses.includes(status) && typeof code === 'number') return answer;
+  if (errorStatuses.includes(status) && typeof code === 'number') return response;
   // A server may echo the request in its response.
-  const secrets = login === undefined ? [] : [basicToken(login), login.password].filter((secret) => secret !== '');
-  const hidden = secrets.reduce(
+  const secrets =
+    credentials === undefined ? [] : [basicToken(credentials), credentials.password].filter((secret) => secret !== '');
+  const redacted = secrets.reduce(
     (text, secret) => text.replaceAll(secret, '*'),
     typeof message === 'string' ? message : '',
   );
-  const said = `HTTP ${status}${hidden && `: ${hidden.slice(0, MAX_SHOWN_LENGTH)}`}`;
-  if ((status === 401 || status === 403) && login === undefined) {
-    throw Object.assign(new Refusal(`requires authentication (${said}); ${loginAdvice}`), { cause: status });
+  const statusText = `HTTP ${status}${redacted && `: ${redacted.slice(0, MAX_SHOWN_LENGTH)}`}`;
+  if ((status === 401 || status === 403) && credentials === undefined) {
+    throw Object.assign(new EndpointError(`requires authentication (${statusText}); ${credentialsHint}`), {
+      cause: status,
+    });
   }
-  if (status === 401) throw new Refusal(`rejects the credentials; check the user and the password (${said})`);
+  if (status === 401)
+    throw new EndpointError(`rejects the credentials; check the user and the password (${statusText})`);
   if (status === 403) {
-    const action = call.isChange ? 'change the subject' : 'read the schema';
-    throw Object.assign(new Refusal(`does not let this user ${action} (${said})`), { cause: status });
+    const action = call.isMutation ? 'change the subject' : 'read the schema';
+    throw Object.assign(new EndpointError(`does not let this user ${action} (${statusText})`), { cause: status });
   }
   if (status === 429 || (status === 503 && retryAfterMs !== undefined)) {
     const state = status === 429 ? 'rejects requests over its rate limit' : 'is unavailable or over its rate limit';
-    const asked = retryAfterMs === undefined ? '' : `; Retry-After: ${Math.ceil(retryAfterMs / 1000)} s`;
-    const refusal = new Refusal(`${state} for more than ${MAX_WAIT_MS / 1000} s (${said}${asked})`, true, false);
-    throw Object.assign(refusal, { retryAfterMs: retryAfterMs ?? 0 });
+    const retryAfterText = retryAfterMs === undefined ? '' : `; Retry-After: ${Math.ceil(retryAfterMs / 1000)} s`;
+    const failure = new EndpointError(
+      `${state} for more than ${MAX_WAIT_MS / 1000} s (${statusText}${retryAfterText})`,
+      true,
+      false,
+    );
+    throw Object.assign(failure, { retryAfterMs: retryAfterMs ?? 0 });
   }
-  if (status >= 500 || status === 408) throw Object.assign(new Refusal(`fails (${said})`, true), { cause: status });
-  throw new Refusal(`${NOT_A_REGISTRY} (${status === 200 ? 'its response is not JSON' : said})`);
+  if (status >= 500 || status === 408)
+    throw Object.assign(new EndpointError(`fails (${statusText})`, true), { cause: status });
+  throw new EndpointError(`${NOT_A_REGISTRY} (${status === 200 ? 'its response is not JSON' : statusText})`);
 }
 
 export const NOT_A_REGISTRY = 'does not respond like a schema registry; check the port and the path of the URL';
 
-async function networkRefusal(error: unknown): Promise<Refusal> {
+async function toEndpointError(error: unknown): Promise<EndpointError> {
   const { code = '', message } = error as NodeJS.ErrnoException;
-  if (code === 'ECONNREFUSED') return new Refusal('cannot be reached: nothing listens there (connection refused)');
-  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return new Refusal('cannot be reached: its host name is not known');
+  if (code === 'ECONNREFUSED')
+    return new EndpointError('cannot be reached: nothing listens there (connection refused)');
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
+    return new EndpointError('cannot be reached: its host name is not known');
   if (code === 'ECONNRESET' || code === 'EPIPE')
-    return new Refusal(
+    return new EndpointError(
       'closes the connection without a complete response; check the port, and http:// or https://',
       true,
     );
-  if (code.startsWith('HPE_')) return new Refusal('does not speak HTTP; check the port, and http:// or https://');
+  if (code.startsWith('HPE_')) return new EndpointError('does not speak HTTP; check the port, and http:// or https://');
   const { certificateReason } = await import('../../network/tls/handshake.ts');
   const reason = certificateReason(error as NodeJS.ErrnoException);
   if (reason === 'server-certificate-untrusted')
-    return new Refusal(
+    return new EndpointError(
       'has a certificate that is not trusted; name its authority with -X schema.registry.ssl.ca.location=FILE',
     );
-  if (reason === 'server-certificate-of-other-host') return new Refusal('has a certificate for another host name');
+  if (reason === 'server-certificate-of-other-host')
+    return new EndpointError('has a certificate for another host name');
   if (reason === 'client-certificate-refused')
-    return new Refusal('needs a client certificate that it trusts; set schema.registry.ssl.keystore.location');
+    return new EndpointError('needs a client certificate that it trusts; set schema.registry.ssl.keystore.location');
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
     const { tlsReason } = await import('../../network/tls/context.ts');
-    return new Refusal(
+    return new EndpointError(
       `fails in the TLS handshake (${tlsReason(error as Error)}); if it does not speak TLS, use http://`,
     );
   }
   const { syscall } = error as NodeJS.ErrnoException;
-  return new Refusal(`cannot be reached: ${message}`, false, syscall !== 'connect');
+  return new EndpointError(`cannot be reached: ${message}`, false, syscall !== 'connect');
 }

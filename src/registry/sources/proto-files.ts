@@ -5,7 +5,7 @@ import { dirname, relative, resolve, sep } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.ts';
 import { parseRecordJson } from '../formats/json-text.ts';
 import { checkLikeProtoc, checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
-import { findWellKnownFile, join, LinkedFile } from '../formats/protobuf/schema/linker.ts';
+import { findWellKnownFile, LinkedFile, qualify } from '../formats/protobuf/schema/linker.ts';
 import type { Import, ProtoFile } from '../formats/protobuf/schema/model.ts';
 import { parseProtoFile } from '../formats/protobuf/schema/parser.ts';
 import { ProtoSyntaxError } from '../formats/protobuf/schema/tokenizer.ts';
@@ -14,19 +14,19 @@ import { JsonReader } from '../formats/protobuf/values/json-reader.ts';
 import { decodeMessage, type UnknownFields } from '../formats/protobuf/values/message-decoder.ts';
 import { encodeMessage } from '../formats/protobuf/values/message-encoder.ts';
 import { MessageTypes } from '../formats/protobuf/values/message-types.ts';
-import { messagesIn, namedMessage, readMessageIndexes } from '../formats/protobuf/values/payload.ts';
+import { messagesIn, readMessageIndexes, readMessageType } from '../formats/protobuf/values/payload.ts';
 import { withUnknownFields } from '../formats/protobuf/values/unknown-fields.ts';
 import { InvalidSchemaError } from '../types.ts';
 import {
-  type FileChoice,
   findTypeName,
+  formatNames,
   isFile,
-  Lines,
   lineAt,
-  listed,
-  readNeededText,
+  readDependencyText,
+  type SchemaFileOptions,
   type SchemaText,
   type SchemaUnit,
+  SourceLocations,
 } from './schema-files.ts';
 import type { FileSchema } from './source.ts';
 
@@ -39,22 +39,22 @@ function ancestorsOf(directory: string): string[] {
 
 /** The directory from which protoc finds imports, if a file lies in the directories of its package: `shop/v1/order.proto` for `shop.v1`. */
 function rootOfPackage(path: string, packageName: string): string[] {
-  const [directory, ending] = [dirname(path), sep + packageName.replaceAll('.', sep)];
-  return packageName !== '' && directory.endsWith(ending) ? [directory.slice(0, -ending.length) || sep] : [];
+  const [directory, suffix] = [dirname(path), sep + packageName.replaceAll('.', sep)];
+  return packageName !== '' && directory.endsWith(suffix) ? [directory.slice(0, -suffix.length) || sep] : [];
 }
 
 /** Reads files and their imports. An import is replaced by the real path of its file, because two names can mean one file. */
 class ProtoTree {
-  readonly #choice: FileChoice;
+  readonly #options: SchemaFileOptions;
   readonly #roots: readonly string[];
-  readonly #lines = new Lines();
+  readonly #locations = new SourceLocations();
   readonly #files = new Map<string, ProtoFile>();
   readonly #units = new Map<string, SchemaUnit>();
   /** The files whose imports are being read. */
-  readonly #open: string[] = [];
+  readonly #importStack: string[] = [];
 
-  constructor(main: SchemaText, choice: FileChoice) {
-    this.#choice = choice;
+  constructor(main: SchemaText, options: SchemaFileOptions) {
+    this.#options = options;
     this.#roots = ancestorsOf(dirname(main.path));
   }
 
@@ -62,24 +62,24 @@ class ProtoTree {
     const key = attempt(() => realpathSync(source.path)) ?? source.path;
     const parsed = this.#parse(source);
     const missing: string[] = [];
-    this.#open.push(key);
+    this.#importStack.push(key);
     const imports = parsed.imports.map((one) => {
-      const path = this.#lines.checking(source, () => this.#import(one, source, parsed.package));
+      const path = this.#locations.withErrorLocation(source, () => this.#import(one, source, parsed.package));
       if (path === undefined) missing.push(this.#missingText(one, source));
       return { ...one, path: path ?? one.path };
     });
-    this.#open.pop();
+    this.#importStack.pop();
     // Files such as validate.proto only declare options, and build tools fetch them. They do not change how records are read.
     if (missing[0] !== undefined && !CUSTOM_OPTION.test(source.text)) throw new Error(missing[0]);
     const file = { ...parsed, imports };
-    const linked = this.#lines.checking(source, () => new LinkedFile(file, this.#files));
+    const linked = this.#locations.withErrorLocation(source, () => new LinkedFile(file, this.#files));
     try {
-      this.#lines.checking(source, () => checkTypes(linked));
+      this.#locations.withErrorLocation(source, () => checkTypes(linked));
     } catch (error) {
       throw missing[0] === undefined ? error : new Error(missing[0]);
     }
-    for (const check of [checkRules, checkLikeProtoc]) this.#lines.checking(source, () => check(file));
-    for (const text of missing) this.#choice.onRemark(`${text}. No field needs it, so it is left out`);
+    for (const check of [checkRules, checkLikeProtoc]) this.#locations.withErrorLocation(source, () => check(file));
+    for (const text of missing) this.#options.onWarning(`${text}. No field needs it, so it is left out`);
     this.#files.set(key, file);
     // Registries have the well-known files built in. The subject of any other is its import path, as with Confluent's serializers.
     const used = parsed.imports.flatMap(({ path: name }, index) => {
@@ -94,7 +94,7 @@ class ProtoTree {
   #parse(source: SchemaText): ProtoFile {
     try {
       return parseProtoFile(source.text, (declaration, position) =>
-        this.#lines.set(declaration, source, () => lineAt(source.text, position)),
+        this.#locations.set(declaration, source, () => lineAt(source.text, position)),
       );
     } catch (error) {
       throw new Error(`${source.name}, ${error instanceof ProtoSyntaxError ? error.detail : messageOf(error)}`);
@@ -107,30 +107,32 @@ class ProtoTree {
     const isWellKnown = findWellKnownFile(path) !== undefined;
     // The JSON mapping of the well-known types depends on their built-in definitions.
     if (isWellKnown && path.startsWith('google/protobuf/')) return path;
-    const { importDirectories, cwd } = this.#choice;
+    const { importDirectories, cwd } = this.#options;
     const filesIn = (directories: readonly string[]) =>
       directories.map((directory) => resolve(cwd, directory, path)).filter(isFile);
-    const named = filesIn(importDirectories);
-    const guessed = [...rootOfPackage(importer.path, packageName), ...ancestorsOf(dirname(importer.path))];
-    const found = [...named, ...filesIn([...guessed, ...this.#roots, cwd])];
+    const onImportPath = filesIn(importDirectories);
+    const inferredRoots = [...rootOfPackage(importer.path, packageName), ...ancestorsOf(dirname(importer.path))];
+    const found = [...onImportPath, ...filesIn([...inferredRoots, ...this.#roots, cwd])];
     // A file may import one of the same name from a parent directory.
-    const chosen = found.find((one) => !this.#open.includes(realpathSync(one))) ?? found[0];
+    const chosen = found.find((one) => !this.#importStack.includes(realpathSync(one))) ?? found[0];
     if (chosen === undefined) return isWellKnown ? path : undefined;
     const key = realpathSync(chosen);
-    if (this.#open.includes(key))
+    if (this.#importStack.includes(key))
       throw new InvalidSchemaError(`the import of "${path}" leads back to this file`, imported);
-    const other = found.find((one) => ![key, ...this.#open].includes(realpathSync(one)));
-    if (other !== undefined && !named.includes(chosen)) {
-      const choice = `"${path}" is taken for ${relative(cwd, chosen)}, and not for ${relative(cwd, other)}`;
-      this.#choice.onRemark(`${this.#lines.placeOf(imported, importer)}: ${choice}; --import-path decides`);
+    const other = found.find((one) => ![key, ...this.#importStack].includes(realpathSync(one)));
+    if (other !== undefined && !onImportPath.includes(chosen)) {
+      const resolution = `"${path}" is taken for ${relative(cwd, chosen)}, and not for ${relative(cwd, other)}`;
+      this.#options.onWarning(
+        `${this.#locations.formatLocation(imported, importer)}: ${resolution}; --import-path decides`,
+      );
     }
-    if (!this.#files.has(key)) this.read(readNeededText(chosen, this.#choice));
+    if (!this.#files.has(key)) this.read(readDependencyText(chosen, this.#options));
     return key;
   }
 
   #missingText(imported: Import, source: SchemaText): string {
     const problem = `the import ${JSON.stringify(imported.path)} is not in the file's directory or a parent directory`;
-    return `${this.#lines.placeOf(imported, source)}: ${problem}; name its directory with --import-path`;
+    return `${this.#locations.formatLocation(imported, source)}: ${problem}; name its directory with --import-path`;
   }
 }
 
@@ -142,36 +144,36 @@ function messageNamesOf(file: ProtoFile): string[] {
  * Without a name, the file must have exactly one top-level message. Most payloads also decode as a wrong message, so a
  * wrong guess would go unnoticed.
  */
-function chooseMessage({ file, imports }: LinkedFile, choice: FileChoice): string {
-  const { message, messageOption, path } = choice;
+function chooseMessage({ file, imports }: LinkedFile, options: SchemaFileOptions): string {
+  const { message, messageOption, path } = options;
   if (message !== undefined)
     return findTypeName(
       message,
       messageNamesOf(file),
       imports.flatMap((one) => messageNamesOf(one.file)),
-      choice,
+      options,
     );
-  const names = file.messages.map(({ name }) => join(file.package, name));
+  const names = file.messages.map(({ name }) => qualify(file.package, name));
   if (names[0] === undefined) throw new Error(`${path} has no message`);
   if (names.length === 1) return names[0];
-  throw new Error(`${path} has ${names.length} messages; choose one with ${messageOption}: ${listed(names)}`);
+  throw new Error(`${path} has ${names.length} messages; choose one with ${messageOption}: ${formatNames(names)}`);
 }
 
 /** Throws Error and TextError. */
-export function readProtoUnit(source: SchemaText, choice: FileChoice): SchemaUnit {
-  return new ProtoTree(source, choice).read(source).unit;
+export function readProtoUnit(source: SchemaText, options: SchemaFileOptions): SchemaUnit {
+  return new ProtoTree(source, options).read(source).unit;
 }
 
 /** Throws Error and TextError. */
-export function readProtoSchema(source: SchemaText, choice: FileChoice): FileSchema {
-  const { linked } = new ProtoTree(source, choice).read(source);
-  const message = chooseMessage(linked, choice);
+export function readProtoSchema(source: SchemaText, options: SchemaFileOptions): FileSchema {
+  const { linked } = new ProtoTree(source, options).read(source);
+  const message = chooseMessage(linked, options);
   const types = new MessageTypes(linked);
   const type = types.get(message);
   const unknown: UnknownFields = new Map();
   return {
     type: 'PROTOBUF',
-    path: choice.path,
+    path: options.path,
     message,
     shapes: new Set(['object']),
     toJson(payload, onUnknownFields) {
@@ -183,14 +185,14 @@ export function readProtoSchema(source: SchemaText, choice: FileChoice): FileSch
     },
     toJsonWithDefaults: (payload) =>
       new JsonPrinter(types, { withDefaults: true }).printMessage(message, decodeMessage(types, type, payload)),
-    fromJson(text, example) {
+    fromJson(text, original) {
       const bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, parseRecordJson(text)));
-      return example === undefined ? bytes : withUnknownFields(types, type, bytes, example);
+      return original === undefined ? bytes : withUnknownFields(types, type, bytes, original);
     },
-    lengthOfIndexes(rest) {
-      const named = attempt(() => namedMessage(rest, linked.file).name) ?? message;
+    messageIndexesLength(rest) {
+      const prefixMessage = attempt(() => readMessageType(rest, linked.file).name) ?? message;
       const isOwn = linked.findType(`.${message}`, '')?.file === linked.file;
-      if (isOwn && named !== message) throw new Error(`The prefix names the message ${named}`);
+      if (isOwn && prefixMessage !== message) throw new Error(`The prefix names the message ${prefixMessage}`);
       return readMessageIndexes(rest).length;
     },
   };

@@ -8,7 +8,7 @@ import { JsonError, JsonReader } from '../../base/text/json-reader.ts';
 import { type Json, readJson } from '../../base/text/json-values.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
 
-export interface FileChoice {
+export interface SchemaFileOptions {
   readonly path: string;
   /** The name of the type to use, with or without its package or namespace. */
   readonly message: string | undefined;
@@ -17,7 +17,7 @@ export interface FileChoice {
   /** The directories that are searched first for imports and named types. */
   readonly importDirectories: readonly string[];
   readonly cwd: string;
-  readonly onRemark: (text: string) => void;
+  readonly onWarning: (text: string) => void;
 }
 
 export interface SchemaText {
@@ -67,15 +67,15 @@ export function checkIsSchema({ name, text }: SchemaText): void {
 }
 
 /** Reads the JSON of a file, which may have comments and trailing commas. Throws Error. */
-export function readEditedJson(file: SchemaText, readValue: (reader: JsonReader) => Json = readJson): Json {
-  const reader = new JsonReader(file.text, { isEdited: true });
+export function readLenientJson(file: SchemaText, readValue: (reader: JsonReader) => Json = readJson): Json {
+  const reader = new JsonReader(file.text, { isJsonc: true });
   try {
     const json = readValue(reader);
     reader.end();
     return json;
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
-    const [expected, found = ''] = [error.mistake?.expected, reader.rest.slice(0, 20).split('\n')[0]];
+    const [expected, found = ''] = [error.details?.expected, reader.rest.slice(0, 20).split('\n')[0]];
     const other = error.isTooDeep ? error.message : 'a string has no end or a wrong escape';
     const problem = expected === undefined ? other : `expected ${expected}, found ${found || 'the end'}`;
     throw new Error(`${file.name}, line ${error.line}: it is not valid JSON: ${problem}`);
@@ -98,8 +98,8 @@ export function cycleError(importer: SchemaText, name: string): Error {
 }
 
 /** Reads a file that another one needs. Messages show its path from the working directory, unless the user's own path is absolute. */
-export function readNeededText(path: string, choice: FileChoice): SchemaText {
-  return readSchemaText(path, choice.cwd, isAbsolute(choice.path) ? path : relative(choice.cwd, path));
+export function readDependencyText(path: string, options: SchemaFileOptions): SchemaText {
+  return readSchemaText(path, options.cwd, isAbsolute(options.path) ? path : relative(options.cwd, path));
 }
 
 export function isFile(path: string): boolean {
@@ -107,33 +107,33 @@ export function isFile(path: string): boolean {
 }
 
 /** The lines of the declarations in some files. */
-export class Lines {
-  readonly #places = new Map<object, { readonly file: SchemaText; readonly line: () => number }>();
+export class SourceLocations {
+  readonly #locations = new Map<object, { readonly file: SchemaText; readonly line: () => number }>();
 
   set(declaration: object, file: SchemaText, line: () => number): void {
-    this.#places.set(declaration, { file, line });
+    this.#locations.set(declaration, { file, line });
   }
 
   /** Gives a declaration the location of the node that it was parsed from. */
   copy(declaration: object, from: object): void {
-    const place = this.#places.get(from);
-    if (place !== undefined) this.#places.set(declaration, place);
+    const location = this.#locations.get(from);
+    if (location !== undefined) this.#locations.set(declaration, location);
   }
 
   /** A location such as `order.proto, line 3`. An unknown node maps to the start of `file`. */
-  placeOf(culprit: object | undefined, file: SchemaText): string {
-    const place = culprit && this.#places.get(culprit);
-    const line = place?.line() ?? lineAt(file.text, Math.max(file.text.search(/\S/), 0));
-    return `${(place?.file ?? file).name}, line ${line}`;
+  formatLocation(invalidNode: object | undefined, file: SchemaText): string {
+    const location = invalidNode && this.#locations.get(invalidNode);
+    const line = location?.line() ?? lineAt(file.text, Math.max(file.text.search(/\S/), 0));
+    return `${(location?.file ?? file).name}, line ${line}`;
   }
 
   /** Runs `action`, and prefixes its InvalidSchemaError with the source location. */
-  checking<T>(file: SchemaText, work: () => T): T {
+  withErrorLocation<T>(file: SchemaText, action: () => T): T {
     try {
-      return work();
+      return action();
     } catch (error) {
       if (!(error instanceof InvalidSchemaError)) throw error;
-      throw new Error(`${this.placeOf(error.culprit, file)}: ${shortened(error.message)}`);
+      throw new Error(`${this.formatLocation(error.invalidNode, file)}: ${truncate(error.message)}`);
     }
   }
 }
@@ -143,11 +143,11 @@ export function lineAt(text: string, position: number): number {
 }
 
 /** The parsers quote whole declarations. */
-function shortened(message: string): string {
+function truncate(message: string): string {
   return message.length > 300 ? `${message.slice(0, 300)}...` : message;
 }
 
-export function listed(names: readonly string[]): string {
+export function formatNames(names: readonly string[]): string {
   return `${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ', ...' : ''}`;
 }
 
@@ -157,20 +157,22 @@ export function listed(names: readonly string[]): string {
  */
 export function findTypeName(
   name: string,
-  own: readonly string[],
-  others: readonly string[],
-  choice: FileChoice,
+  localNames: readonly string[],
+  importedNames: readonly string[],
+  options: SchemaFileOptions,
 ): string {
-  const exact = [...own, ...others].find((fullName) => fullName === name.replace(/^\./, ''));
+  const exact = [...localNames, ...importedNames].find((fullName) => fullName === name.replace(/^\./, ''));
   if (exact !== undefined) return exact;
-  const alike = [own, others]
+  const suffixMatches = [localNames, importedNames]
     .map((names) => names.filter((one) => one.endsWith(`.${name}`)))
     .find(({ length }) => length > 0);
   // `Order` means the type of that name at the top, also when another type has an `Order` within it.
-  const found = alike?.filter((one) => !own.includes(one.slice(0, -name.length - 1)));
-  const [only, second] = found?.length === 1 ? found : (alike ?? []);
+  const found = suffixMatches?.filter((one) => !localNames.includes(one.slice(0, -name.length - 1)));
+  const [only, second] = found?.length === 1 ? found : (suffixMatches ?? []);
   if (only !== undefined && second === undefined) return only;
-  const known = alike ?? (own.length > 0 ? own : others);
-  const problem = `${choice.path} has ${alike === undefined ? 'no' : 'more than one'} type ${JSON.stringify(name)}`;
-  throw new Error(known.length === 0 ? problem : `${problem}; ${choice.messageOption} can be ${listed(known)}`);
+  const choices = suffixMatches ?? (localNames.length > 0 ? localNames : importedNames);
+  const problem = `${options.path} has ${suffixMatches === undefined ? 'no' : 'more than one'} type ${JSON.stringify(name)}`;
+  throw new Error(
+    choices.length === 0 ? problem : `${problem}; ${options.messageOption} can be ${formatNames(choices)}`,
+  );
 }

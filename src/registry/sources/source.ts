@@ -4,7 +4,7 @@ import type { StoredSchema } from '../store/state.ts';
 import type { ParsedSchema, ValueShape } from '../types.ts';
 
 /** The schema id or GUID that a record carries. */
-export type SchemaName = number | string;
+export type SchemaIdOrGuid = number | string;
 
 /**
  * A schema registry, for records that carry a schema id. Ids are scoped to a context, so lookups take a qualified
@@ -12,19 +12,19 @@ export type SchemaName = number | string;
  */
 export interface SchemaSource {
   /** The name of the source in messages, such as `_schemas`. */
-  readonly place: string;
+  readonly displayName: string;
   /** True when the last lookup failed authorization, so a schema that was not found may still exist. */
-  readonly isRefused: boolean;
+  readonly isAccessDenied: boolean;
   /** Cache lookup, without a request: `missing` after a recent miss, undefined when `find` must be called. */
-  known(name: SchemaName, subject: string): StoredSchema | 'missing' | undefined;
+  getCached(name: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined;
   /**
    * Rejects with {@link SchemaSourceError} when an HTTP registry gives no usable response.
    * @param isGuess true when the bytes may not be a schema id. Redpanda returns 403 for unknown ids, which then counts
    *   as a miss.
    */
-  find(name: SchemaName, subject: string, isGuess?: boolean): Promise<StoredSchema | undefined>;
+  find(name: SchemaIdOrGuid, subject: string, isGuess?: boolean): Promise<StoredSchema | undefined>;
   /** True when a guess for this subject got an authorization failure. */
-  hasDeniedGuess?(subject: string): boolean;
+  wasLookupDenied?(subject: string): boolean;
   /** The ids of a subject's versions, the newest last, or one id that exists. A source may leave out the older versions. */
   idsOf(subjectOrId: string): Promise<number[]>;
   /** The full name of the subject that serializers get for a name. `idsOf` must have seen the name. */
@@ -37,14 +37,14 @@ export interface SchemaSource {
   /** Throws InvalidSchemaError. */
   parsed(schema: StoredSchema): ParsedSchema;
   /** False when the bytes are probably not a schema id. `mayBeNumber`: the data has the size of an int64. */
-  isLikely(name: SchemaName, mayBeNumber: boolean): boolean;
+  isPlausibleId(name: SchemaIdOrGuid, mayBeNumber: boolean): boolean;
   /** A subject of another context in which the id means another schema, unless only the given schema belongs to the subject. */
-  rivalOf?(schema: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined;
+  conflictingSubjectOf?(schema: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined;
   close(): void;
 }
 
 /** A lookup failed, so it is unknown whether the schema exists. The message has the source and the cause. */
-export class SourceFailure extends Error {}
+export class SchemaSourceError extends Error {}
 
 /**
  * A type from a local schema file, for records without a schema id. Its methods throw when the input does not match the
@@ -64,5 +64,5 @@ export interface FileSchema {
   /** `example` is the payload before an edit, and must match the schema. It resolves ambiguities in the JSON text. */
   fromJson(text: string, example: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
   /** The size in bytes of the message indexes between the schema id and the payload. `rest` starts with them. */
-  lengthOfIndexes(rest: Buffer): number;
+  messageIndexesLength(rest: Buffer): number;
 }

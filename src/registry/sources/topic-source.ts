@@ -1,37 +1,37 @@
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { ParsedSchemas } from '../store/parsed-schemas.ts';
+import { ParsedSchemaCache } from '../store/parsed-schemas.ts';
 import type { SchemasTopic } from '../store/schemas-topic.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, DEFAULT_CONTEXT, normalizeSubject } from '../subject-names.ts';
 import type { ParsedSchema } from '../types.ts';
-import { MAX_ID_GAP, RecentMisses, UNLIKELY } from './misses.ts';
-import type { SchemaName, SchemaSource } from './source.ts';
+import { IMPLAUSIBLE_ID_KEY, MAX_ID_GAP, RecentMisses } from './misses.ts';
+import type { SchemaIdOrGuid, SchemaSource } from './source.ts';
 
 /** How long a miss is cached before the topic is read again for that id. */
-const MISSING_FOR_MS = 2000;
+const MISS_TTL_MS = 2000;
 
 /** The schemas in the topic `_schemas` of any Kafka. No registry has to run. When the topic cannot be read, no schema is found. */
 export class TopicSource implements SchemaSource {
-  readonly place = SCHEMAS_TOPIC;
-  isRefused = false;
+  readonly displayName = SCHEMAS_TOPIC;
+  isAccessDenied = false;
   readonly #topic: SchemasTopic;
-  readonly #schemas: ParsedSchemas;
+  readonly #schemas: ParsedSchemaCache;
   readonly #misses: RecentMisses;
 
-  constructor(topic: SchemasTopic, monotonicMs: () => number, schemas = new ParsedSchemas(() => topic.state)) {
+  constructor(topic: SchemasTopic, monotonicMs: () => number, schemas = new ParsedSchemaCache(() => topic.state)) {
     this.#topic = topic;
     this.#schemas = schemas;
-    this.#misses = new RecentMisses(monotonicMs, MISSING_FOR_MS);
+    this.#misses = new RecentMisses(monotonicMs, MISS_TTL_MS);
   }
 
-  known(name: SchemaName, subject: string): StoredSchema | 'missing' | undefined {
+  getCached(name: SchemaIdOrGuid, subject: string): StoredSchema | 'missing' | undefined {
     return this.#lookUp(name, subject) ?? (this.#misses.has(this.#keyOf(name)) ? 'missing' : undefined);
   }
 
-  async find(name: SchemaName, subject: string): Promise<StoredSchema | undefined> {
+  async find(name: SchemaIdOrGuid, subject: string): Promise<StoredSchema | undefined> {
     const outcome = await this.#topic.catchUp().catch((error: unknown) => error);
-    this.isRefused = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
+    this.isAccessDenied = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
     const found = this.#lookUp(name, subject);
     if (found === undefined) this.#misses.add(this.#keyOf(name));
     return found;
@@ -57,31 +57,31 @@ export class TopicSource implements SchemaSource {
   }
 
   parsed(schema: StoredSchema): ParsedSchema {
-    return this.#schemas.of(schema);
+    return this.#schemas.get(schema);
   }
 
-  isLikely(name: SchemaName, mayBeNumber = false): boolean {
+  isPlausibleId(name: SchemaIdOrGuid, mayBeNumber = false): boolean {
     if (mayBeNumber) return false;
     return typeof name === 'number' && name > 0 && name < this.#topic.state.nextId(DEFAULT_CONTEXT) + MAX_ID_GAP;
   }
 
-  rivalOf({ id, guid }: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined {
+  conflictingSubjectOf({ id, guid }: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined {
     const { state } = this.#topic;
-    const own = state.namesakesOf(state.resolveAlias(subject));
+    const candidateSubjects = state.candidateSubjects(state.resolveAlias(subject));
     const all = state.contexts.flatMap((context) => state.withId(id, context));
-    const ofTopic = all.filter((schema) => own.includes(schema.subject));
-    return (ofTopic.length > 0 ? ofTopic : all).find((schema) => schema.guid !== guid)?.subject;
+    const topicSchemas = all.filter((schema) => candidateSubjects.includes(schema.subject));
+    return (topicSchemas.length > 0 ? topicSchemas : all).find((schema) => schema.guid !== guid)?.subject;
   }
 
   close(): void {
     this.#topic.close();
   }
 
-  #keyOf(name: SchemaName): SchemaName {
-    return this.isLikely(name) ? name : UNLIKELY;
+  #keyOf(name: SchemaIdOrGuid): SchemaIdOrGuid {
+    return this.isPlausibleId(name) ? name : IMPLAUSIBLE_ID_KEY;
   }
 
-  #lookUp(name: SchemaName, subject: string): StoredSchema | undefined {
+  #lookUp(name: SchemaIdOrGuid, subject: string): StoredSchema | undefined {
     const { state } = this.#topic;
     const schemas =
       typeof name === 'number'

@@ -1,5 +1,5 @@
 /** Snapshots of the registry as `_schemas` records by key, and the records that restore a snapshot. */
-import { contextOf, qualified, referencedSubject } from '../subject-names.ts';
+import { contextOf, qualifySubject, referencedSubject } from '../subject-names.ts';
 import { configRecord, modeRecord, type SchemasRecord, schemaRecord, schemaTombstone } from './records.ts';
 import { SchemaState, type StoredSchema } from './state.ts';
 
@@ -8,12 +8,12 @@ import { SchemaState, type StoredSchema } from './state.ts';
  * subject of its context, as a soft-deleted version whose number is its id. It stays readable by that id, and the id is
  * not reused.
  */
-const RETIRED = '_ottla-retired';
+const RETIRED_SUBJECT = '_ottla-retired';
 
-const retiredIn = (subject: string): string => qualified(contextOf(subject), RETIRED);
-const isRetired = ({ subject }: StoredSchema): boolean => subject === retiredIn(subject);
+const retiredSubjectFor = (subject: string): string => qualifySubject(contextOf(subject), RETIRED_SUBJECT);
+const isRetired = ({ subject }: StoredSchema): boolean => subject === retiredSubjectFor(subject);
 
-export function contentOf(state: SchemaState): Map<string, string> {
+export function snapshotRegistry(state: SchemaState): Map<string, string> {
   const records = [
     ...state.schemas(true).flatMap((schema) => (isRetired(schema) ? [] : schemaRecord(schema))),
     ...state.scopesWithConfig.map((scope) => configRecord(scope || undefined, state.config(scope) ?? null)),
@@ -22,33 +22,34 @@ export function contentOf(state: SchemaState): Map<string, string> {
   return new Map(records.map(({ key, value }) => [key, value ?? '']));
 }
 
-export function recordsToReturn(state: SchemaState, content: ReadonlyMap<string, string>): SchemasRecord[] {
-  const wanted = new SchemaState();
-  for (const [key, value] of content) wanted.apply({ key, value });
-  const ownerOf = ({ id, subject }: StoredSchema) => wanted.withId(id, contextOf(subject))[0];
+export function recordsToRestore(state: SchemaState, snapshot: ReadonlyMap<string, string>): SchemasRecord[] {
+  const targetState = new SchemaState();
+  for (const [key, value] of snapshot) targetState.apply({ key, value });
+  const ownerOf = ({ id, subject }: StoredSchema) => targetState.withId(id, contextOf(subject))[0];
   // After `clear({ schemas: true })`, an id in the snapshot may belong to another schema.
   const hasTakenId = (schema: StoredSchema): boolean => (ownerOf(schema)?.text ?? schema.text) !== schema.text;
   const retired = new Map<string, SchemasRecord>();
   const retire = (schema: StoredSchema): { subject: string; version: number } => {
-    const place = { subject: retiredIn(schema.subject), version: schema.id };
-    const key = JSON.stringify(place);
-    if (retired.has(key) || hasTakenId(schema) || state.version(place.subject, place.version)) return place;
+    const subjectVersion = { subject: retiredSubjectFor(schema.subject), version: schema.id };
+    const key = JSON.stringify(subjectVersion);
+    if (retired.has(key) || hasTakenId(schema) || state.version(subjectVersion.subject, subjectVersion.version))
+      return subjectVersion;
     // The versions that it refers to may be removed later, so it gets copies of them.
     const references = schema.references.map((reference) => {
-      const used = state.version(referencedSubject(schema.subject, reference.subject), reference.version);
-      return used === undefined ? reference : { ...reference, ...retire(used) };
+      const referenced = state.version(referencedSubject(schema.subject, reference.subject), reference.version);
+      return referenced === undefined ? reference : { ...reference, ...retire(referenced) };
     });
-    retired.set(key, schemaRecord({ ...schema, ...place, references, isDeleted: true }));
-    return place;
+    retired.set(key, schemaRecord({ ...schema, ...subjectVersion, references, isDeleted: true }));
+    return subjectVersion;
   };
   const removed = state
     .schemas(true)
-    .filter((it) => hasTakenId(it) || (!isRetired(it) && wanted.version(it.subject, it.version)?.id !== it.id));
+    .filter((it) => hasTakenId(it) || (!isRetired(it) && targetState.version(it.subject, it.version)?.id !== it.id));
   for (const schema of removed) if (ownerOf(schema) === undefined) retire(schema);
   const tombstones = new Map(removed.map(schemaTombstone).map((record) => [record.key, record]));
-  const present = contentOf(state);
-  for (const key of present.keys())
-    if (!content.has(key) && !tombstones.has(key)) tombstones.set(key, { key, value: null });
-  const changed = [...content].flatMap(([key, value]) => (present.get(key) === value ? [] : { key, value }));
+  const current = snapshotRegistry(state);
+  for (const key of current.keys())
+    if (!snapshot.has(key) && !tombstones.has(key)) tombstones.set(key, { key, value: null });
+  const changed = [...snapshot].flatMap(([key, value]) => (current.get(key) === value ? [] : { key, value }));
   return [...retired.values(), ...tombstones.values(), ...changed];
 }

@@ -1,7 +1,7 @@
 import { avroFormat } from '../formats/avro/index.ts';
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import { protobufFormat } from '../formats/protobuf/index.ts';
-import { finish, type Work } from '../steps.ts';
+import { runToCompletion, type SteppedTask } from '../steps.ts';
 import { referencedSubject } from '../subject-names.ts';
 import {
   InvalidSchemaError,
@@ -34,7 +34,7 @@ interface CachedSchema {
 }
 
 /** Parses schemas with their references, behind an LRU cache. */
-export class ParsedSchemas {
+export class ParsedSchemaCache {
   readonly #state: () => Versions;
   readonly #cache = new Map<StoredSchema, CachedSchema>();
   #cachedCharacters = 0;
@@ -44,7 +44,12 @@ export class ParsedSchemas {
   }
 
   /** Parses a schema sent by a client. Throws {@link InvalidSchemaError}. */
-  *parse(type: string, text: string, subject: string, references: readonly SchemaReference[]): Work<ParsedSchema> {
+  *parse(
+    type: string,
+    text: string,
+    subject: string,
+    references: readonly SchemaReference[],
+  ): SteppedTask<ParsedSchema> {
     return (yield* this.#parse(type, text, subject, references, MAX_LENGTH_WITH_REFERENCES)).parsed;
   }
 
@@ -54,7 +59,7 @@ export class ParsedSchemas {
     subject: string,
     references: readonly SchemaReference[],
     maxLength = Number.POSITIVE_INFINITY,
-  ): Work<CachedSchema> {
+  ): SteppedTask<CachedSchema> {
     const format = FORMATS.get(type);
     if (format === undefined) throw new InvalidSchemaError(`Invalid schema type ${type}`);
     const referenced = this.#resolve(subject, references);
@@ -74,13 +79,13 @@ export class ParsedSchemas {
   }
 
   /** Parses a version of a subject. */
-  of(schema: StoredSchema): ParsedSchema {
+  get(schema: StoredSchema): ParsedSchema {
     // The order of use matters only when the cache is about to drop a schema.
     const cached = this.#cachedCharacters < MAX_CACHED_CHARACTERS / 2 ? this.#cache.get(schema) : undefined;
-    return cached?.parsed ?? finish(this.inSteps(schema));
+    return cached?.parsed ?? runToCompletion(this.getInSteps(schema));
   }
 
-  *inSteps(schema: StoredSchema): Work<ParsedSchema> {
+  *getInSteps(schema: StoredSchema): SteppedTask<ParsedSchema> {
     const cached =
       this.#cache.get(schema) ?? (yield* this.#parse(schema.type, schema.text, schema.subject, schema.references));
     if (!this.#cache.has(schema)) this.#cachedCharacters += cached.characters;
@@ -96,7 +101,7 @@ export class ParsedSchemas {
   }
 
   /** The version that a reference names; -1 is the latest one. */
-  referenced(subject: string, reference: SchemaReference): StoredSchema {
+  resolveReference(subject: string, reference: SchemaReference): StoredSchema {
     const name = referencedSubject(subject, reference.subject);
     const state = this.#state();
     const schema =
@@ -116,7 +121,7 @@ export class ParsedSchemas {
       if (names.size > MAX_REFERENCED_SCHEMAS) {
         throw new InvalidSchemaError(`A schema can use at most ${MAX_REFERENCED_SCHEMAS} other schemas`);
       }
-      const schema = this.referenced(parent, reference);
+      const schema = this.resolveReference(parent, reference);
       for (const next of schema.references) visit(schema.subject, next);
       resolved.push({ name: reference.name, text: schema.text });
     };

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../base/json-object.ts';
-import { withoutMissing } from '../json.ts';
+import { omitUndefined } from '../json.ts';
 import type { StoredSchema } from './state.ts';
 
 /** A record of the topic `_schemas`, as JSON text. A value of null removes the key. */
@@ -47,7 +47,7 @@ function record(
 
 export function schemaRecord(schema: Omit<StoredSchema, 'guid'>): SchemasRecord {
   const { subject, version, id, type, references, metadata, ruleSet, text, isDeleted } = schema;
-  const value = withoutMissing({
+  const value = omitUndefined({
     version,
     id,
     schemaType: type === 'AVRO' ? undefined : type,

@@ -13,7 +13,7 @@ import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
-import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/own-defaults.ts';
 import type { Connection } from '../../network/connection.ts';
 import { errorOf, isRetriable, isStaleMetadata, namedError } from '../../network/errors.ts';
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
@@ -33,21 +33,21 @@ export interface SchemasTopicOptions {
 }
 
 /** `refused`: the log end offset was not the expected one, or the partition had no leader. */
-export type Outcome = 'written' | 'refused';
+export type AppendOutcome = 'written' | 'refused';
 
 /** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
-const MAX_PLAIN_BYTES = 500_000;
+const MAX_UNCOMPRESSED_BYTES = 500_000;
 /**
  * Yield to the event loop after this many bytes of records. One compressed response can hold hundreds of large schemas.
  */
-const MAX_TURN_BYTES = 1_000_000;
+const YIELD_AFTER_BYTES = 1_000_000;
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 500;
-const KNOWN_TIMEOUT_MS = 2000;
+const METADATA_PROPAGATION_TIMEOUT_MS = 2000;
 const POLL_MS = 1000;
 const LATEST = -1;
 const EARLIEST = -2;
-const ALL_REPLICAS = -1;
+const ACKS_ALL = -1;
 const LAST_VERSION_WITH_NAMES = 12;
 
 const TIMEOUTS: readonly [string, string][] = [
@@ -77,14 +77,14 @@ export class SchemasTopic {
   /** The offset after the last record in the state. */
   #nextOffset = 0;
   /** False when the topic must be read from its start. */
-  #canReadOn = false;
+  #canResume = false;
   /** The id of the topic that the state comes from; zero when it is not known. */
   #topicId = ZERO_UUID;
   #connecting: Promise<Clients> | undefined;
   #clients: Clients | undefined;
   /** The read in progress, and the next one, which is shared by all callers that arrive meanwhile. */
-  #reading: Promise<boolean> = Promise.resolve(false);
-  #nextReading: Promise<boolean> | undefined;
+  #currentRead: Promise<boolean> = Promise.resolve(false);
+  #queuedRead: Promise<boolean> | undefined;
   #isClosed = false;
 
   constructor(options: SchemasTopicOptions) {
@@ -118,14 +118,14 @@ export class SchemasTopic {
 
   /** Reads all records that were acknowledged before this call. False when the topic does not exist; then the state is empty. */
   catchUp(): Promise<boolean> {
-    this.#nextReading ??= this.#reading
+    this.#queuedRead ??= this.#currentRead
       .catch(() => {})
       .then(() => {
-        this.#nextReading = undefined;
-        this.#reading = this.#readToEnd();
-        return this.#reading;
+        this.#queuedRead = undefined;
+        this.#currentRead = this.#readToEnd();
+        return this.#currentRead;
       });
-    return this.#nextReading;
+    return this.#queuedRead;
   }
 
   async #readToEnd(): Promise<boolean> {
@@ -133,16 +133,16 @@ export class SchemasTopic {
     for (;;) {
       const [end, start] = await Promise.all([
         this.#offsetAt(LATEST, clients.client),
-        this.#canReadOn ? undefined : this.#offsetAt(EARLIEST, clients.client),
+        this.#canResume ? undefined : this.#offsetAt(EARLIEST, clients.client),
       ]);
       if (end === undefined) {
         this.#state = new SchemaState();
         this.#nextOffset = 0;
-        this.#canReadOn = false;
+        this.#canResume = false;
         return false;
       }
-      if (await this.#readOn(clients, end)) return true;
-      this.#canReadOn = false;
+      if (await this.#readIncrementally(clients, end)) return true;
+      this.#canResume = false;
       if (start !== undefined && (await this.#readAll(clients, start, end))) return true;
     }
   }
@@ -151,15 +151,15 @@ export class SchemasTopic {
    * Adds the new records to the state. Returns false when the topic was replaced, or when offsets are missing: compaction has then
    * removed records that this reader never saw, and one of them may have been a deletion.
    */
-  async #readOn(clients: Clients, end: number): Promise<boolean> {
-    if (!this.#canReadOn || this.#nextOffset > end || topicIdOf(clients.client) !== this.#topicId) return false;
-    const isWhole = await this.#read(clients, end, (cursor) => {
+  async #readIncrementally(clients: Clients, end: number): Promise<boolean> {
+    if (!this.#canResume || this.#nextOffset > end || topicIdOf(clients.client) !== this.#topicId) return false;
+    const isComplete = await this.#read(clients, end, (cursor) => {
       if (cursor.offset !== this.#nextOffset) return false;
-      this.#state.apply(textsOf(cursor));
+      this.#state.apply(decodeRecord(cursor));
       this.#nextOffset = cursor.offset + 1;
       return true;
     });
-    return isWhole && clients.fetcher.position(TOPIC, 0) === this.#nextOffset;
+    return isComplete && clients.fetcher.position(TOPIC, 0) === this.#nextOffset;
   }
 
   /** Reads the topic from its start. Others see the new state only when it is complete. False when the topic was replaced meanwhile. */
@@ -167,41 +167,41 @@ export class SchemasTopic {
     const state = new SchemaState(start);
     this.#topicId = topicIdOf(clients.client);
     clients.fetcher.assign([{ topic: TOPIC, partition: 0, offset: start }]);
-    const isWhole = await this.#read(clients, end, (cursor) => {
-      state.apply(textsOf(cursor));
+    const isComplete = await this.#read(clients, end, (cursor) => {
+      state.apply(decodeRecord(cursor));
       return true;
     });
-    if (!isWhole) return false;
+    if (!isComplete) return false;
     this.#state = state;
     this.#nextOffset = clients.fetcher.position(TOPIC, 0) ?? start;
-    this.#canReadOn = true;
+    this.#canResume = true;
     return true;
   }
 
   /** Visits the records up to `end`, and maybe more. Returns false when `visit` does, or when the topic was replaced. */
   async #read({ client, fetcher }: Clients, end: number, visit: (cursor: RecordCursor) => boolean): Promise<boolean> {
-    let isWhole = true;
-    let turnBytes = 0;
-    for (let idleMs = 0; isWhole && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
+    let isComplete = true;
+    let bytesSinceYield = 0;
+    for (let idleMs = 0; isComplete && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
       const count = await fetcher.poll(POLL_MS, (cursor) => {
-        isWhole = visit(cursor);
-        turnBytes += cursor.valueLength;
-        return isWhole && turnBytes < MAX_TURN_BYTES;
+        isComplete = visit(cursor);
+        bytesSinceYield += cursor.valueLength;
+        return isComplete && bytesSinceYield < YIELD_AFTER_BYTES;
       });
-      if (turnBytes >= MAX_TURN_BYTES) {
+      if (bytesSinceYield >= YIELD_AFTER_BYTES) {
         await client.sleep(1);
-        turnBytes = 0;
+        bytesSinceYield = 0;
       }
-      if (await this.#isReplaced(client, fetcher)) return false;
+      if (await this.#isRecreated(client, fetcher)) return false;
       idleMs = count > 0 ? 0 : idleMs + POLL_MS;
       if (idleMs < client.config.defaultApiTimeoutMs) continue;
       throw new KafkaError('REQUEST_TIMED_OUT', `${TOPIC} has records up to offset ${end}, and no more arrive`);
     }
-    return isWhole && !(await this.#isReplaced(client, fetcher));
+    return isComplete && !(await this.#isRecreated(client, fetcher));
   }
 
   /** True when the topic was deleted and created again. The fetcher notices it first, because it asks for the topic by its id. */
-  async #isReplaced(client: KafkaClient, fetcher: Fetcher): Promise<boolean> {
+  async #isRecreated(client: KafkaClient, fetcher: Fetcher): Promise<boolean> {
     const isOther = (topicId: string): boolean => topicId !== ZERO_UUID && topicId !== this.#topicId;
     if (isOther(topicIdOf(fetcher.client))) await this.refreshLeader();
     return isOther(topicIdOf(client));
@@ -211,7 +211,7 @@ export class SchemasTopic {
   async #offsetAt(timestamp: number, client: KafkaClient): Promise<number | undefined> {
     if (!(await this.#exists(client))) return undefined;
     try {
-      return await this.#atLeader(client, async (connection) => {
+      return await this.#withLeader(client, async (connection) => {
         // The offset belongs to the topic with the id that the leader knows now.
         const [offset] = await Promise.all([
           listOffset(connection, timestamp, client.config.requestTimeoutMs),
@@ -237,15 +237,15 @@ export class SchemasTopic {
     const { properties, environment, metadata } = this.#options;
     // Fetches long-poll for seconds, so configured timeouts apply only if they are longer than the defaults.
     const isTooShort = ([name, value]: [string, string]): boolean =>
-      TIMEOUTS.some(([own]) => own === name) && Number(value) < TIMEOUT_MS;
-    const given = [...properties].filter((setting) => !isTooShort(setting));
-    const settings = withClientId(withOwnDefaults(TIMEOUTS, given), REGISTRY_CLIENT_ID);
+      TIMEOUTS.some(([timeoutName]) => timeoutName === name) && Number(value) < TIMEOUT_MS;
+    const overrides = [...properties].filter((setting) => !isTooShort(setting));
+    const settings = withClientId(withClientDefaults(TIMEOUTS, overrides), REGISTRY_CLIENT_ID);
     const client = await KafkaClient.create('admin', settings, { ...environment, softwareName: REGISTRY_CLIENT_ID });
     const fetcher = await Fetcher.create(new Map([...settings, ...FETCHER_SETTINGS]), { environment });
     this.#clients = { client, fetcher };
     if (this.#isClosed) this.close();
     else if (metadata !== undefined) {
-      for (const each of [client, fetcher.client]) each.takeMetadata(metadata);
+      for (const each of [client, fetcher.client]) each.updateMetadata(metadata);
       fetcher.markMetadataFresh();
       const leader = client.metadata.leader(TOPIC, 0);
       // On failure, the first fetch reconnects and handles the error.
@@ -277,7 +277,7 @@ export class SchemasTopic {
     if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
     // A node without metadata for the topic reports no schemas, so wait for it. A lagging broker must not fail the
     // write.
-    await waitUntilTopicsKnown(client, [TOPIC], { timeoutMs: KNOWN_TIMEOUT_MS }).catch(() => {});
+    await waitUntilTopicsKnown(client, [TOPIC], { timeoutMs: METADATA_PROPAGATION_TIMEOUT_MS }).catch(() => {});
     await this.refreshLeader();
   }
 
@@ -286,13 +286,13 @@ export class SchemasTopic {
    * did not know, such as one whose write timed out and commits later. After a rejection that came from a change of the leader, and after
    * an error, the records may be in the log nevertheless.
    */
-  async append(records: readonly SchemasRecord[], offset: number): Promise<Outcome> {
+  async append(records: readonly SchemasRecord[], offset: number): Promise<AppendOutcome> {
     const { client } = await this.#connect();
     const batch = new BatchBuilder();
     for (const { key, value } of records) {
       batch.append(client.environment.clock.nowMs(), Buffer.from(key), value === null ? null : Buffer.from(value));
     }
-    const codec = batch.sizeBytes > MAX_PLAIN_BYTES ? 'gzip' : 'none';
+    const codec = batch.sizeBytes > MAX_UNCOMPRESSED_BYTES ? 'gzip' : 'none';
     const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
     if (this.leaderId === undefined) return 'refused';
     try {
@@ -311,7 +311,7 @@ export class SchemasTopic {
   }
 
   /** Runs `attempt` against the leader, and retries while the leader is unavailable or has changed. */
-  async #atLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
+  async #withLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
     let lastError: unknown;
     const polling = client.polling(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
     const done = await pollUntil(polling, async (_, tries) => {
@@ -332,15 +332,15 @@ export class SchemasTopic {
 }
 
 /** A `_schemas` topic for dry runs. It reads the topic once, and applies writes only in memory. */
-export class DraftTopic extends SchemasTopic {
-  #firstReading: Promise<boolean> | undefined;
+export class DryRunSchemasTopic extends SchemasTopic {
+  #initialRead: Promise<boolean> | undefined;
 
   override catchUp(): Promise<boolean> {
-    this.#firstReading ??= super.catchUp().then(() => true);
-    return this.#firstReading;
+    this.#initialRead ??= super.catchUp().then(() => true);
+    return this.#initialRead;
   }
 
-  override async append(records: readonly SchemasRecord[]): Promise<Outcome> {
+  override async append(records: readonly SchemasRecord[]): Promise<AppendOutcome> {
     for (const { key, value } of records) this.state.apply({ key, value });
     return 'written';
   }
@@ -350,7 +350,7 @@ function isMissingTopic(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
 }
 
-function textsOf({ buffer, keyStart, keyLength, valueStart, valueLength }: RecordCursor): SchemasRecord {
+function decodeRecord({ buffer, keyStart, keyLength, valueStart, valueLength }: RecordCursor): SchemasRecord {
   return {
     key: buffer.toString('utf8', keyStart, keyStart + Math.max(0, keyLength)),
     // Karapace removes keys with empty values.
@@ -370,7 +370,7 @@ async function describeTopic(connection: Connection, client: KafkaClient): Promi
   const response = await connection.send(metadataRequest, metadataResponse, body, {
     timeoutMs: client.config.requestTimeoutMs,
   });
-  if (response.brokers.length > 0) client.takeMetadata(response);
+  if (response.brokers.length > 0) client.updateMetadata(response);
 }
 
 async function listOffset(connection: Connection, timestamp: number, timeoutMs: number): Promise<number> {
@@ -392,7 +392,7 @@ async function produce(connection: Connection, records: Buffer, timeoutMs: numbe
   const response = await connection.send(
     produceRequest,
     produceResponse,
-    { acks: ALL_REPLICAS, timeoutMs, topicData: [{ name: TOPIC, partitionData }] },
+    { acks: ACKS_ALL, timeoutMs, topicData: [{ name: TOPIC, partitionData }] },
     { timeoutMs: timeoutMs + POLL_MS, maxVersion: LAST_VERSION_WITH_NAMES },
   );
   const partition = response.responses[0]?.partitionResponses[0];

@@ -7,11 +7,11 @@ import {
   contextOf,
   DEFAULT_CONTEXT,
   isContext,
-  isWithin,
+  isInScope,
   normalizeSubject,
-  qualified,
+  qualifySubject,
   referencedSubject,
-  scopesAround,
+  scopeChain,
 } from '../subject-names.ts';
 import { CONFIG_FIELDS, type SchemasRecord } from './records.ts';
 
@@ -34,7 +34,7 @@ class Context {
   /** `highestId` is the highest id that was ever given; `savedId` is the one in the NOOP record, which survives compaction. */
   highestId = 0;
   savedId = 0;
-  isListed = false;
+  hasContextRecord = false;
 }
 
 /** A record that is ignored, because an earlier one has its id for another schema. */
@@ -53,7 +53,7 @@ export class SchemaState {
   readonly #configs = new Map<string, JsonObject>();
   readonly #modes = new Map<string, string>();
   /** The versions that reference a version, keyed by `subject version`. */
-  readonly #users = new Map<string, Set<StoredSchema>>();
+  readonly #referencedBy = new Map<string, Set<StoredSchema>>();
   /** The size of all schema texts, in characters. */
   textLength = 0;
   /** The ignored records that compaction would keep, by `subject version`. */
@@ -88,14 +88,14 @@ export class SchemaState {
         break;
       case 'CLEAR_SUBJECT':
         for (const schema of this.schemas(true)) {
-          if (schema.isDeleted && isWithin(schema.subject, subject)) this.#remove(schema);
+          if (schema.isDeleted && isInScope(schema.subject, subject)) this.#remove(schema);
         }
         break;
       case 'NOOP':
         this.#applyHighestIds(objectIn(value ?? {}, 'highestIds') ?? {});
         break;
       case 'CONTEXT':
-        this.#context(stringIn(key, 'context') ?? DEFAULT_CONTEXT).isListed = value !== null;
+        this.#context(stringIn(key, 'context') ?? DEFAULT_CONTEXT).hasContextRecord = value !== null;
         break;
     }
   }
@@ -110,19 +110,19 @@ export class SchemaState {
 
   #applySchema(subject: string | undefined, version: number | undefined, value: JsonObject | null): void {
     if (subject === undefined || version === undefined) return;
-    const known = this.version(subject, version);
+    const existing = this.version(subject, version);
     const schema = value === null ? undefined : schemaOf(subject, version, value);
     this.#conflicts.delete(versionKey(subject, version));
     if (schema !== undefined) {
       const context = this.#context(contextOf(subject));
       // Two registries that wrote at once gave the same id to two schemas. As in Confluent's registry, the first one has it.
       const [owner] = context.byId.get(schema.id) ?? [];
-      if (owner !== undefined && owner !== known && owner.text !== schema.text) {
+      if (owner !== undefined && owner !== existing && owner.text !== schema.text) {
         this.#conflicts.set(versionKey(subject, version), schema);
         return;
       }
     }
-    if (known !== undefined) this.#remove(known);
+    if (existing !== undefined) this.#remove(existing);
     if (schema !== undefined) this.#add(schema);
   }
 
@@ -145,7 +145,7 @@ export class SchemaState {
     context.highestId = Math.max(context.highestId, id);
     for (const reference of schema.references) {
       const key = versionKey(referencedSubject(subject, reference.subject), reference.version);
-      getOrInsert(this.#users, key, () => new Set<StoredSchema>()).add(schema);
+      getOrInsert(this.#referencedBy, key, () => new Set<StoredSchema>()).add(schema);
     }
     this.textLength += schema.text.length;
   }
@@ -163,7 +163,9 @@ export class SchemaState {
       if (context.idOfGuid.get(guid) === id) context.idOfGuid.delete(guid);
     }
     for (const reference of schema.references) {
-      this.#users.get(versionKey(referencedSubject(subject, reference.subject), reference.version))?.delete(schema);
+      this.#referencedBy
+        .get(versionKey(referencedSubject(subject, reference.subject), reference.version))
+        ?.delete(schema);
     }
     this.textLength -= schema.text.length;
   }
@@ -207,12 +209,14 @@ export class SchemaState {
   }
 
   /** Returns the highest id of each context if removing these versions would erase the last record of one; else undefined. */
-  endangeredIds(removed: ReadonlySet<unknown>): Record<string, number> | undefined {
+  highestIdsToPersist(removed: ReadonlySet<unknown>): Record<string, number> | undefined {
     const contexts = [...this.#contexts].filter(([, { highestId }]) => highestId > 0);
-    const isEndangered = contexts.some(([name, { highestId, savedId }]) => {
+    const wouldLoseHighestId = contexts.some(([name, { highestId, savedId }]) => {
       return highestId > savedId && this.withId(highestId, name).every((schema) => removed.has(schema));
     });
-    return isEndangered ? Object.fromEntries(contexts.map(([name, { highestId }]) => [name, highestId])) : undefined;
+    return wouldLoseHighestId
+      ? Object.fromEntries(contexts.map(([name, { highestId }]) => [name, highestId]))
+      : undefined;
   }
 
   get conflicts(): readonly Conflict[] {
@@ -220,23 +224,23 @@ export class SchemaState {
   }
 
   get contexts(): readonly string[] {
-    const listed = [...this.#contexts].filter(
-      ([name, { isListed, byId }]) => name === DEFAULT_CONTEXT || isListed || byId.size > 0,
+    const visible = [...this.#contexts].filter(
+      ([name, { hasContextRecord, byId }]) => name === DEFAULT_CONTEXT || hasContextRecord || byId.size > 0,
     );
-    return listed.map(([name]) => name).sort();
+    return visible.map(([name]) => name).sort();
   }
 
   /** The subject itself and, if it names no context, the subjects of its name in the other contexts. Lookups try them in this order. */
-  namesakesOf(subject: string): string[] {
+  candidateSubjects(subject: string): string[] {
     if (contextOf(subject) !== DEFAULT_CONTEXT || subject === '') return [subject];
-    return this.contexts.map((context) => qualified(context, subject));
+    return this.contexts.map((context) => qualifySubject(context, subject));
   }
 
   /** The versions with an id, in the context that this subject resolves to. Ids are scoped to a context. */
   withIdFor(id: number, subject: string): readonly StoredSchema[] {
     const inContext = this.withId(id, contextOf(subject));
     if (this.#contexts.size === 1) return inContext;
-    for (const name of this.namesakesOf(subject)) {
+    for (const name of this.candidateSubjects(subject)) {
       const versions = this.withId(id, contextOf(name));
       if (versions.some((version) => version.subject === name)) return versions;
     }
@@ -255,7 +259,7 @@ export class SchemaState {
   /** The subject whose versions a serializer gets when it asks for this name. */
   findSubject(name: string): string {
     const subject = this.resolveAlias(normalizeSubject(name));
-    return this.namesakesOf(subject).find((namesake) => this.versions(namesake, false).length > 0) ?? subject;
+    return this.candidateSubjects(subject).find((candidate) => this.versions(candidate, false).length > 0) ?? subject;
   }
 
   /** The subject that a name stands for: the `alias` in its config, or itself. */
@@ -278,8 +282,8 @@ export class SchemaState {
   }
 
   /** The versions that refer to a version. */
-  usersOf({ subject, version }: StoredSchema, includeDeleted: boolean): StoredSchema[] {
-    return [...(this.#users.get(versionKey(subject, version)) ?? [])].filter(
+  referencedBy({ subject, version }: StoredSchema, includeDeleted: boolean): StoredSchema[] {
+    return [...(this.#referencedBy.get(versionKey(subject, version)) ?? [])].filter(
       ({ isDeleted }) => includeDeleted || !isDeleted,
     );
   }
@@ -291,7 +295,7 @@ export class SchemaState {
 
   /** Each field comes from the nearest scope that sets it. */
   effectiveConfig(subject?: string): JsonObject {
-    const configs = scopesAround(subject).map((scope) => this.config(scope));
+    const configs = scopeChain(subject).map((scope) => this.config(scope));
     return Object.assign({ compatibilityLevel: 'BACKWARD' }, ...configs.reverse());
   }
 
@@ -300,7 +304,7 @@ export class SchemaState {
   }
 
   effectiveMode(subject?: string): string {
-    const modes = scopesAround(subject).map((scope) => this.mode(scope));
+    const modes = scopeChain(subject).map((scope) => this.mode(scope));
     return (
       modes.find((mode) => mode === 'READONLY_OVERRIDE') ?? modes.find((mode) => mode !== undefined) ?? 'READWRITE'
     );

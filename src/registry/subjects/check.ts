@@ -5,7 +5,7 @@ import { avroFormat } from '../formats/avro/index.ts';
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import { protobufFormat } from '../formats/protobuf/index.ts';
 import { objectIn, stringIn } from '../json.ts';
-import { merged, propertyOf, withoutVersion } from '../rest/metadata.ts';
+import { mergeMetadata, propertyOf, withoutVersion } from '../rest/metadata.ts';
 import type { SchemaImport, SchemaUnit } from '../sources/schema-files.ts';
 import { referencedSubject } from '../subject-names.ts';
 import type { ParsedSchema } from '../types.ts';
@@ -33,13 +33,13 @@ export async function parseWithReferences(
   type: SchemaUnit['type'],
 ): Promise<ParsedSchema> {
   const units = new Map<string, Promise<SchemaUnit>>();
-  const unitOf = async (parent: SchemaWithReferences, open: readonly string[]): Promise<SchemaUnit> => {
+  const unitOf = async (parent: SchemaWithReferences, ancestors: readonly string[]): Promise<SchemaUnit> => {
     const imports: SchemaImport[] = [];
     for (const { name, subject, version } of parent.references) {
       const fullName = referencedSubject(parent.subject, subject);
       const key = `${version} ${fullName}`;
-      if (open.includes(key)) continue;
-      const load = async () => unitOf(await client.version(fullName, version, version !== -1), [...open, key]);
+      if (ancestors.includes(key)) continue;
+      const load = async () => unitOf(await client.version(fullName, version, version !== -1), [...ancestors, key]);
       imports.push({ name, subject, unit: await getOrInsert(units, key, load) });
     }
     return { file: parent.subject, type, text: parent.schema, imports };
@@ -49,8 +49,8 @@ export async function parseWithReferences(
 
 /** The metadata that a registration would give the next version. Confluent's compatibility routes do not add it. */
 function nextMetadata(latest: StoredVersion, config: JsonObject = {}): JsonObject | undefined {
-  const inherited = merged(objectIn(config, 'defaultMetadata'), withoutVersion(latest.metadata));
-  return merged(inherited, objectIn(config, 'overrideMetadata'));
+  const inherited = mergeMetadata(objectIn(config, 'defaultMetadata'), withoutVersion(latest.metadata));
+  return mergeMetadata(inherited, objectIn(config, 'overrideMetadata'));
 }
 
 async function compareLocally(client: SubjectsClient, { subject, unit }: PlannedSchema, latest: StoredVersion) {
@@ -66,8 +66,8 @@ async function compareLocally(client: SubjectsClient, { subject, unit }: Planned
     if (stored.type !== unit.type) return ['Incompatible because of different schema type'];
     const earlier = await parseWithReferences(client, stored, unit.type);
     const problems = [
-      ...(level.startsWith('BACKWARD') ? [] : earlier.problemsReading(schema, 'old', options)),
-      ...(level.startsWith('FORWARD') ? [] : schema.problemsReading(earlier, 'new', options)),
+      ...(level.startsWith('BACKWARD') ? [] : earlier.readIncompatibilities(schema, 'old', options)),
+      ...(level.startsWith('FORWARD') ? [] : schema.readIncompatibilities(earlier, 'new', options)),
     ];
     if (problems.length > 0) return [...problems, `{oldSchemaVersion: ${version}}`, `{compatibility: '${level}'}`];
     if (!isTransitive) break;
@@ -75,9 +75,14 @@ async function compareLocally(client: SubjectsClient, { subject, unit }: Planned
   return [];
 }
 
-async function askRegistry(client: SubjectsClient, subject: string, schema: SchemaRequest, latest?: StoredVersion) {
+async function checkWithRegistry(
+  client: SubjectsClient,
+  subject: string,
+  schema: SchemaRequest,
+  latest?: StoredVersion,
+) {
   // Only some registries validate a first version. The others report that there is nothing to compare it with.
-  if (latest === undefined) return (await client.problemsWithSubject(subject, schema)) ?? [];
+  if (latest === undefined) return (await client.checkSubjectCompatibility(subject, schema)) ?? [];
   let configError: unknown;
   // An alias has its own config, but that of its target applies.
   const config = await client.configOf(latest.subject).catch((error: unknown) => {
@@ -87,11 +92,11 @@ async function askRegistry(client: SubjectsClient, subject: string, schema: Sche
   });
   const request = { ...schema, metadata: nextMetadata(latest, config) };
   if (config && !config.compatibilityLevel.endsWith('_TRANSITIVE') && !config['compatibilityGroup'])
-    return client.problemsWithVersion(subject, 'latest', request);
-  const decided = await client.problemsWithSubject(subject, request);
-  if (decided !== undefined) return decided;
+    return client.checkVersionCompatibility(subject, 'latest', request);
+  const subjectProblems = await client.checkSubjectCompatibility(subject, request);
+  if (subjectProblems !== undefined) return subjectProblems;
   for (const version of (await client.versions(subject)).reverse()) {
-    const problems = await client.problemsWithVersion(subject, version, request);
+    const problems = await client.checkVersionCompatibility(subject, version, request);
     // Without the level, it is unknown whether an older version counts.
     if (problems.length > 0 && config === undefined && version < latest.version) throw configError;
     if (problems.length > 0) return problems;
@@ -103,11 +108,13 @@ async function askRegistry(client: SubjectsClient, subject: string, schema: Sche
 export async function checkSchema(client: SubjectsClient, planned: PlannedSchema): Promise<CheckedSchema> {
   const { subject, unit, references, existing, latest, lookupError } = planned;
   if (lookupError !== undefined) throw lookupError;
-  const checked = (problems: string[], isComparedLocally = false) => ({ ...planned, problems, isComparedLocally });
-  if (existing !== undefined) return checked([]);
+  const toResult = (problems: string[], isComparedLocally = false) => ({ ...planned, problems, isComparedLocally });
+  if (existing !== undefined) return toResult([]);
   if (references === undefined && unit.type !== 'AVRO')
-    return latest === undefined ? checked([]) : checked(await compareLocally(client, planned, latest), true);
+    return latest === undefined ? toResult([]) : toResult(await compareLocally(client, planned, latest), true);
   // An Avro schema can contain the imports that are not registered yet.
   const text = references === undefined ? parse(unit).formatted('resolved') : unit.text;
-  return checked(await askRegistry(client, subject, { type: unit.type, text, references: references ?? [] }, latest));
+  return toResult(
+    await checkWithRegistry(client, subject, { type: unit.type, text, references: references ?? [] }, latest),
+  );
 }

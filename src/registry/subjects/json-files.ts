@@ -7,11 +7,11 @@ import { AS_WRITTEN, type Json, printJson } from '../../base/text/json-values.ts
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import {
   cycleError,
-  type FileChoice,
   filesIn,
   isFile,
-  readEditedJson,
-  readNeededText,
+  readDependencyText,
+  readLenientJson,
+  type SchemaFileOptions,
   type SchemaText,
   type SchemaUnit,
 } from '../sources/schema-files.ts';
@@ -24,13 +24,13 @@ const MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'definitions', 
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
 /** The URIs under a keyword in a schema and its subschemas, without fragments. */
-function addressesIn(json: Json, keyword: string): string[] {
-  if (Array.isArray(json)) return json.flatMap((item) => addressesIn(item, keyword));
+function urisIn(json: Json, keyword: string): string[] {
+  if (Array.isArray(json)) return json.flatMap((item) => urisIn(item, keyword));
   if (!(json instanceof Map)) return [];
   return [...json].flatMap(([name, value]) => {
     if (name === keyword && typeof value === 'string') return value.split('#', 1);
     if (DATA_KEYWORDS.has(name)) return [];
-    return addressesIn(MAP_KEYWORDS.has(name) && value instanceof Map ? [...value.values()] : value, keyword);
+    return urisIn(MAP_KEYWORDS.has(name) && value instanceof Map ? [...value.values()] : value, keyword);
   });
 }
 
@@ -39,47 +39,48 @@ function idOf(json: Json | undefined): string | undefined {
   return typeof id === 'string' ? id.split('#', 1)[0] : undefined;
 }
 
-const absolute = (address: string, base: string | undefined): string =>
-  attempt(() => new URL(address, base).href) ?? address;
+const resolveUri = (uri: string, base: string | undefined): string => attempt(() => new URL(uri, base).href) ?? uri;
 
 /** Finds a file by its relative path, else by its `$id`, else by the file name in a URL. */
-function findFile(name: string, address: string, importer: SchemaText, choice: FileChoice): string | undefined {
-  const directories = [dirname(importer.path), ...choice.importDirectories];
-  const at = (path: string) =>
-    directories.map((directory) => resolve(choice.cwd, directory, percentDecoded(path))).find(isFile);
-  const hasId = (path: string) => idOf(attempt(() => readEditedJson(readNeededText(path, choice)))) === address;
-  const withId = () => filesIn(directories, /\.json$/i, choice.cwd).find(hasId);
-  return URL.canParse(name) || name.startsWith('/') ? (withId() ?? at(basename(name))) : (at(name) ?? withId());
+function findFile(name: string, uri: string, importer: SchemaText, options: SchemaFileOptions): string | undefined {
+  const directories = [dirname(importer.path), ...options.importDirectories];
+  const findByPath = (path: string) =>
+    directories.map((directory) => resolve(options.cwd, directory, percentDecoded(path))).find(isFile);
+  const hasId = (path: string) => idOf(attempt(() => readLenientJson(readDependencyText(path, options)))) === uri;
+  const findById = () => filesIn(directories, /\.json$/i, options.cwd).find(hasId);
+  return URL.canParse(name) || name.startsWith('/')
+    ? (findById() ?? findByPath(basename(name)))
+    : (findByPath(name) ?? findById());
 }
 
 /** The texts of all imports, each after those that it uses. */
 export function referencedTexts(unit: SchemaUnit, texts = new Map<string, ReferencedSchema>()): ReferencedSchema[] {
-  for (const { name, unit: used } of unit.imports) {
+  for (const { name, unit: imported } of unit.imports) {
     if (texts.has(name)) continue;
-    referencedTexts(used, texts);
-    texts.set(name, { name, text: used.text });
+    referencedTexts(imported, texts);
+    texts.set(name, { name, text: imported.text });
   }
   return [...texts.values()];
 }
 
 /** The subject of an imported file is its `$ref` without a leading `./` or `../`. Throws Error and TextError. */
-export function readJsonUnit(main: SchemaText, given: FileChoice): SchemaUnit {
-  const choice = { ...given, importDirectories: [...given.importDirectories, dirname(main.path)] };
+export function readJsonUnit(main: SchemaText, baseOptions: SchemaFileOptions): SchemaUnit {
+  const options = { ...baseOptions, importDirectories: [...baseOptions.importDirectories, dirname(main.path)] };
   const units = new Map<string, SchemaUnit>();
-  const read = (source: SchemaText, open: readonly string[]): SchemaUnit => {
-    const json = readEditedJson(source);
+  const read = (source: SchemaText, ancestors: readonly string[]): SchemaUnit => {
+    const json = readLenientJson(source);
     const base = idOf(json);
-    const own = new Set(['', base, ...addressesIn(json, '$id').map((id) => absolute(id, base))]);
-    const imports = [...new Set(addressesIn(json, '$ref'))].flatMap((name) => {
-      const address = absolute(name, base);
-      if (own.has(name) || own.has(address) || META_SCHEMA.test(name)) return [];
-      const path = findFile(name, address, source, choice);
+    const localIds = new Set(['', base, ...urisIn(json, '$id').map((id) => resolveUri(id, base))]);
+    const imports = [...new Set(urisIn(json, '$ref'))].flatMap((name) => {
+      const uri = resolveUri(name, base);
+      if (localIds.has(name) || localIds.has(uri) || META_SCHEMA.test(name)) return [];
+      const path = findFile(name, uri, source, options);
       if (path === undefined)
         throw new Error(
           `${source.name}: the $ref ${JSON.stringify(name)} is no file; name its directory with --import-path`,
         );
-      if (open.includes(path)) throw cycleError(source, name);
-      const unit = getOrInsert(units, path, () => read(readNeededText(path, choice), [...open, path]));
+      if (ancestors.includes(path)) throw cycleError(source, name);
+      const unit = getOrInsert(units, path, () => read(readDependencyText(path, options), [...ancestors, path]));
       return { name, subject: name.replace(/^(?:\.{0,2}\/)+/, ''), unit };
     });
     const unit: SchemaUnit = { file: source.name, type: 'JSON', text: printJson(json, AS_WRITTEN), imports };

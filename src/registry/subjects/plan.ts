@@ -2,7 +2,7 @@
 import type { SchemaImport, SchemaUnit } from '../sources/schema-files.ts';
 import { contextOf, inContext } from '../subject-names.ts';
 import type { SchemaReference } from '../types.ts';
-import { isErrorResponse, type StoredVersion, type SubjectsClient, unlessMissing } from './subjects-client.ts';
+import { ignoreNotFound, isErrorResponse, type StoredVersion, type SubjectsClient } from './subjects-client.ts';
 
 export interface PlannedSchema {
   /** The subject as references name it. */
@@ -47,7 +47,7 @@ export async function planRegistration(
     };
     const existing = references && (await client.find(subject, { ...unit, references }).catch(keepError));
     if (existing !== undefined) versions.set(name, existing.version);
-    const latest = existing ? undefined : await unlessMissing(client.version(subject, 'latest')).catch(keepError);
+    const latest = existing ? undefined : await ignoreNotFound(client.version(subject, 'latest')).catch(keepError);
     planned.push({ name, subject, unit, references, existing, latest, lookupError });
   }
   return planned;

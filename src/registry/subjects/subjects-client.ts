@@ -3,18 +3,18 @@ import { attempt } from '../../base/errors.ts';
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { RegistryError, subjectNotFound } from '../errors.ts';
 import { integerIn, objectIn, stringIn } from '../json.ts';
-import { allPages, withLaterPages } from '../pages.ts';
+import { fetchAllPages, fetchRemainingPages } from '../pages.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import {
-  ErrorResponse,
   NOT_A_REGISTRY,
-  RateLimited,
-  type RegistryAccess,
-  type RegistryAnswer,
+  RateLimitedError,
   type RegistryCall,
+  type RegistryConnection,
+  type RegistryHttpResult,
+  RegistryResponseError,
   UNKNOWN_ROUTE_STATUSES,
 } from '../sources/http-client.ts';
-import { SourceFailure } from '../sources/source.ts';
+import { SchemaSourceError } from '../sources/source.ts';
 import { DEFAULT_CONTEXT, inContext, normalizeSubject } from '../subject-names.ts';
 import type { SchemaReference } from '../types.ts';
 
@@ -63,7 +63,7 @@ function post(path: string, { type, text, references, metadata, ruleSet, normali
 const numbersIn = (list: readonly unknown[]): number[] =>
   list.filter((item) => typeof item === 'number').sort((a, b) => a - b);
 
-function versionIn(body: unknown): StoredVersion | undefined {
+function parseVersion(body: unknown): StoredVersion | undefined {
   if (!isObject(body)) return undefined;
   const [subject, schema] = [stringIn(body, 'subject'), stringIn(body, 'schema')];
   const [version, id] = [integerIn(body, 'version'), integerIn(body, 'id')];
@@ -80,7 +80,7 @@ function versionIn(body: unknown): StoredVersion | undefined {
 }
 
 /** Turns the error for a missing subject, version or schema into undefined. */
-export function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
+export function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error: unknown) => {
     if (error instanceof RegistryError && error.status === 404) return undefined;
     throw error;
@@ -89,21 +89,21 @@ export function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
 
 /** True when the registry has rejected one request, so that others may still succeed. */
 export const isErrorResponse = (error: unknown): boolean =>
-  error instanceof RegistryError || error instanceof ErrorResponse;
+  error instanceof RegistryError || error instanceof RegistryResponseError;
 
-/** Its methods reject with RegistryError for an error response, and with SourceFailure when they get no usable response. */
+/** Its methods reject with RegistryError for an error response, and with SchemaSourceError when they get no usable response. */
 export class SubjectsClient {
   /** The name of the registry in messages. */
-  readonly place: string;
-  readonly #send: (call: RegistryCall) => Promise<RegistryAnswer>;
+  readonly displayName: string;
+  readonly #send: (call: RegistryCall) => Promise<RegistryHttpResult>;
   readonly #context: string;
   #allLatest: Promise<readonly unknown[]> | undefined;
 
   constructor(
-    { place, context = DEFAULT_CONTEXT }: Pick<RegistryAccess, 'place' | 'context'>,
-    send: (call: RegistryCall) => Promise<RegistryAnswer>,
+    { displayName, context = DEFAULT_CONTEXT }: Pick<RegistryConnection, 'displayName' | 'context'>,
+    send: (call: RegistryCall) => Promise<RegistryHttpResult>,
   ) {
-    this.place = place;
+    this.displayName = displayName;
     this.#context = context;
     this.#send = send;
   }
@@ -119,28 +119,31 @@ export class SubjectsClient {
   }
 
   async subjectsAfter(first: readonly string[]): Promise<string[]> {
-    const all = await withLaterPages('/subjects', first, (path) => this.#page(path));
+    const all = await fetchRemainingPages('/subjects', first, (path) => this.#page(path));
     return all.slice(new Set(first).size).filter((name) => typeof name === 'string');
   }
 
   /** The latest version of each subject, or the reason why it cannot be read. */
   async latestOf(subjects: readonly string[]): Promise<Map<string, StoredVersion | Error>> {
-    const unlessRateLimited = (error: Error): Error => {
-      if (error instanceof RateLimited) throw error;
+    const rethrowIfRateLimited = (error: Error): Error => {
+      if (error instanceof RateLimitedError) throw error;
       return error;
     };
     // Not every registry has this route, and it covers one context. The rest is asked for one by one.
     if (subjects.length > MAX_PARALLEL_REQUESTS) this.#allLatest ??= this.#list('/schemas?latestOnly=true');
-    const all = await this.#allLatest?.catch(unlessRateLimited);
-    const versions = (Array.isArray(all) ? all : []).flatMap((item) => versionIn(item) ?? []);
-    const listed = new Map(versions.sort((a, b) => a.version - b.version).map((one) => [one.subject, one]));
+    const all = await this.#allLatest?.catch(rethrowIfRateLimited);
+    const versions = (Array.isArray(all) ? all : []).flatMap((item) => parseVersion(item) ?? []);
+    const bySubject = new Map(versions.sort((a, b) => a.version - b.version).map((one) => [one.subject, one]));
     const latest = new Map<string, StoredVersion | Error>();
-    const open = subjects.values();
-    const work = async (): Promise<void> => {
-      for (const subject of open)
-        latest.set(subject, listed.get(subject) ?? (await this.version(subject, 'latest').catch(unlessRateLimited)));
+    const pending = subjects.values();
+    const worker = async (): Promise<void> => {
+      for (const subject of pending)
+        latest.set(
+          subject,
+          bySubject.get(subject) ?? (await this.version(subject, 'latest').catch(rethrowIfRateLimited)),
+        );
     };
-    await Promise.all(Array.from({ length: MAX_PARALLEL_REQUESTS }, work));
+    await Promise.all(Array.from({ length: MAX_PARALLEL_REQUESTS }, worker));
     return latest;
   }
 
@@ -153,33 +156,33 @@ export class SubjectsClient {
    * from another context that the registry fell back to. The version list tells them apart, because it follows only
    * aliases.
    */
-  async isAbout(
+  async belongsToSubject(
     subject: string,
     found: Pick<SubjectVersion, 'subject' | 'version'>,
     withDeleted = false,
   ): Promise<boolean> {
     if (this.fullName(found.subject) === this.fullName(subject)) return true;
-    return (await unlessMissing(this.versions(subject, withDeleted)))?.includes(found.version) === true;
+    return (await ignoreNotFound(this.versions(subject, withDeleted)))?.includes(found.version) === true;
   }
 
   async version(subject: string, version: number | 'latest', withDeleted = false): Promise<StoredVersion> {
     const path = `${pathOf(subject)}/versions/${version}${withDeleted ? '?deleted=true' : ''}`;
     const found = await this.#version({ method: 'GET', path });
-    if (!(await this.isAbout(subject, found, withDeleted))) throw subjectNotFound(subject);
+    if (!(await this.belongsToSubject(subject, found, withDeleted))) throw subjectNotFound(subject);
     return found;
   }
 
   /** The version of a subject that has this schema. */
   async find(subject: string, schema: SchemaRequest): Promise<StoredVersion | undefined> {
-    const found = await unlessMissing(this.#version(post(pathOf(subject), schema)));
+    const found = await ignoreNotFound(this.#version(post(pathOf(subject), schema)));
     if (found === undefined || this.fullName(found.subject) === this.fullName(subject)) return found;
-    const own = await unlessMissing(this.version(subject, found.version));
-    return own?.subject === found.subject ? found : undefined;
+    const subjectVersion = await ignoreNotFound(this.version(subject, found.version));
+    return subjectVersion?.subject === found.subject ? found : undefined;
   }
 
   /** Not every registry returns the version. It is then looked up, and is undefined if that fails. */
   async register(subject: string, schema: SchemaRequest): Promise<{ id: number; version: number | undefined }> {
-    const body = await this.#object({ ...post(`${pathOf(subject)}/versions`, schema), isChange: true });
+    const body = await this.#object({ ...post(`${pathOf(subject)}/versions`, schema), isMutation: true });
     const id = integerIn(body, 'id') ?? this.#fail('its response has no id');
     const lookUp = async (): Promise<number | undefined> => {
       const found =
@@ -190,13 +193,17 @@ export class SubjectsClient {
   }
 
   /** The reasons why the registry would reject a schema as the next version. Undefined when it lacks this route. */
-  async problemsWithSubject(subject: string, schema: SchemaRequest): Promise<string[] | undefined> {
+  async checkSubjectCompatibility(subject: string, schema: SchemaRequest): Promise<string[] | undefined> {
     const call = post(`/compatibility${pathOf(subject)}/versions?verbose=true`, schema);
     const body = await this.#json({ ...call, isOptional: true });
     return body === undefined ? undefined : this.#problemsIn(body);
   }
 
-  async problemsWithVersion(subject: string, version: number | 'latest', schema: SchemaRequest): Promise<string[]> {
+  async checkVersionCompatibility(
+    subject: string,
+    version: number | 'latest',
+    schema: SchemaRequest,
+  ): Promise<string[]> {
     const path = `/compatibility${pathOf(subject)}/versions/${version}?verbose=true`;
     return this.#problemsIn(await this.#json(post(path, schema)));
   }
@@ -204,10 +211,14 @@ export class SubjectsClient {
   /** The effective config of a subject. */
   async configOf(subject: string): Promise<JsonObject & { readonly compatibilityLevel: string }> {
     const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`;
-    const own = await unlessMissing(this.#object({ method: 'GET', path }));
-    const global = own?.['compatibilityLevel'] ? {} : await this.#object({ method: 'GET', path: '/config' });
-    const level = stringIn(own ?? {}, 'compatibilityLevel') ?? stringIn(global, 'compatibilityLevel');
-    return { ...global, ...own, compatibilityLevel: level ?? this.#fail('its response has no compatibilityLevel') };
+    const subjectConfig = await ignoreNotFound(this.#object({ method: 'GET', path }));
+    const global = subjectConfig?.['compatibilityLevel'] ? {} : await this.#object({ method: 'GET', path: '/config' });
+    const level = stringIn(subjectConfig ?? {}, 'compatibilityLevel') ?? stringIn(global, 'compatibilityLevel');
+    return {
+      ...global,
+      ...subjectConfig,
+      compatibilityLevel: level ?? this.#fail('its response has no compatibilityLevel'),
+    };
   }
 
   /** The subjects with a schema that references one of these versions. */
@@ -225,7 +236,7 @@ export class SubjectsClient {
   async delete(subject: string, version: number | undefined, isPermanent: boolean): Promise<number[]> {
     const path = `${pathOf(subject)}${version === undefined ? '' : `/versions/${version}`}`;
     const query = isPermanent ? '?permanent=true' : '';
-    return numbersIn([await this.#json({ method: 'DELETE', path: path + query, isChange: true })].flat());
+    return numbersIn([await this.#json({ method: 'DELETE', path: path + query, isMutation: true })].flat());
   }
 
   #problemsIn(body: unknown): string[] {
@@ -236,7 +247,7 @@ export class SubjectsClient {
   }
 
   async #version(call: RegistryCall): Promise<StoredVersion> {
-    return versionIn(await this.#json(call)) ?? this.#fail('its response has no schema');
+    return parseVersion(await this.#json(call)) ?? this.#fail('its response has no schema');
   }
 
   async #json(call: RegistryCall): Promise<unknown> {
@@ -256,7 +267,7 @@ export class SubjectsClient {
   }
 
   #list(path: string): Promise<readonly unknown[]> {
-    return allPages(path, (page) => this.#page(page));
+    return fetchAllPages(path, (page) => this.#page(page));
   }
 
   async #page(path: string): Promise<unknown[]> {
@@ -264,7 +275,7 @@ export class SubjectsClient {
     return Array.isArray(json) ? json : this.#fail('its response is no list');
   }
 
-  #fail(sign: string): never {
-    throw new SourceFailure(`${this.place} ${NOT_A_REGISTRY} (${sign})`);
+  #fail(reason: string): never {
+    throw new SchemaSourceError(`${this.displayName} ${NOT_A_REGISTRY} (${reason})`);
   }
 }

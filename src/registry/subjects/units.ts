@@ -7,8 +7,8 @@ import { readProtoUnit } from '../sources/proto-files.ts';
 import {
   BEGINS_AS_JSON,
   checkIsSchema,
-  type FileChoice,
-  readEditedJson,
+  readLenientJson,
+  type SchemaFileOptions,
   type SchemaImport,
   type SchemaText,
   type SchemaUnit,
@@ -42,7 +42,7 @@ function typeOf(source: SchemaText): SchemaType {
   if (/\.avsc$/i.test(source.name)) return 'AVRO';
   const isJsonFile = /\.json$/i.test(source.name);
   if (/\.proto$/i.test(source.name) || !(isJsonFile || BEGINS_AS_JSON.test(source.text))) return 'PROTOBUF';
-  const json = readEditedJson(source);
+  const json = readLenientJson(source);
   const type = typeOfJson(json, isJsonFile);
   if (type !== undefined) return type;
   if (json instanceof Map && typeof json.get('schema') === 'string')
@@ -55,9 +55,13 @@ function typeOf(source: SchemaText): SchemaType {
 }
 
 /** Without a type, the extension decides, and else the content. Throws Error and TextError. */
-export function readSchemaUnit(source: SchemaText, type: SchemaType | undefined, choice: FileChoice): SchemaUnit {
+export function readSchemaUnit(
+  source: SchemaText,
+  type: SchemaType | undefined,
+  options: SchemaFileOptions,
+): SchemaUnit {
   checkIsSchema(source);
-  return READERS[type ?? typeOf(source)](source, choice);
+  return READERS[type ?? typeOf(source)](source, options);
 }
 
 /** The imports of a schema, each after those that it uses, and then the schema. Throws Error when two need one subject. */
@@ -65,7 +69,7 @@ export function registrationOrder(subject: string, main: SchemaUnit): Omit<Schem
   const ordered = new Map<string, SchemaUnit>();
   const visit = (name: string, unit: SchemaUnit): void => {
     if (ordered.get(name) === unit) return;
-    for (const used of unit.imports) visit(used.subject, used.unit);
+    for (const imported of unit.imports) visit(imported.subject, imported.unit);
     const other = ordered.get(name);
     if (other !== undefined && other.text !== unit.text)
       throw new Error(`both ${other.file} and ${unit.file} would be registered as the subject ${name}`);

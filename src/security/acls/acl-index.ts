@@ -39,18 +39,18 @@ export class AclIndex<Entry extends Acl = Acl> {
   readonly #byHost = new Grouping((acl: Entry) => acl.host);
   /** A lookup tries only prefixes of these lengths. */
   readonly #byPrefixLength = new Grouping((acl: Entry) => (acl.patternType === PREFIXED ? acl.resourceName.length : 0));
-  readonly #parts = [this.#all, this.#byKey, this.#byName, this.#byPrincipal, this.#byHost, this.#byPrefixLength];
+  readonly #indexes = [this.#all, this.#byKey, this.#byName, this.#byPrincipal, this.#byHost, this.#byPrefixLength];
 
   constructor(acls: Iterable<Entry>) {
     for (const acl of acls) this.add(acl);
   }
 
   add(acl: Entry): void {
-    for (const part of this.#parts) part.add(acl);
+    for (const index of this.#indexes) index.add(acl);
   }
 
   delete(acl: Entry): void {
-    for (const part of this.#parts) part.delete(acl);
+    for (const index of this.#indexes) index.delete(acl);
   }
 
   ofPrincipal(principal: string): ReadonlySet<Entry> {
@@ -64,13 +64,13 @@ export class AclIndex<Entry extends Acl = Acl> {
 
   matching(filter: AclFilter): Entry[] {
     const { resourceType, resourceName: name, patternType, principal, host, operation, permissionType } = filter;
-    const isOpen = [resourceType, patternType, operation, permissionType].includes(ANY) || patternType === MATCH;
-    if (!isOpen && ![name, principal, host].includes(null)) return [...this.#byKey.get(keyOfAcl(filter))];
-    const choices: ReadonlySet<Entry>[][] = [[this.#all]];
-    if (name !== null) choices.push(patternType === MATCH ? this.#groupsForName(name) : [this.#byName.get(name)]);
-    if (principal !== null) choices.push([this.#byPrincipal.get(principal)]);
-    if (host !== null) choices.push([this.#byHost.get(host)]);
-    const smallest = choices.reduce((best, groups) => (sizeOf(groups) < sizeOf(best) ? groups : best));
+    const hasWildcard = [resourceType, patternType, operation, permissionType].includes(ANY) || patternType === MATCH;
+    if (!hasWildcard && ![name, principal, host].includes(null)) return [...this.#byKey.get(keyOfAcl(filter))];
+    const candidates: ReadonlySet<Entry>[][] = [[this.#all]];
+    if (name !== null) candidates.push(patternType === MATCH ? this.#groupsForName(name) : [this.#byName.get(name)]);
+    if (principal !== null) candidates.push([this.#byPrincipal.get(principal)]);
+    if (host !== null) candidates.push([this.#byHost.get(host)]);
+    const smallest = candidates.reduce((best, groups) => (sizeOf(groups) < sizeOf(best) ? groups : best));
     return select(smallest, (acl) => matches(filter, acl));
   }
 
@@ -85,9 +85,9 @@ function sizeOf(groups: readonly ReadonlySet<Acl>[]): number {
   return groups.reduce((sum, { size }) => sum + size, 0);
 }
 
-function select<Entry>(groups: readonly ReadonlySet<Entry>[], isWanted: (acl: Entry) => boolean): Entry[] {
+function select<Entry>(groups: readonly ReadonlySet<Entry>[], predicate: (acl: Entry) => boolean): Entry[] {
   const selected: Entry[] = [];
-  for (const group of groups) for (const acl of group) if (isWanted(acl)) selected.push(acl);
+  for (const group of groups) for (const acl of group) if (predicate(acl)) selected.push(acl);
   return selected;
 }
 
@@ -96,10 +96,18 @@ function appliesTo({ patternType, resourceName }: Acl, name: string): boolean {
 }
 
 function matches(filter: AclFilter, acl: Acl): boolean {
-  const fits = (field: keyof Acl): boolean =>
+  const fieldMatches = (field: keyof Acl): boolean =>
     filter[field] === null || filter[field] === ANY || filter[field] === acl[field];
-  if (!(fits('resourceType') && fits('principal') && fits('host') && fits('operation') && fits('permissionType')))
+  if (
+    !(
+      fieldMatches('resourceType') &&
+      fieldMatches('principal') &&
+      fieldMatches('host') &&
+      fieldMatches('operation') &&
+      fieldMatches('permissionType')
+    )
+  )
     return false;
-  if (filter.patternType !== MATCH) return fits('patternType') && fits('resourceName');
+  if (filter.patternType !== MATCH) return fieldMatches('patternType') && fieldMatches('resourceName');
   return filter.resourceName === null || appliesTo(acl, filter.resourceName);
 }

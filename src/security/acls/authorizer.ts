@@ -27,15 +27,15 @@ export function operationBit(operation: Operation): number {
   return 1 << AclOperation[operation];
 }
 
-const EVERYTHING = 0xffff;
-const EVERY_USER = 'User:*';
+const ALL_OPERATIONS = 0xffff;
+const WILDCARD_PRINCIPAL = 'User:*';
 const IMPLY_DESCRIBE = operationBit('READ') | operationBit('WRITE') | operationBit('DELETE') | operationBit('ALTER');
 /** The size of the authorization cache. Clients choose the resource names, so it must be bounded. */
-const MAX_REMEMBERED = 50_000;
-const MAX_REMEMBERED_NAME_LENGTH = 256;
+const MAX_CACHE_ENTRIES = 50_000;
+const MAX_CACHED_NAME_LENGTH = 256;
 
 /** The permissions of a super user, and of everybody on a node without an authorizer. */
-export const ALL_PERMISSIONS: Permissions = { on: () => EVERYTHING, allowsAny: () => true };
+export const ALL_PERMISSIONS: Permissions = { on: () => ALL_OPERATIONS, allowsAny: () => true };
 const NO_PERMISSIONS: Permissions = { on: () => 0, allowsAny: () => false };
 
 export interface AuthorizerOptions {
@@ -63,7 +63,7 @@ export class Authorizer {
   #byPrincipal = new WeakMap<KafkaPrincipal, { readonly address: string; readonly permissions: Permissions }>();
   /** The cached results of {@link Permissions.on}, for all callers. */
   readonly #decisions = new Set<Map<string, number>>();
-  #rememberedCount = 0;
+  #cacheSize = 0;
 
   constructor(options: AuthorizerOptions) {
     this.#options = options;
@@ -84,7 +84,7 @@ export class Authorizer {
       const isSuperUser = this.isSuperUser(principal);
       if (!isSuperUser && !this.#options.isLoaded()) return NO_PERMISSIONS;
       permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(principalText(principal), address);
-      this.#makeRoom();
+      this.#reserveCacheEntry();
       this.#byCaller.set(key, permissions);
     }
     this.#byPrincipal.set(principal, { address, permissions });
@@ -92,19 +92,19 @@ export class Authorizer {
   }
 
   aclsChanged(): void {
-    this.#forget();
+    this.#clearCache();
   }
 
-  #makeRoom(): void {
-    if (++this.#rememberedCount > MAX_REMEMBERED) this.#forget();
+  #reserveCacheEntry(): void {
+    if (++this.#cacheSize > MAX_CACHE_ENTRIES) this.#clearCache();
   }
 
-  #forget(): void {
+  #clearCache(): void {
     for (const decisions of this.#decisions) decisions.clear();
     this.#decisions.clear();
     this.#byCaller.clear();
     this.#byPrincipal = new WeakMap();
-    this.#rememberedCount = 0;
+    this.#cacheSize = 0;
   }
 
   #permissions(principal: string, addressAsText: string): Permissions {
@@ -112,11 +112,11 @@ export class Authorizer {
     const caller = { principal, address, host: addressText(address) ?? addressAsText };
     const byType = new Map<ResourceType, Map<string, number>>();
     const on = (resourceType: ResourceType, name: string): number => {
-      const known = byType.get(resourceType)?.get(name);
-      if (known !== undefined) return known;
+      const cached = byType.get(resourceType)?.get(name);
+      if (cached !== undefined) return cached;
       const operations = this.#decide(caller, resourceType, name);
-      if (name.length > MAX_REMEMBERED_NAME_LENGTH) return operations;
-      this.#makeRoom();
+      if (name.length > MAX_CACHED_NAME_LENGTH) return operations;
+      this.#reserveCacheEntry();
       this.#decisions.add(getOrInsert(byType, resourceType, () => new Map()).set(name, operations));
       return operations;
     };
@@ -125,11 +125,11 @@ export class Authorizer {
 
   #decide(caller: Caller, resourceType: ResourceType, name: string): number {
     const acls = this.#options.acls().ofResource(AclResource[resourceType], name);
-    if (acls.length === 0) return this.#options.allowsWithoutAcl ? EVERYTHING : 0;
+    if (acls.length === 0) return this.#options.allowsWithoutAcl ? ALL_OPERATIONS : 0;
     let allowed = 0;
     let denied = 0;
     for (const acl of acls) {
-      if (!isFor(caller, acl)) continue;
+      if (!matchesCaller(caller, acl)) continue;
       if (acl.permissionType === AclPermission.ALLOW) allowed |= bitsOf(acl);
       else denied |= bitsOf(acl);
     }
@@ -143,9 +143,11 @@ export class Authorizer {
   #allowsAny(caller: Caller, operation: Operation, resourceType: ResourceType): boolean {
     const bit = operationBit(operation);
     if (this.#decide(caller, resourceType, 'hardcode') & bit) return true;
-    const acls = [caller.principal, EVERY_USER]
+    const acls = [caller.principal, WILDCARD_PRINCIPAL]
       .flatMap((principal) => [...this.#options.acls().ofPrincipal(principal)])
-      .filter((acl) => acl.resourceType === AclResource[resourceType] && bitsOf(acl) & bit && isFor(caller, acl));
+      .filter(
+        (acl) => acl.resourceType === AclResource[resourceType] && bitsOf(acl) & bit && matchesCaller(caller, acl),
+      );
     const denials = new AclIndex(acls.filter(({ permissionType }) => permissionType === AclPermission.DENY));
     // A prefix stays usable when only the resource with exactly that name is denied.
     const covers = (denial: Acl, acl: Acl): boolean =>
@@ -161,15 +163,15 @@ export class Authorizer {
 }
 
 function bitsOf({ operation }: Acl): number {
-  return operation === AclOperation.ALL ? EVERYTHING : 1 << operation;
+  return operation === AclOperation.ALL ? ALL_OPERATIONS : 1 << operation;
 }
 
 function isWildcard({ patternType, resourceName }: Acl): boolean {
   return patternType === AclPattern.LITERAL && resourceName === WILDCARD;
 }
 
-function isFor(caller: Caller, { principal, host }: Acl): boolean {
-  if (principal !== caller.principal && principal !== EVERY_USER) return false;
+function matchesCaller(caller: Caller, { principal, host }: Acl): boolean {
+  if (principal !== caller.principal && principal !== WILDCARD_PRINCIPAL) return false;
   if (host === WILDCARD || host === caller.host) return true;
   const range = parseAddressRange(host);
   return range !== undefined && isInRange(caller.address, range);

@@ -13,15 +13,18 @@ interface Match {
 
 /** A compiled pattern. */
 interface Pattern {
-  matchesWhole(text: string): boolean;
+  matchesFully(text: string): boolean;
   findAll(text: string): Iterable<Match>;
 }
 
 // Kafka ignores what follows the flag of a rule, up to the next comma.
 const RULE = /^(?:DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)([^,]*))?\s*(?:,\s*|$)/;
 
-function invalid(rule: string, why: string): KafkaError {
-  return configError(`ssl.principal.mapping.rules has an invalid rule, ${why}: ${rule}`, 'ssl.principal.mapping.rules');
+function invalid(rule: string, reason: string): KafkaError {
+  return configError(
+    `ssl.principal.mapping.rules has an invalid rule, ${reason}: ${rule}`,
+    'ssl.principal.mapping.rules',
+  );
 }
 
 /** Parses `ssl.principal.mapping.rules` (KIP-371). Throws KafkaError INVALID_CONFIG. */
@@ -51,7 +54,7 @@ export function principalMapping(rulesText: string): PrincipalMapping {
 // Kafka tests the whole subject, but then replaces every match. So `RULE:.*/x/` gives "xx" there, too.
 function ruleOf(pattern: Pattern, replacement: string, flag: string): PrincipalMapping {
   return (subject) => {
-    if (!pattern.matchesWhole(subject)) return undefined;
+    if (!pattern.matchesFully(subject)) return undefined;
     let name = '';
     let at = 0;
     for (const match of pattern.findAll(subject)) {
@@ -95,7 +98,7 @@ function re2Pattern(source: string): Pattern {
   const pattern = RE2JS.compile(source);
   const groupCount = pattern.groupCount();
   return {
-    matchesWhole: (text) => pattern.matcher(text).matches(),
+    matchesFully: (text) => pattern.matcher(text).matches(),
     *findAll(text) {
       for (const matcher = pattern.matcher(text); matcher.find(); ) {
         yield { start: matcher.start(), end: matcher.end(), groupCount, group: (which) => matcher.group(which) ?? '' };
@@ -109,12 +112,12 @@ function javaScriptPattern(javaSource: string): Pattern {
   const flags = javaSource.startsWith('(?i)') ? 'iu' : 'u';
   const source = javaSource
     .replace(/^\(\?i\)/, '')
-    .replaceAll(/\\([^A-Za-z0-9])/g, (_, sign: string) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
-  const [whole, each] = [new RegExp(`^(?:${source})$`, flags), new RegExp(source, `g${flags}`)];
+    .replaceAll(/\\([^A-Za-z0-9])/g, (_, character: string) => `\\u{${character.charCodeAt(0).toString(16)}}`);
+  const [anchored, globalPattern] = [new RegExp(`^(?:${source})$`, flags), new RegExp(source, `g${flags}`)];
   return {
-    matchesWhole: (text) => whole.test(text),
+    matchesFully: (text) => anchored.test(text),
     findAll: (text) =>
-      [...text.matchAll(each)].map((match) => ({
+      [...text.matchAll(globalPattern)].map((match) => ({
         start: match.index,
         end: match.index + match[0].length,
         groupCount: match.length - 1,

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import type { Identity } from '../key-stores/stores.ts';
+import type { TlsIdentity } from '../key-stores/stores.ts';
 import { subjectName } from './x500-name.ts';
 
 const USAGE_IDS = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' };
@@ -8,8 +8,8 @@ const USAGE_IDS = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' };
  * Predicts why a peer with this trust store would reject a key store; undefined when it would not. Kafka runs a test
  * handshake for this, which Node.js cannot do synchronously. This only validates configs: OpenSSL verifies connections.
  */
-export function whyDistrusted(
-  { certificate, chain }: Identity,
+export function trustFailureReason(
+  { certificate, chain }: TlsIdentity,
   trusted: readonly X509Certificate[] | undefined,
   side: 'server' | 'client',
   nowMs: number,
@@ -23,11 +23,11 @@ export function whyDistrusted(
   if (usages.length > 0 && !usages.includes(USAGE_IDS[side])) {
     return `${subject} lacks the extended key usage ${side}Auth`;
   }
-  if (trusted === undefined || leadsTo(trusted, certificate, chain.slice(1))) return undefined;
+  if (trusted === undefined || chainsTo(trusted, certificate, chain.slice(1))) return undefined;
   return `${subject} is not signed by a CA in the trust store`;
 }
 
-function leadsTo(
+function chainsTo(
   trusted: readonly X509Certificate[],
   certificate: X509Certificate,
   issuers: readonly X509Certificate[],
@@ -37,7 +37,7 @@ function leadsTo(
   if (trusted.some((other) => other.raw.equals(certificate.raw) || hasSigned(other))) return true;
   const issuer = issuers.find(hasSigned);
   const others = issuers.filter((other) => other !== issuer);
-  return issuer !== undefined && leadsTo(trusted, issuer, others);
+  return issuer !== undefined && chainsTo(trusted, issuer, others);
 }
 
 /** The alternative names of a certificate: `DNS:localhost`, `IP Address:127.0.0.1`. */

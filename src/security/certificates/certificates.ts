@@ -24,13 +24,13 @@ export interface CertificateOptions {
 }
 
 export const DAY_MS = 86_400_000;
-const AUTHORITY_DAYS = 20 * 365;
-const CERTIFICATE_DAYS = 820;
+const CA_VALIDITY_DAYS = 20 * 365;
+const CERTIFICATE_VALIDITY_DAYS = 820;
 
 const ECDSA_WITH_SHA256 = sequence(objectId('1.2.840.10045.4.3.2'));
 const SERVER_AND_CLIENT = sequence(objectId('1.3.6.1.5.5.7.3.1'), objectId('1.3.6.1.5.5.7.3.2'));
-const SIGNS_CERTIFICATES_AND_LISTS = bitString(Buffer.of(0x06), 1);
-const SIGNS_HANDSHAKES = bitString(Buffer.of(0x80), 7);
+const KEY_CERT_SIGN_AND_CRL_SIGN = bitString(Buffer.of(0x06), 1);
+const DIGITAL_SIGNATURE = bitString(Buffer.of(0x80), 7);
 
 const EXTENSIONS = {
   subjectKeyIdentifier: '2.5.29.14',
@@ -114,10 +114,10 @@ function certify(options: CertificateOptions, validDays: number, extensions: Buf
 }
 
 /** Throws KafkaError INVALID_CONFIG for an invalid subject. */
-export function makeAuthority(options: CertificateOptions): CertifiedKey {
-  return certify(options, options.validDays ?? AUTHORITY_DAYS, [
+export function createCa(options: CertificateOptions): CertifiedKey {
+  return certify(options, options.validDays ?? CA_VALIDITY_DAYS, [
     extension('basicConstraints', sequence(TRUE, integer(Buffer.of(0)))),
-    extension('keyUsage', SIGNS_CERTIFICATES_AND_LISTS),
+    extension('keyUsage', KEY_CERT_SIGN_AND_CRL_SIGN),
   ]);
 }
 
@@ -127,18 +127,18 @@ const SUBJECT_FIELD = 5;
  * Issues a server or client certificate, signed by a CA from {@link createCa}. Throws KafkaError INVALID_CONFIG for an
  * invalid subject.
  */
-export function makeCertificate(authority: CertifiedKey, options: CertificateOptions): CertifiedKey {
-  const { raw, publicKey } = new X509Certificate(authority.certificate);
+export function issueCertificate(ca: CertifiedKey, options: CertificateOptions): CertifiedKey {
+  const { raw, publicKey } = new X509Certificate(ca.certificate);
   const name = new Der(raw).child(0).child(SUBJECT_FIELD).bytes;
   const hosts = (options.hosts ?? []).map((host) =>
     isIP(host) === 0 ? tagged(0x82, Buffer.from(host)) : tagged(0x87, addressBytes(host)),
   );
   const extensions = [
     extension('basicConstraints', sequence()),
-    extension('keyUsage', SIGNS_HANDSHAKES),
+    extension('keyUsage', DIGITAL_SIGNATURE),
     extension('extendedKeyUsage', SERVER_AND_CLIENT),
     ...(hosts.length === 0 ? [] : [extension('subjectAltName', sequence(...hosts))]),
   ];
-  const issuer = { name, publicKey, privateKey: createPrivateKey(authority.key) };
-  return certify(options, options.validDays ?? CERTIFICATE_DAYS, extensions, issuer);
+  const issuer = { name, publicKey, privateKey: createPrivateKey(ca.key) };
+  return certify(options, options.validDays ?? CERTIFICATE_VALIDITY_DAYS, extensions, issuer);
 }

@@ -7,9 +7,9 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import { type CertifiedKey, DAY_MS, makeAuthority, makeCertificate } from './certificates.ts';
+import { type CertifiedKey, createCa, DAY_MS, issueCertificate } from './certificates.ts';
 
-export interface KeepCertificatesOptions {
+export interface EnsureCertificatesOptions {
   readonly fileSystem: FileSystem;
   readonly random: Random;
   readonly nowMs: number;
@@ -23,7 +23,7 @@ export interface KeepCertificatesOptions {
 }
 
 /** The paths of two PEM files. */
-export interface KeptCertificates {
+export interface CertificateFiles {
   /** The CA certificate: a trust store for clients and nodes. */
   readonly caFile: string;
   /** The key of the server with its certificate chain: a key store for nodes. */
@@ -39,23 +39,22 @@ const SERVER_SUBJECT = 'CN=ottla';
  * the hosts have changed or it expires soon; the CA stays, so clients are unaffected. Throws KafkaError INVALID_CONFIG
  * when the CA's key is corrupt.
  */
-export function keepCertificates(options: KeepCertificatesOptions): KeptCertificates {
+export function ensureCertificates(options: EnsureCertificatesOptions): CertificateFiles {
   const { fileSystem, directory } = options;
-  const authority = keepAuthority(options);
+  const ca = ensureCa(options);
   const caFile = join(directory, SECURITY_FILE_NAMES.ca);
-  if (readText(fileSystem, caFile) !== authority.certificate)
-    fileSystem.writeFileAtomically(caFile, authority.certificate);
+  if (readText(fileSystem, caFile) !== ca.certificate) fileSystem.writeFileAtomically(caFile, ca.certificate);
   const keyStoreFile = join(directory, SECURITY_FILE_NAMES.keyStore);
-  const hosts = certifiedHosts(options.hosts);
-  const present = parse(readText(fileSystem, keyStoreFile));
-  const isGood =
-    present?.verify(new X509Certificate(authority.certificate).publicKey) === true &&
-    lastsLongEnough(present, options.nowMs) &&
-    Date.parse(present.validFrom) <= options.nowMs &&
-    namesExactly(present, hosts);
-  if (!isGood) {
-    const { key, certificate } = makeCertificate(authority, { ...options, subject: SERVER_SUBJECT, hosts });
-    fileSystem.writeFileAtomically(keyStoreFile, key + certificate + authority.certificate, OWNER_ONLY);
+  const hosts = sanHosts(options.hosts);
+  const existing = parse(readText(fileSystem, keyStoreFile));
+  const isReusable =
+    existing?.verify(new X509Certificate(ca.certificate).publicKey) === true &&
+    hasEnoughValidity(existing, options.nowMs) &&
+    Date.parse(existing.validFrom) <= options.nowMs &&
+    hasExactSans(existing, hosts);
+  if (!isReusable) {
+    const { key, certificate } = issueCertificate(ca, { ...options, subject: SERVER_SUBJECT, hosts });
+    fileSystem.writeFileAtomically(keyStoreFile, key + certificate + ca.certificate, OWNER_ONLY);
   }
   return { caFile, keyStoreFile };
 }
@@ -63,21 +62,21 @@ export function keepCertificates(options: KeepCertificatesOptions): KeptCertific
 /**
  * Loads or generates the directory's CA. Its key and certificate share one file, so that they are written atomically.
  */
-export function keepAuthority(options: Omit<KeepCertificatesOptions, 'hosts'>): CertifiedKey {
+export function ensureCa(options: Omit<EnsureCertificatesOptions, 'hosts'>): CertifiedKey {
   const { fileSystem, random, nowMs } = options;
   const path = join(options.directory, SECURITY_FILE_NAMES.caKey);
   const text = readText(fileSystem, path);
-  const present = parse(text);
-  if (text !== undefined && present === undefined) {
-    const remedy = 'Restore it from a backup, or remove it to generate a new CA, which clients must then trust';
-    throw new KafkaError('INVALID_CONFIG', `${path} is damaged: it must hold a key and its certificate. ${remedy}`);
+  const existing = parse(text);
+  if (text !== undefined && existing === undefined) {
+    const hint = 'Restore it from a backup, or remove it to generate a new CA, which clients must then trust';
+    throw new KafkaError('INVALID_CONFIG', `${path} is damaged: it must hold a key and its certificate. ${hint}`);
   }
-  if (text !== undefined && present !== undefined && lastsLongEnough(present, nowMs))
-    return { certificate: present.toString(), key: text };
+  if (text !== undefined && existing !== undefined && hasEnoughValidity(existing, nowMs))
+    return { certificate: existing.toString(), key: text };
   // TLS libraries look a CA up by subject, so each CA gets a unique one.
-  const made = makeAuthority({ subject: `CN=ottla authority ${random.bytes(4).toString('hex')}`, nowMs, random });
-  fileSystem.writeFileAtomically(path, made.key + made.certificate, OWNER_ONLY);
-  return made;
+  const created = createCa({ subject: `CN=ottla authority ${random.bytes(4).toString('hex')}`, nowMs, random });
+  fileSystem.writeFileAtomically(path, created.key + created.certificate, OWNER_ONLY);
+  return created;
 }
 
 function readText(fileSystem: FileSystem, path: string): string | undefined {
@@ -95,18 +94,18 @@ function parse(pem: string | undefined): X509Certificate | undefined {
   }
 }
 
-function lastsLongEnough(certificate: X509Certificate, nowMs: number): boolean {
+function hasEnoughValidity(certificate: X509Certificate, nowMs: number): boolean {
   return Date.parse(certificate.validTo) > nowMs + MIN_DAYS_LEFT * DAY_MS;
 }
 
-function certifiedHosts(others: readonly string[]): string[] {
+function sanHosts(others: readonly string[]): string[] {
   const hosts = ['localhost', '127.0.0.1', '::1', hostname(), ...others]
     .map((host) => (isIP(host) === 0 ? domainToASCII(host) : host.replace(/%.*/, '')))
     .filter((host) => /^[\w.:-]+$/.test(host) && host !== '0.0.0.0' && host !== '::');
   return [...new Set(hosts)];
 }
 
-function namesExactly(certificate: X509Certificate, hosts: readonly string[]): boolean {
+function hasExactSans(certificate: X509Certificate, hosts: readonly string[]): boolean {
   const names = certificate.subjectAltName?.split(', ') ?? [];
   const isNamed = (host: string): boolean =>
     isIP(host) === 0 ? names.includes(`DNS:${host}`) : certificate.checkIP(host) !== undefined;

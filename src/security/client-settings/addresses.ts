@@ -2,11 +2,15 @@
  * Finds the bootstrap servers in client properties, and detects misnamed attempts to set them. Every command that
  * connects loads this file, so it avoids large tables.
  */
-import { plainName, similarName } from '../../base/text/closest.ts';
+import { normalizeName, similarName } from '../../base/text/closest.ts';
 
-const USUAL_NAMES = ['bootstrap.servers', 'metadata.broker.list', 'brokers'];
+const COMMON_NAMES = ['bootstrap.servers', 'metadata.broker.list', 'brokers'];
 /** The names of Kafka, librdkafka and rpk. The first one that is set counts. */
-export const ADDRESS_NAMES: readonly string[] = [...USUAL_NAMES, 'kafka_api.brokers', 'rpk.kafka_api.brokers'];
+export const BOOTSTRAP_PROPERTY_NAMES: readonly string[] = [
+  ...COMMON_NAMES,
+  'kafka_api.brokers',
+  'rpk.kafka_api.brokers',
+];
 
 const DEFAULT_PORT = 9092;
 
@@ -29,59 +33,64 @@ export function addressList(text: string): string {
 }
 
 /** The addresses of the brokers; an empty text when the setting is there but empty. */
-export function addressIn(properties: ReadonlyMap<string, string>): string | undefined {
-  const text = ADDRESS_NAMES.map((name) => properties.get(name)).find((value) => value !== undefined);
+export function bootstrapServersIn(properties: ReadonlyMap<string, string>): string | undefined {
+  const text = BOOTSTRAP_PROPERTY_NAMES.map((name) => properties.get(name)).find((value) => value !== undefined);
   return text === undefined ? undefined : addressList(text);
 }
 
 /** Settings whose value is never the address of a broker, whatever it looks like. */
-const OTHER_SUBJECT =
+const UNRELATED_PROPERTY =
   /^(?:ottla|enable|sasl|ssl|tls|topic|log|metrics?|jmx|otel)[._]|regist|proxy|auth|token|pass|secret|user|(?:^|[._-])id$|rack|serializer|class|in\.flight/i;
 /** Name suffixes that suggest an address. */
-const ADDRESS_WORD =
+const ADDRESS_SUFFIX =
   /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|(?<!re|sup|ex|im|trans)port|kafka|profile|context)s?(?:list|string|config)?$/;
 const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
 /** Two settings in one value, as in `-X client.id=a,brokers=host:1`. */
 const ADDRESS_IN_VALUE = /[\s,;](?:bootstrap\.servers|metadata\.broker\.list|brokers)\s*=/;
-const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
+const TYPO_CANDIDATES = [...BOOTSTRAP_PROPERTY_NAMES, 'bootstrap', 'broker.list'];
 
 /** Two typos change at most this many letters. */
 const MAX_DIFFERENT_LETTERS = 4;
 const NUMBER_SETTING = /(?:ms|seconds|bytes|size|memory|records|messages|retries|level|count|cnt)$/;
 
 /** True when a name has nearly the letters of a long name, in any order. */
-function hasLettersOf(plain: string, known: string): boolean {
-  const missing = [...plainName(known)];
+function isNearAnagram(normalized: string, known: string): boolean {
+  const missing = [...normalizeName(known)];
   if (missing.length < 3 * MAX_DIFFERENT_LETTERS) return false;
   let extraCount = 0;
-  for (const letter of plain) {
+  for (const letter of normalized) {
     if (missing.includes(letter)) missing.splice(missing.indexOf(letter), 1);
     else extraCount++;
   }
   return extraCount + missing.length <= MAX_DIFFERENT_LETTERS;
 }
 
-function isDoubtful(name: string, value: string): boolean {
-  const plain = plainName(name);
-  if (/boo?t?str?ap(?:server|broker|url|host|addr)/.test(plain) && !plain.startsWith('ottla')) return true;
-  if (ADDRESS_NAMES.some((known) => hasLettersOf(plain, known))) return true;
+function looksLikeBootstrapProperty(name: string, value: string): boolean {
+  const normalized = normalizeName(name);
+  if (/boo?t?str?ap(?:server|broker|url|host|addr)/.test(normalized) && !normalized.startsWith('ottla')) return true;
+  if (BOOTSTRAP_PROPERTY_NAMES.some((known) => isNearAnagram(normalized, known))) return true;
   if (ADDRESS_IN_VALUE.test(value)) return true;
-  if (OTHER_SUBJECT.test(name)) return false;
-  if (ADDRESS_WORD.test(plain) || plain === 'b' || similarName(name, MISSPELLABLE) !== undefined) return true;
+  if (UNRELATED_PROPERTY.test(name)) return false;
+  if (ADDRESS_SUFFIX.test(normalized) || normalized === 'b' || similarName(name, TYPO_CANDIDATES) !== undefined)
+    return true;
   // A line with only an address is read as a name and a port.
-  const isPort = /^\d?909\d(?:,|$)/.test(value) && !NUMBER_SETTING.test(plain);
+  const isPort = /^\d?909\d(?:,|$)/.test(value) && !NUMBER_SETTING.test(normalized);
   return isPort || LOOKS_LIKE_ADDRESS.test(value) || LOOKS_LIKE_ADDRESS.test(name);
 }
 
 /** The name of a setting that has no effect and may be meant as the address of the brokers. */
-export function doubtfulAddressIn(properties: ReadonlyMap<string, string>): string | undefined {
-  return [...properties].find(([name, value]) => !ADDRESS_NAMES.includes(name) && isDoubtful(name, value))?.[0];
+export function findSuspectedBootstrapProperty(properties: ReadonlyMap<string, string>): string | undefined {
+  return [...properties].find(
+    ([name, value]) => !BOOTSTRAP_PROPERTY_NAMES.includes(name) && looksLikeBootstrapProperty(name, value),
+  )?.[0];
 }
 
-/** The name of a setting that is a misspelling of one of {@link ADDRESS_NAMES}, and so no application's own key. */
-export function misspelledAddressIn(properties: ReadonlyMap<string, string>): string | undefined {
+/** The name of a setting that is a misspelling of one of {@link BOOTSTRAP_PROPERTY_NAMES}, and so no application's own key. */
+export function findMisspelledBootstrapProperty(properties: ReadonlyMap<string, string>): string | undefined {
   return [...properties.keys()].find(
     (name) =>
-      !ADDRESS_NAMES.includes(name) && !OTHER_SUBJECT.test(name) && similarName(name, USUAL_NAMES) !== undefined,
+      !BOOTSTRAP_PROPERTY_NAMES.includes(name) &&
+      !UNRELATED_PROPERTY.test(name) &&
+      similarName(name, COMMON_NAMES) !== undefined,
   );
 }

@@ -3,10 +3,10 @@ import { decodeProperties, MAX_PROPERTIES_BYTES, type Properties } from '../../c
 import { isJavaStoreName, isLibrdkafkaName } from './spellings.ts';
 
 /** A file with such a property uses Java's syntax. kcat accepts a JAAS line only in order to read such files. */
-const isOfJava = (name: string): boolean => name === 'sasl.jaas.config' || isJavaStoreName(name);
+const isJavaOnlyProperty = (name: string): boolean => name === 'sasl.jaas.config' || isJavaStoreName(name);
 
 /** Reads lines as kcat does: blanks around a value are dropped, and a backslash escapes only `:` and `=`. Undefined for another form. */
-function kcatLines(text: string): Properties | undefined {
+function parseKcatConfig(text: string): Properties | undefined {
   const properties: Properties = new Map();
   for (const line of text.split(/\r\n|\n|\r/).map((it) => it.trim())) {
     if (line === '' || line.startsWith('#')) continue;
@@ -22,10 +22,10 @@ function kcatLines(text: string): Properties | undefined {
  * rules, any other by Java's. Throws TextError.
  * @param warn called when Apache Kafka would read a Java file differently
  */
-export function readClientFile(path: string, cwd: string, warn?: (message: string) => void): Properties {
+export function readClientConfigFile(path: string, cwd: string, warn?: (message: string) => void): Properties {
   const bytes = readUserFile(path, { cwd, maxBytes: MAX_PROPERTIES_BYTES });
-  const lines = kcatLines(decodeText(bytes, { name: path, invalidUtf8: 'latin1' }));
+  const lines = parseKcatConfig(decodeText(bytes, { name: path, invalidUtf8: 'latin1' }));
   const names = [...(lines?.keys() ?? [])];
-  const isForKcat = names.some(isLibrdkafkaName) && !names.some(isOfJava);
+  const isForKcat = names.some(isLibrdkafkaName) && !names.some(isJavaOnlyProperty);
   return lines !== undefined && isForKcat ? lines : decodeProperties(bytes, path, { warn });
 }

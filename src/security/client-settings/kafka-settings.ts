@@ -1,8 +1,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { SettingsLayer } from './layers.ts';
-import { loginSettings } from './login.ts';
-import { mergeLayers, placeOf, protocolOf } from './merging.ts';
-import { PARTS, type Setting } from './spellings.ts';
+import { translateSaslSettings } from './login.ts';
+import { describeSetting, mergeLayers, protocolOf } from './merging.ts';
+import { NON_KAFKA_SETTINGS, type Setting } from './spellings.ts';
 import { storeSettings } from './tls-files.ts';
 
 type Settings = ReadonlyMap<string, Setting>;
@@ -11,10 +11,10 @@ function checkTlsSwitch(settings: Settings): void {
   const enabled = settings.get('tls.enabled');
   if (enabled === undefined) return;
   if (enabled.value !== 'true' && enabled.value !== 'false')
-    throw new KafkaError('INVALID_CONFIG', `${placeOf(enabled)} must be true or false`);
+    throw new KafkaError('INVALID_CONFIG', `${describeSetting(enabled)} must be true or false`);
   const protocol = settings.get('security.protocol');
   if (protocol?.layer !== enabled.layer || protocolOf(settings).endsWith('SSL') === (enabled.value === 'true')) return;
-  throw new KafkaError('INVALID_CONFIG', `${placeOf(enabled)} contradicts security.protocol; keep one of them`);
+  throw new KafkaError('INVALID_CONFIG', `${describeSetting(enabled)} contradicts security.protocol; keep one of them`);
 }
 
 /** librdkafka has one level for all codecs. Its -1 and lz4's 0 are the default. */
@@ -47,10 +47,12 @@ export function kafkaSettings(layers: readonly SettingsLayer[], cwd: string): Ma
   const protocol = protocolOf(settings);
   const changes = {
     ...compressionLevel(settings),
-    ...(protocol.startsWith('SASL') && loginSettings(settings)),
+    ...(protocol.startsWith('SASL') && translateSaslSettings(settings)),
     ...(protocol.endsWith('SSL') && { ...storeSettings(settings, cwd), ...openSslCiphers(settings) }),
   };
-  const result = new Map([...settings].filter(([name]) => !PARTS.has(name)).map(([name, { value }]) => [name, value]));
+  const result = new Map(
+    [...settings].filter(([name]) => !NON_KAFKA_SETTINGS.has(name)).map(([name, { value }]) => [name, value]),
+  );
   for (const [name, value] of Object.entries<string | undefined>(changes)) {
     if (value === undefined) result.delete(name);
     else result.set(name, value);

@@ -2,19 +2,19 @@
  * Normalizes the name and value of each setting: to Kafka's form where Kafka has the setting, else to librdkafka's. The
  * sources are librdkafka's CONFIGURATION.md and rpk's `pkg/config/params.go`.
  */
-import { ADDRESS_NAMES, addressList } from './addresses.ts';
+import { addressList, BOOTSTRAP_PROPERTY_NAMES } from './addresses.ts';
 import type { SettingsLayer } from './layers.ts';
 
 export interface Setting {
   readonly layer: SettingsLayer;
   /** The name as the user wrote it. */
-  readonly givenName: string;
+  readonly originalName: string;
   readonly name: string;
   readonly value: string;
 }
 
 /** Settings that Kafka does not have, each with the Kafka setting that it is folded into. */
-export const PARTS: ReadonlyMap<string, string> = new Map(
+export const NON_KAFKA_SETTINGS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'sasl.username': 'sasl.jaas.config',
     'sasl.password': 'sasl.jaas.config',
@@ -75,26 +75,30 @@ const RPK_NAMES: ReadonlyMap<string, string> = new Map(
   ).flatMap(([name, short, ...paths]) =>
     [short ?? [], paths.flatMap((path) => [`kafka_api.${path}`, `rpk.kafka_api.${path}`])]
       .flat()
-      .map((spelling) => [spelling, name] as const),
+      .map((alias) => [alias, name] as const),
   ),
 );
 
 /** The supported property names of librdkafka and rpk. */
-export const OTHER_NAMES: readonly string[] = [...PARTS.keys(), ...LIBRDKAFKA_NAMES.keys(), ...RPK_NAMES.keys()];
+export const THIRD_PARTY_NAMES: readonly string[] = [
+  ...NON_KAFKA_SETTINGS.keys(),
+  ...LIBRDKAFKA_NAMES.keys(),
+  ...RPK_NAMES.keys(),
+];
 
 export function isRpkName(name: string): boolean {
   return RPK_NAMES.has(name);
 }
 
-export function commonName(givenName: string): string {
-  const name = givenName.replace(TOPIC_SETTING, '');
+export function canonicalName(originalName: string): string {
+  const name = originalName.replace(TOPIC_SETTING, '');
   return LIBRDKAFKA_NAMES.get(name) ?? RPK_NAMES.get(name) ?? name;
 }
 
 /** True for a name that librdkafka has and Kafka's clients do not. */
 export function isLibrdkafkaName(name: string): boolean {
   if (RPK_NAMES.has(name)) return false;
-  return commonName(name) !== name || PARTS.has(name) || name === 'enable.ssl.certificate.verification';
+  return canonicalName(name) !== name || NON_KAFKA_SETTINGS.has(name) || name === 'enable.ssl.certificate.verification';
 }
 
 /** True for a setting of Java's key stores, with which kcat rejects a file. */
@@ -114,7 +118,7 @@ const BOOLEAN_SETTING = /^enable\.|^tls\.enabled$|^check\.crcs$|^allow\./;
 const NUMBER_SETTING =
   /\.(?:ms|bytes)$|^(?:acks|retries|batch\.size|buffer\.memory|max\.request\.size|compression\.level)$|^max\.in\.flight/;
 /** librdkafka compares the values of these settings case-insensitively. */
-const ENUM_WORDS: Readonly<Record<string, RegExp>> = {
+const ENUM_VALUES: Readonly<Record<string, RegExp>> = {
   acks: /^all$/i,
   'auto.offset.reset': /^(?:earliest|latest)$/i,
   'client.dns.lookup': /^(?:use_all_dns_ips|resolve_canonical_bootstrap_servers_only)$/i,
@@ -123,16 +127,17 @@ const ENUM_WORDS: Readonly<Record<string, RegExp>> = {
 };
 
 /** A case-insensitive lookup. An unknown value is left as is, so that the client rejects it. */
-function wordIn(words: Readonly<Record<string, string>>, word: string): string {
-  const key = word.trim().toLowerCase();
-  return (Object.hasOwn(words, key) ? words[key] : undefined) ?? word;
+function mapValue(mapping: Readonly<Record<string, string>>, token: string): string {
+  const key = token.trim().toLowerCase();
+  return (Object.hasOwn(mapping, key) ? mapping[key] : undefined) ?? token;
 }
 
 /** Translates the values that mean nothing to Kafka's clients. */
-function withoutForeignWords(name: string, value: string): string {
-  if (name === 'auto.offset.reset') return wordIn(OFFSET_RESETS, value);
-  if (name === 'ssl.endpoint.identification.algorithm') return wordIn({ none: '' }, value);
-  if (name === 'partition.assignment.strategy') return value.replaceAll(/[^,]+/g, (word) => wordIn(ASSIGNORS, word));
+function resolveValueAliases(name: string, value: string): string {
+  if (name === 'auto.offset.reset') return mapValue(OFFSET_RESETS, value);
+  if (name === 'ssl.endpoint.identification.algorithm') return mapValue({ none: '' }, value);
+  if (name === 'partition.assignment.strategy')
+    return value.replaceAll(/[^,]+/g, (token) => mapValue(ASSIGNORS, token));
   return value;
 }
 
@@ -140,7 +145,7 @@ function withoutForeignWords(name: string, value: string): string {
  * Reads a number as librdkafka does, with C's `strtol`, or `strtod` for `linger.ms`. Both ignore what follows the number.
  * @returns undefined for a text that is no number
  */
-function cNumber(name: string, text: string): { readonly value: string; readonly rest: string } | undefined {
+function parseCNumber(name: string, text: string): { readonly value: string; readonly rest: string } | undefined {
   const decimal = name === 'linger.ms' ? /^\+?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i : /^[+-]?\d+/;
   const [digits] = /^0x[\da-f]+/i.exec(text) ?? decimal.exec(text) ?? [];
   return digits === undefined
@@ -155,21 +160,21 @@ function cNumber(name: string, text: string): { readonly value: string; readonly
 function isOnlyForLibrdkafka(name: string, value: string): boolean {
   const text = value.trim();
   if (BOOLEAN_SETTING.test(name)) return /^[tf01]$/i.test(text);
-  if (Object.hasOwn(ENUM_WORDS, name) && ENUM_WORDS[name]?.test(text)) return text !== text.toLowerCase();
+  if (Object.hasOwn(ENUM_VALUES, name) && ENUM_VALUES[name]?.test(text)) return text !== text.toLowerCase();
   if (name === 'delivery.timeout.ms' && text === '0') return true;
   if (!NUMBER_SETTING.test(name) || /^[+-]?\d+$/.test(text)) return false;
-  return /^(?:\.\d*)?(?: ?ms)?(?:\s*#|$)/.test(cNumber(name, text)?.rest ?? 'none');
+  return /^(?:\.\d*)?(?: ?ms)?(?:\s*#|$)/.test(parseCNumber(name, text)?.rest ?? 'none');
 }
 
 /** Translates the values that Kafka's clients would reject or misread, in a layer that was written for another tool. */
-function foreignValue(givenName: string, name: string, given: string): string {
-  const value = (NUMBER_SETTING.test(name) ? cNumber(name, given.trim())?.value : undefined) ?? given;
+function translateThirdPartyValue(originalName: string, name: string, rawValue: string): string {
+  const value = (NUMBER_SETTING.test(name) ? parseCNumber(name, rawValue.trim())?.value : undefined) ?? rawValue;
   const text = value.trim();
-  if (Object.hasOwn(ENUM_WORDS, name) && ENUM_WORDS[name]?.test(text)) return text.toLowerCase();
-  if (givenName.endsWith('insecure_skip_verify'))
-    return wordIn({ true: 'false', false: 'true' }, wordIn(BOOLEANS, text));
-  if (BOOLEAN_SETTING.test(name)) return wordIn(BOOLEANS, text);
-  if (givenName === 'queue.buffering.max.kbytes' && /^\d+$/.test(text)) return String(Number(text) * 1024);
+  if (Object.hasOwn(ENUM_VALUES, name) && ENUM_VALUES[name]?.test(text)) return text.toLowerCase();
+  if (originalName.endsWith('insecure_skip_verify'))
+    return mapValue({ true: 'false', false: 'true' }, mapValue(BOOLEANS, text));
+  if (BOOLEAN_SETTING.test(name)) return mapValue(BOOLEANS, text);
+  if (originalName === 'queue.buffering.max.kbytes' && /^\d+$/.test(text)) return String(Number(text) * 1024);
   switch (name) {
     case 'bootstrap.servers':
       return addressList(text);
@@ -188,24 +193,29 @@ function foreignValue(givenName: string, name: string, given: string): string {
 export function settingsOf(layer: SettingsLayer): Setting[] {
   // A wrong value stays wrong in a file that only Java reads, and in the options of Kafka's own tools.
   const mayBeForKcat = ![...layer.properties.keys()].some((name) => isJavaStoreName(name) || layer.options?.has(name));
-  const isForeign = [...layer.properties].some(
+  const isThirdParty = [...layer.properties].some(
     ([name, value]) =>
       isLibrdkafkaName(name) ||
       isRpkName(name) ||
-      withoutForeignWords(name, value) !== value ||
+      resolveValueAliases(name, value) !== value ||
       (mayBeForKcat && isOnlyForLibrdkafka(name, value)),
   );
-  return [...layer.properties].flatMap(([givenName, given]) => {
-    const name = commonName(givenName);
-    const value = withoutForeignWords(name, isForeign ? foreignValue(givenName, name, given) : given);
+  return [...layer.properties].flatMap(([originalName, rawValue]) => {
+    const name = canonicalName(originalName);
+    const value = resolveValueAliases(
+      name,
+      isThirdParty ? translateThirdPartyValue(originalName, name, rawValue) : rawValue,
+    );
     // A topic of librdkafka with this value takes the general codec.
-    return isForeign && name === 'compression.type' && value === 'inherit' ? [] : [{ layer, givenName, name, value }];
+    return isThirdParty && name === 'compression.type' && value === 'inherit'
+      ? []
+      : [{ layer, originalName, name, value }];
   });
 }
 
 /** Chooses between two aliases of a setting in one layer. Kafka's name wins, for backward compatibility. */
-export function preferred(earlier: Setting, later: Setting): Setting {
-  if (earlier.name !== 'bootstrap.servers') return earlier.givenName === earlier.name ? earlier : later;
-  const rank = ({ givenName }: Setting): number => ADDRESS_NAMES.indexOf(givenName);
+export function preferredSetting(earlier: Setting, later: Setting): Setting {
+  if (earlier.name !== 'bootstrap.servers') return earlier.originalName === earlier.name ? earlier : later;
+  const rank = ({ originalName }: Setting): number => BOOTSTRAP_PROPERTY_NAMES.indexOf(originalName);
   return rank(earlier) < rank(later) ? earlier : later;
 }

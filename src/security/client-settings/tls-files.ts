@@ -4,7 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readTextFile, TextError } from '../../base/text/decode.ts';
-import { placeOf } from './merging.ts';
+import { describeSetting } from './merging.ts';
 import { isRpkName, type Setting } from './spellings.ts';
 
 type Settings = ReadonlyMap<string, Setting>;
@@ -14,7 +14,7 @@ const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 function invalid(setting: Setting, problem: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', `${placeOf(setting)} ${problem}`);
+  return new KafkaError('INVALID_CONFIG', `${describeSetting(setting)} ${problem}`);
 }
 
 /** The first of some settings that has a value. */
@@ -22,8 +22,8 @@ function firstOf(settings: Settings, ...names: string[]): Setting | undefined {
   return names.map((name) => settings.get(name)).find((setting) => setting?.value.trim());
 }
 
-function readPem(path: string, cwd: string, refusesPipes = false): string {
-  return readTextFile(path, { cwd, maxBytes: MAX_FILE_BYTES, invalidUtf8: 'latin1', refusesPipes });
+function readPem(path: string, cwd: string, rejectsPipes = false): string {
+  return readTextFile(path, { cwd, maxBytes: MAX_FILE_BYTES, invalidUtf8: 'latin1', rejectsPipes });
 }
 
 /** The certificates of all files in a directory. OpenSSL finds them by links with hashed names, so each is there twice. */
@@ -62,20 +62,20 @@ function certificatesOf(setting: Setting, cwd: string): string {
 }
 
 function trustStore(settings: Settings, cwd: string): Changes {
-  const authorities = firstOf(settings, 'ssl.ca.pem', 'ssl.ca.location');
-  if (authorities === undefined) return {};
+  const ca = firstOf(settings, 'ssl.ca.pem', 'ssl.ca.location');
+  if (ca === undefined) return {};
   const cleared = { 'ssl.truststore.password': undefined, 'ssl.truststore.location': undefined };
   // With `probe`, librdkafka uses the system's CAs, which are trusted without a store.
-  if (authorities.value.trim() === 'probe') return cleared;
-  const certificates = certificatesOf(authorities, cwd);
-  const path = resolve(cwd, authorities.value.trim());
-  const isFile = authorities.name === 'ssl.ca.location' && statSync(path).isFile();
+  if (ca.value.trim() === 'probe') return cleared;
+  const certificates = certificatesOf(ca, cwd);
+  const path = resolve(cwd, ca.value.trim());
+  const isFile = ca.name === 'ssl.ca.location' && statSync(path).isFile();
   const store = isFile ? { 'ssl.truststore.location': path } : { 'ssl.truststore.certificates': certificates };
   return { ...cleared, 'ssl.truststore.type': 'PEM', ...store };
 }
 
 /** Returns a key in PKCS #8, the only form that Kafka reads. OpenSSL reads the older forms, too. */
-function openKey(setting: Setting, password: Setting | undefined, cwd: string): string {
+function readPrivateKey(setting: Setting, password: Setting | undefined, cwd: string): string {
   const text = pemOf(setting, cwd);
   if (!text.includes('PRIVATE KEY-----')) throw invalid(setting, 'has no private key in PEM');
   // A properties file joins the lines of a value.
@@ -83,27 +83,27 @@ function openKey(setting: Setting, password: Setting | undefined, cwd: string): 
     ? text
     : text.replaceAll(/(?:(?<!\s)\s+)?(-----(?:BEGIN|END)[^-]+-----)\s*/g, '\n$1\n');
   try {
-    const opened = createPrivateKey({ key, passphrase: password?.value ?? '' });
-    return opened.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const privateKey = createPrivateKey({ key, passphrase: password?.value ?? '' });
+    return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   } catch {
     if (!text.includes('ENCRYPTED')) throw invalid(setting, 'has a private key that is damaged');
     if (password === undefined) throw invalid(setting, 'has an encrypted key; set ssl.key.password, too');
-    throw invalid(password, `does not open the key of ${setting.givenName}`);
+    throw invalid(password, `does not open the key of ${setting.originalName}`);
   }
 }
 
 function keyStore(settings: Settings, cwd: string): Changes {
   const key = firstOf(settings, 'ssl.key.pem', 'ssl.key.location');
   const certificate = firstOf(settings, 'ssl.certificate.pem', 'ssl.certificate.location');
-  const given = key ?? certificate;
-  if (given === undefined) return {};
-  const isRpk = isRpkName(given.givenName);
-  if (key === undefined) throw invalid(given, `needs its key; set ${isRpk ? 'tls.key' : 'ssl.key.location'}, too`);
+  const configured = key ?? certificate;
+  if (configured === undefined) return {};
+  const isRpk = isRpkName(configured.originalName);
+  if (key === undefined) throw invalid(configured, `needs its key; set ${isRpk ? 'tls.key' : 'ssl.key.location'}, too`);
   if (certificate === undefined)
-    throw invalid(given, `needs its certificate; set ${isRpk ? 'tls.cert' : 'ssl.certificate.location'}, too`);
+    throw invalid(configured, `needs its certificate; set ${isRpk ? 'tls.cert' : 'ssl.certificate.location'}, too`);
   return {
     'ssl.keystore.type': 'PEM',
-    'ssl.keystore.key': openKey(key, settings.get('ssl.key.password'), cwd),
+    'ssl.keystore.key': readPrivateKey(key, settings.get('ssl.key.password'), cwd),
     'ssl.keystore.certificate.chain': certificatesOf(certificate, cwd),
     'ssl.keystore.location': undefined,
     'ssl.keystore.password': undefined,

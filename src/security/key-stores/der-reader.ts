@@ -11,11 +11,11 @@ const INDEFINITE_LENGTH = 0x80;
 const MAX_DEPTH = 16;
 
 /** The error for an unusable store. The caller prefixes `reason` with the store's name. */
-export function storeError(why: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', why);
+export function storeError(reason: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', reason);
 }
 
-export function damaged(): KafkaError {
+export function corruptStoreError(): KafkaError {
   return storeError('is damaged or cut off');
 }
 
@@ -34,7 +34,7 @@ export class Der {
   /** Reads the value at the start of `source`. */
   constructor(source: Buffer, depth = 0) {
     const [tag, lengthByte] = source;
-    if (tag === undefined || lengthByte === undefined || depth > MAX_DEPTH) throw damaged();
+    if (tag === undefined || lengthByte === undefined || depth > MAX_DEPTH) throw corruptStoreError();
     this.tag = tag;
     this.#depth = depth;
     if (lengthByte === INDEFINITE_LENGTH) {
@@ -51,16 +51,16 @@ export class Der {
     }
     const lengthBytes = lengthByte < INDEFINITE_LENGTH ? 0 : lengthByte - INDEFINITE_LENGTH;
     const start = 2 + lengthBytes;
-    if (lengthBytes > 4 || start > source.length) throw damaged();
+    if (lengthBytes > 4 || start > source.length) throw corruptStoreError();
     const end = start + (lengthBytes === 0 ? lengthByte : source.readUIntBE(2, lengthBytes));
-    if (end > source.length) throw damaged();
+    if (end > source.length) throw corruptStoreError();
     this.content = source.subarray(start, end);
     this.bytes = source.subarray(0, end);
   }
 
   get children(): readonly Der[] {
     if (this.#children !== undefined) return this.#children;
-    if ((this.tag & CONSTRUCTED) === 0) throw damaged();
+    if ((this.tag & CONSTRUCTED) === 0) throw corruptStoreError();
     const children: Der[] = [];
     for (let at = 0; at < this.content.length; ) {
       const child = new Der(this.content.subarray(at), this.#depth + 1);
@@ -73,25 +73,25 @@ export class Der {
 
   child(index: number): Der {
     const child = this.children[index];
-    if (child === undefined) throw damaged();
+    if (child === undefined) throw corruptStoreError();
     return child;
   }
 
   /** The bytes of an octet string, which BER may split into chunks. */
   octets(): Buffer {
-    return (this.tag & CONSTRUCTED) === 0 ? this.content : Buffer.concat(this.children.map((piece) => piece.octets()));
+    return (this.tag & CONSTRUCTED) === 0 ? this.content : Buffer.concat(this.children.map((chunk) => chunk.octets()));
   }
 
   /** An unsigned integer of up to 32 bits. */
   integer(): number {
     const { tag, content } = this;
-    if (tag !== INTEGER || content.length === 0 || content.length > 4) throw damaged();
+    if (tag !== INTEGER || content.length === 0 || content.length > 4) throw corruptStoreError();
     return content.readUIntBE(0, content.length);
   }
 
   /** An object identifier, such as `2.5.4.3`. */
   objectId(): string {
-    if (this.tag !== OBJECT_ID || this.content.length > 128) throw damaged();
+    if (this.tag !== OBJECT_ID || this.content.length > 128) throw corruptStoreError();
     const arcs: bigint[] = [];
     let arc = 0n;
     for (const byte of this.content) {

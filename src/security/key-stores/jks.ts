@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual, type X509Certificate } from 'node:crypto';
-import { Der, damaged } from './der-reader.ts';
+import { corruptStoreError, Der } from './der-reader.ts';
 import { utf16 } from './password-ciphers.ts';
 import {
   certificateOf,
@@ -14,7 +14,7 @@ const KEY_ENTRY = 1;
 const CERTIFICATE_ENTRY = 2;
 const SHA1_BYTES = 20;
 /** Java hashes this phrase between the password and the content. */
-const CHECKSUM_WORDS = Buffer.from('Mighty Aphrodite');
+const CHECKSUM_PHRASE = Buffer.from('Mighty Aphrodite');
 
 function sha1(...parts: Buffer[]): Buffer {
   return createHash('sha1').update(Buffer.concat(parts)).digest();
@@ -24,14 +24,14 @@ function sha1(...parts: Buffer[]): Buffer {
 export function readJks(file: Buffer, password: StorePassword): StoreContent {
   let at = 0;
   const bytes = (count: number): Buffer => {
-    if (count > file.length - at) throw damaged();
+    if (count > file.length - at) throw corruptStoreError();
     at += count;
     return file.subarray(at - count, at);
   };
   const int32 = (): number => bytes(4).readUInt32BE();
   const skipText = (): Buffer => bytes(bytes(2).readUInt16BE());
   const [, version, entryCount] = [int32(), int32(), int32()];
-  if (version !== 1 && version !== 2) throw damaged();
+  if (version !== 1 && version !== 2) throw corruptStoreError();
   const certificate = (): X509Certificate => {
     if (version === 2) skipText();
     return certificateOf(bytes(int32()));
@@ -48,10 +48,10 @@ export function readJks(file: Buffer, password: StorePassword): StoreContent {
       const encrypted = bytes(int32());
       const chain: X509Certificate[] = [];
       for (let count = int32(); count > 0; count--) chain.push(certificate());
-      keys.push({ chain, open: (keyPassword) => privateKeyOf(decryptKey(encrypted, keyPassword)) });
-    } else throw damaged();
+      keys.push({ chain, decrypt: (keyPassword) => privateKeyOf(decryptKey(encrypted, keyPassword)) });
+    } else throw corruptStoreError();
   }
-  const expected = sha1(utf16(password.value), CHECKSUM_WORDS, file.subarray(0, at));
+  const expected = sha1(utf16(password.value), CHECKSUM_PHRASE, file.subarray(0, at));
   const isValid = timingSafeEqual(bytes(SHA1_BYTES), expected);
   if (!isValid && password.value !== '') throw wrongPassword(password);
   return { keys, trusted };
@@ -60,7 +60,7 @@ export function readJks(file: Buffer, password: StorePassword): StoreContent {
 // The value is a salt, the key combined with a stream of hashes, and a hash of the key (sun.security.provider.KeyProtector).
 function decryptKey(encryptedKeyInfo: Buffer, password: string): Buffer | undefined {
   const value = new Der(encryptedKeyInfo).child(1).octets();
-  if (value.length <= 2 * SHA1_BYTES) throw damaged();
+  if (value.length <= 2 * SHA1_BYTES) throw corruptStoreError();
   const secret = utf16(password);
   const key = Buffer.from(value.subarray(SHA1_BYTES, -SHA1_BYTES));
   let stream = value.subarray(0, SHA1_BYTES);

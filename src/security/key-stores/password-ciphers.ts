@@ -1,5 +1,5 @@
 import crypto, { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
-import { type Der, damaged, SEQUENCE, storeError } from './der-reader.ts';
+import { corruptStoreError, type Der, SEQUENCE, storeError } from './der-reader.ts';
 import { decryptRc2 } from './rc2.ts';
 
 /**
@@ -54,8 +54,8 @@ function lookUp<T>(table: ReadonlyMap<string, T>, id: Der): T {
 }
 
 function unknownAlgorithm(id: Der): Error {
-  const advice = 'write it again with the default options of keytool or openssl';
-  return storeError(`is protected with the algorithm ${id.objectId()}, which ottla cannot read; ${advice}`);
+  const hint = 'write it again with the default options of keytool or openssl';
+  return storeError(`is protected with the algorithm ${id.objectId()}, which ottla cannot read; ${hint}`);
 }
 
 /** A password as Java's `char[]`. */
@@ -88,14 +88,21 @@ export class PasswordCiphers {
     const options = derivation.child(1);
     const hmac = options.children.slice(2).find(({ tag }) => tag === SEQUENCE);
     const hash = hmac === undefined ? 'sha1' : lookUp(HASHES, hmac.child(0));
-    return pbkdf2Sync(password, options.child(0).octets(), this.#spend(options.child(1).integer()), keyBytes, hash);
+    return pbkdf2Sync(
+      password,
+      options.child(0).octets(),
+      this.#countIterations(options.child(1).integer()),
+      keyBytes,
+      hash,
+    );
   }
 
   // RFC 9579. A very short key would make the check worthless, and a long one would multiply the rounds.
   #hasValidPbmac1(parameters: Der, expected: Buffer, content: Buffer, password: string): boolean {
     const hash = lookUp(HASHES, parameters.child(1).child(0));
     const keyBytes = parameters.child(0).child(1).child(2).integer();
-    if (keyBytes < 20 || keyBytes > 64 || expected.length !== createHash(hash).digest().length) throw damaged();
+    if (keyBytes < 20 || keyBytes > 64 || expected.length !== createHash(hash).digest().length)
+      throw corruptStoreError();
     const key = this.#pbkdf2(parameters.child(0), password, keyBytes);
     return timingSafeEqual(createHmac(hash, key).update(content).digest(), expected);
   }
@@ -107,14 +114,14 @@ export class PasswordCiphers {
     if (algorithm.child(0).objectId() === PBMAC1)
       return this.#hasValidPbmac1(algorithm.child(1), expected, content, password);
     const hash = lookUp(HASHES, algorithm.child(0));
-    if (expected.length !== createHash(hash).digest().length) throw damaged();
+    if (expected.length !== createHash(hash).digest().length) throw corruptStoreError();
     const iterations = macData.children[2]?.integer() ?? 1;
     const key = this.#derive(hash, password, macData.child(1).octets(), iterations, FOR_MAC, expected.length);
     return timingSafeEqual(createHmac(hash, key).update(content).digest(), expected);
   }
 
-  #spend(iterations: number): number {
-    if (iterations === 0) throw damaged();
+  #countIterations(iterations: number): number {
+    if (iterations === 0) throw corruptStoreError();
     this.#iterations += iterations;
     if (this.#iterations <= MAX_ITERATIONS) return iterations;
     throw storeError(`asks for more than ${MAX_ITERATIONS} hash iterations to check its password`);
@@ -122,7 +129,7 @@ export class PasswordCiphers {
 
   // RFC 7292, appendix B.2.
   #derive(hash: string, password: string, salt: Buffer, iterations: number, purpose: number, sizeBytes: number) {
-    if (salt.length > MAX_SALT_BYTES) throw damaged();
+    if (salt.length > MAX_SALT_BYTES) throw corruptStoreError();
     const blockBytes = hash === 'sha384' || hash === 'sha512' ? 128 : 64;
     const repeated = (bytes: Buffer): Buffer =>
       bytes.length === 0 ? bytes : Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes);
@@ -132,7 +139,7 @@ export class PasswordCiphers {
       const digest = hashRepeatedly(
         hash,
         Buffer.concat([Buffer.alloc(blockBytes, purpose), input]),
-        this.#spend(iterations),
+        this.#countIterations(iterations),
       );
       derived = Buffer.concat([derived, digest]);
       for (let start = 0; start < input.length; start += blockBytes) {

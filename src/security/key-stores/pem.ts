@@ -1,4 +1,4 @@
-import { Der, damaged, storeError } from './der-reader.ts';
+import { corruptStoreError, Der, storeError } from './der-reader.ts';
 import { PasswordCiphers } from './password-ciphers.ts';
 import { certificateOf, type KeyEntry, privateKeyOf, type StoreContent } from './store-content.ts';
 
@@ -15,7 +15,7 @@ function pemBlocks(text: string): PemBlock[] {
     .map((block) => {
       const start = block.indexOf('-----');
       const end = block.indexOf('-----END', start + 1);
-      if (start < 0 || end < 0) throw damaged();
+      if (start < 0 || end < 0) throw corruptStoreError();
       const label = block.slice(0, start).trim().replaceAll(/\s+/g, ' ');
       return { label, der: Buffer.from(block.slice(start + '-----'.length, end), 'base64') };
     });
@@ -36,10 +36,10 @@ export function readPemKeyStore(keyText: string, chainText: string): StoreConten
   const blocks = pemBlocks(keyText).filter(({ label }) => label.endsWith('PRIVATE KEY'));
   if (blocks.length > 1) throw storeError(`has ${blocks.length} private keys, and PEM allows one`);
   const chain = certificatesOf(chainText);
-  return { keys: blocks.map((block) => ({ chain, open: opener(block) })), trusted: [] };
+  return { keys: blocks.map((block) => ({ chain, decrypt: keyDecryptor(block) })), trusted: [] };
 }
 
-function opener({ label, der }: PemBlock): KeyEntry['open'] {
+function keyDecryptor({ label, der }: PemBlock): KeyEntry['decrypt'] {
   if (label === 'ENCRYPTED PRIVATE KEY') {
     const info = new Der(der);
     return (password) => privateKeyOf(new PasswordCiphers().decrypt(info.child(0), info.child(1).octets(), password));

@@ -46,15 +46,15 @@ export function readPkcs12(file: Buffer, password: StorePassword): StoreContent 
   const keys = bags
     .filter(({ type }) => type === KEY_BAG || type === ENCRYPTED_KEY_BAG)
     .map(({ type, value, keyId }): KeyEntry => {
-      const own = certificates.find((bag) => bag.keyId === keyId) ?? certificates[0];
+      const leaf = certificates.find((bag) => bag.keyId === keyId) ?? certificates[0];
       const decrypt = (keyPassword: string) =>
         type === KEY_BAG ? value.bytes : ciphers.decrypt(value.child(0), value.child(1).octets(), keyPassword);
-      return { chain: chainOf(own?.certificate, all), open: (keyPassword) => privateKeyOf(decrypt(keyPassword)) };
+      return { chain: chainOf(leaf?.certificate, all), decrypt: (keyPassword) => privateKeyOf(decrypt(keyPassword)) };
     });
   const trusted = certificates.filter(({ isTrusted }) => isTrusted).map(({ certificate }) => certificate);
   if (keys.length === 0 && trusted.length === 0 && all.length > 0) {
-    const advice = 'import them with keytool -importcert, or use them as PEM';
-    throw storeError(`has only certificates that are not marked as trusted, and Kafka ignores those; ${advice}`);
+    const hint = 'import them with keytool -importcert, or use them as PEM';
+    throw storeError(`has only certificates that are not marked as trusted, and Kafka ignores those; ${hint}`);
   }
   return { keys, trusted };
 }
@@ -81,9 +81,9 @@ function bagOf(bag: Der): Bag {
 }
 
 // The file keeps its certificates in no order.
-function chainOf(own: X509Certificate | undefined, all: readonly X509Certificate[]): X509Certificate[] {
+function chainOf(leaf: X509Certificate | undefined, all: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let next = own; next !== undefined && chain.length < MAX_CHAIN_LENGTH; ) {
+  for (let next = leaf; next !== undefined && chain.length < MAX_CHAIN_LENGTH; ) {
     const last = next;
     chain.push(last);
     next = last.subject === last.issuer ? undefined : all.find((other) => last.checkIssued(other));

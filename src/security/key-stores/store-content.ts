@@ -12,7 +12,7 @@ export interface KeyEntry {
   /** The certificate of the key, and then those of its issuers. */
   readonly chain: readonly X509Certificate[];
   /** Decrypts the key. Undefined when the password is wrong. */
-  open(password: string): KeyObject | undefined;
+  decrypt(password: string): KeyObject | undefined;
 }
 
 /** The password of a store, with the name of its config for error messages. */

@@ -3,7 +3,7 @@
 import { createHash, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { readingSettings } from '../../base/setting-origins.ts';
+import { tagErrorsWithSettings } from '../../base/setting-origins.ts';
 import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
@@ -13,7 +13,7 @@ import { readPkcs12 } from './pkcs12.ts';
 import { privateKeyOf, type StoreContent, wrongPassword } from './store-content.ts';
 
 /** A private key with its certificate chain. */
-export interface Identity {
+export interface TlsIdentity {
   readonly key: KeyObject;
   readonly certificate: X509Certificate;
   /** `certificate`, and then those of its issuers. */
@@ -21,7 +21,7 @@ export interface Identity {
 }
 
 export interface Stores {
-  readonly identity: Identity | undefined;
+  readonly identity: TlsIdentity | undefined;
   /** Undefined without a trust store, in which case the public CAs are trusted. */
   readonly trusted: readonly X509Certificate[] | undefined;
 }
@@ -34,7 +34,7 @@ const KEY_STORE = ['location', 'key', 'certificate.chain', 'type', 'password'].m
 const TRUST_STORE = ['location', 'certificates', 'type', 'password'].map((part) => `ssl.truststore.${part}`);
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
-const MAX_REMEMBERED = 16;
+const MAX_CACHE_ENTRIES = 16;
 const PEM_START = '-----BEGIN';
 /** The same in UTF-16 of either byte order. */
 const WIDE_PEM_START = [...PEM_START].join('\0');
@@ -44,14 +44,14 @@ const JCEKS_MAGIC = 'cececece';
 /** Throws KafkaError INVALID_CONFIG. */
 export function readStores(configs: Configs): Stores {
   return {
-    identity: readingSettings([...KEY_STORE, 'ssl.key.password'], () => readKeyStore(configs)),
-    trusted: readingSettings(TRUST_STORE, () => readTrustStore(configs)),
+    identity: tagErrorsWithSettings([...KEY_STORE, 'ssl.key.password'], () => readKeyStore(configs)),
+    trusted: tagErrorsWithSettings(TRUST_STORE, () => readTrustStore(configs)),
   };
 }
 
 /** Reads and caches stores: checking a password is slow by design, and blocks the event loop. */
 export class StoreReader {
-  readonly #remembered = new Map<string, Stores>();
+  readonly #cache = new Map<string, Stores>();
 
   /** Does the same as {@link readStores}. `source` must differ whenever the configs of the stores differ. */
   read(configs: Configs, source: string): Stores {
@@ -64,14 +64,14 @@ export class StoreReader {
       }
     }
     const key = hash.digest('hex');
-    const stores = this.#remembered.get(key) ?? readStores(configs);
-    if (this.#remembered.size >= MAX_REMEMBERED) this.#remembered.clear();
-    this.#remembered.set(key, stores);
+    const stores = this.#cache.get(key) ?? readStores(configs);
+    if (this.#cache.size >= MAX_CACHE_ENTRIES) this.#cache.clear();
+    this.#cache.set(key, stores);
     return stores;
   }
 }
 
-function readKeyStore(configs: Configs): Identity | undefined {
+function readKeyStore(configs: Configs): TlsIdentity | undefined {
   const [key, chain] = [configs('ssl.keystore.key'), configs('ssl.keystore.certificate.chain')];
   if (key === '' && chain !== '')
     throw storeError('ssl.keystore.certificate.chain is set, but ssl.keystore.key is not');
@@ -79,9 +79,9 @@ function readKeyStore(configs: Configs): Identity | undefined {
     throw storeError('ssl.keystore.key is set, but ssl.keystore.certificate.chain is not');
   const location = checkedLocation('ssl.keystore', 'ssl.keystore.key', configs);
   if (key !== '')
-    return about('the key store in ssl.keystore.key', () => identityOf(readPemKeyStore(key, chain), configs));
+    return withStoreName('the key store in ssl.keystore.key', () => identityOf(readPemKeyStore(key, chain), configs));
   if (location === '') return undefined;
-  return about(`the key store ${location}`, () => {
+  return withStoreName(`the key store ${location}`, () => {
     const content = readStoreFile('ssl.keystore', configs, (text) => readPemKeyStore(text, text));
     return identityOf(content, configs);
   });
@@ -91,7 +91,7 @@ function readTrustStore(configs: Configs): X509Certificate[] | undefined {
   const inline = configs('ssl.truststore.certificates');
   const location = checkedLocation('ssl.truststore', 'ssl.truststore.certificates', configs);
   if (inline === '' && location === '') return undefined;
-  return about(`the trust store ${inline === '' ? location : 'in ssl.truststore.certificates'}`, () => {
+  return withStoreName(`the trust store ${inline === '' ? location : 'in ssl.truststore.certificates'}`, () => {
     const { keys, trusted } =
       inline === '' ? readStoreFile('ssl.truststore', configs, readPemTrustStore) : readPemTrustStore(inline);
     // Java also trusts the certificates of the keys in the store, but not their issuers.
@@ -110,18 +110,18 @@ function checkedLocation(kind: StoreKind, inlineConfig: string, configs: Configs
   if (configs(`${kind}.password`) === '') return location;
   if (!isInline && location === '') throw storeError(`${kind}.password is set, but ${kind}.location is not`);
   if (type !== 'PEM') return location;
-  const advice = kind === 'ssl.keystore' ? '; the password of an encrypted key is ssl.key.password' : '';
-  throw storeError(`${kind}.password cannot be used with ${kind}.type=PEM${advice}`);
+  const hint = kind === 'ssl.keystore' ? '; the password of an encrypted key is ssl.key.password' : '';
+  throw storeError(`${kind}.password cannot be used with ${kind}.type=PEM${hint}`);
 }
 
 /** Puts the name of the store in front of the errors of `read`. */
-function about<T>(store: string, read: () => T): T {
+function withStoreName<T>(store: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
     // OpenSSL detects some corruption only when a certificate field is accessed.
-    const why = error instanceof KafkaError ? error.message : 'is damaged';
-    throw new KafkaError('INVALID_CONFIG', `${store} ${why}`, error instanceof KafkaError ? {} : { cause: error });
+    const reason = error instanceof KafkaError ? error.message : 'is damaged';
+    throw new KafkaError('INVALID_CONFIG', `${store} ${reason}`, error instanceof KafkaError ? {} : { cause: error });
   }
 }
 
@@ -190,19 +190,19 @@ export function storeWarnings(configs: Configs): string[] {
 
 function readFile(location: string): Buffer {
   try {
-    return readUserFile(location, { cwd: workingDirectory(), maxBytes: MAX_FILE_BYTES, refusesPipes: true });
+    return readUserFile(location, { cwd: workingDirectory(), maxBytes: MAX_FILE_BYTES, rejectsPipes: true });
   } catch (error) {
     throw error instanceof TextError ? storeError(error.reason) : error;
   }
 }
 
-function identityOf({ keys: [entry] }: StoreContent, configs: Configs): Identity {
+function identityOf({ keys: [entry] }: StoreContent, configs: Configs): TlsIdentity {
   if (entry === undefined) throw storeError('has no private key');
   const { chain } = entry;
   const [certificate] = chain;
   if (certificate === undefined) throw storeError('has no certificate for its key');
   const keyPassword = configs('ssl.key.password');
-  const key = entry.open(keyPassword || configs('ssl.keystore.password'));
+  const key = entry.decrypt(keyPassword || configs('ssl.keystore.password'));
   if (key === undefined) {
     throw storeError(`has a key that ${wrongPassword({ config: 'ssl.key.password', value: keyPassword }).message}`);
   }

@@ -1,4 +1,4 @@
-import { type CountedQuota, type Quota, type QuotaKey, QuotaTable } from './quota-table.ts';
+import { type Quota, type QuotaKey, QuotaTable, type QuotaWithStats } from './quota-table.ts';
 import { type QuotaWindows, SampledRate, TokenBucket } from './rates.ts';
 
 /** The quotas of users, client ids and addresses on one node. Each node measures on its own, as in Kafka. */
@@ -29,7 +29,7 @@ export class ClientQuotas {
     return Object.hasOwn(this.tables, key);
   }
 
-  all(): CountedQuota[] {
+  all(): QuotaWithStats[] {
     return Object.values(this.tables).flatMap((table) => [...table.quotas()]);
   }
 }

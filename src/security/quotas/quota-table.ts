@@ -30,14 +30,14 @@ export interface Quota {
 }
 
 /** A quota with its throttling statistics on this node. */
-export interface CountedQuota extends Quota {
+export interface QuotaWithStats extends Quota {
   throttleCount: number;
   throttleTimeMs: number;
 }
 
 /** The quota of a client, and the combined usage of all clients that share it. */
-export interface Allowance {
-  readonly quota: CountedQuota;
+export interface QuotaSensor {
+  readonly quota: QuotaWithStats;
   readonly usage: Usage;
 }
 
@@ -49,7 +49,7 @@ const MAX_KEY_LENGTH = 200;
 export class QuotaTable {
   readonly #newUsage: () => Usage;
   /** Quotas by user or address, and then by client id. */
-  #quotas = new Map<EntityName, Map<EntityName, CountedQuota>>();
+  #quotas = new Map<EntityName, Map<EntityName, QuotaWithStats>>();
   #usages = new Map<string, Usage>();
   /** A usage moves back from here when it is needed. The others are dropped when `#usages` is full again. */
   #olderUsages = new Map<string, Usage>();
@@ -69,8 +69,8 @@ export class QuotaTable {
     for (const quota of quotas) {
       const { clientId } = quota.entity;
       const owner = ownerOf(quota);
-      const counted = { throttleCount: 0, throttleTimeMs: 0, ...before.get(owner)?.get(clientId), ...quota };
-      getOrInsert(this.#quotas, owner, () => new Map()).set(clientId, counted);
+      const withStats = { throttleCount: 0, throttleTimeMs: 0, ...before.get(owner)?.get(clientId), ...quota };
+      getOrInsert(this.#quotas, owner, () => new Map()).set(clientId, withStats);
     }
     if (!this.isEmpty) return;
     this.#usages.clear();
@@ -82,7 +82,7 @@ export class QuotaTable {
     return this.#quotas.get(ownerOf(quota))?.get(quota.entity.clientId)?.limit === quota.limit;
   }
 
-  *quotas(): Generator<CountedQuota> {
+  *quotas(): Generator<QuotaWithStats> {
     for (const byClientId of this.#quotas.values()) yield* byClientId.values();
   }
 
@@ -91,7 +91,7 @@ export class QuotaTable {
    * the quota's entity. So a default gives each user, client id or address its own sensor.
    * @param owner a user, or an address
    */
-  allowanceOf(owner: string, clientId = ''): Allowance | undefined {
+  sensorFor(owner: string, clientId = ''): QuotaSensor | undefined {
     if (this.isEmpty) return undefined;
     const quota = this.#find(owner, clientId) ?? this.#find(null, clientId) ?? this.#find(undefined, clientId);
     if (quota === undefined) return undefined;
@@ -102,7 +102,7 @@ export class QuotaTable {
     return { quota, usage: this.#usageOf(shortKey) };
   }
 
-  #find(owner: EntityName, clientId: string): CountedQuota | undefined {
+  #find(owner: EntityName, clientId: string): QuotaWithStats | undefined {
     const byClientId = this.#quotas.get(owner);
     // The default of client ids does not apply to a client without one (ClientQuotaManager.findQuota).
     const specific = clientId === '' ? undefined : (byClientId?.get(clientId) ?? byClientId?.get(null));
@@ -126,12 +126,12 @@ function ownerOf({ entity: { user, ip }, address }: Quota): EntityName {
   return ip === undefined ? user : (address ?? ip);
 }
 
-export function charge({ quota, usage }: Allowance, amount: number, nowMs: number): number {
+export function recordAndGetThrottleTimeMs({ quota, usage }: QuotaSensor, amount: number, nowMs: number): number {
   usage.record(amount, quota.limit, nowMs);
   return usage.throttleTimeMs(quota.limit, nowMs);
 }
 
-export function countThrottle(quota: CountedQuota, throttleTimeMs: number): void {
+export function recordThrottle(quota: QuotaWithStats, throttleTimeMs: number): void {
   quota.throttleCount++;
   quota.throttleTimeMs += throttleTimeMs;
 }

@@ -1,7 +1,13 @@
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ClientQuotas } from './client-quotas.ts';
-import { type Allowance, type CountedQuota, charge, countThrottle, type QuotaKey } from './quota-table.ts';
+import {
+  type QuotaKey,
+  type QuotaSensor,
+  type QuotaWithStats,
+  recordAndGetThrottleTimeMs,
+  recordThrottle,
+} from './quota-table.ts';
 
 const MAX_THROTTLE_TIME_MS = 0x7fffffff;
 /** 10 ms of work in a second are one percent. */
@@ -9,9 +15,9 @@ const MS_PER_PERCENT = 10;
 
 export interface Throttle {
   readonly timeMs: number;
-  readonly quota: CountedQuota;
+  readonly quota: QuotaWithStats;
   /** True when the records of a fetch are larger than the quota allows in all windows: waiting does not help. */
-  readonly isHopeless: boolean;
+  readonly exceedsMaxBurst: boolean;
 }
 
 /** Records one request against its client's quotas, and computes the maximum throttle time. */
@@ -22,9 +28,9 @@ export class RequestMeter {
   readonly #clock: Clock;
   readonly #user: string;
   readonly #clientId: string;
-  #workingSinceMs: number | undefined;
+  #processingSinceMs: number | undefined;
   /** The processing time that is not recorded yet. */
-  #workedMs = 0;
+  #processingTimeMs = 0;
   #throttle: Throttle | undefined;
   #throttledAtMs = 0;
   #isFetchAllowed = false;
@@ -35,41 +41,43 @@ export class RequestMeter {
     this.#clock = clock;
     this.#user = user;
     this.#clientId = clientId;
-    this.#workingSinceMs = startedMs;
+    this.#processingSinceMs = startedMs;
   }
 
   /** Called when processing resumes. Time spent waiting does not count. */
   resume(): void {
-    this.#workingSinceMs ??= this.#clock.monotonicMs();
+    this.#processingSinceMs ??= this.#clock.monotonicMs();
   }
 
   pause(): void {
-    if (this.#workingSinceMs !== undefined) this.#workedMs += this.#clock.monotonicMs() - this.#workingSinceMs;
-    this.#workingSinceMs = undefined;
+    if (this.#processingSinceMs !== undefined)
+      this.#processingTimeMs += this.#clock.monotonicMs() - this.#processingSinceMs;
+    this.#processingSinceMs = undefined;
   }
 
-  produced(sizeBytes: number): void {
-    const allowance = this.#allowance('producer_byte_rate');
-    if (allowance !== undefined) this.#ask(allowance, charge(allowance, sizeBytes, this.#clock.monotonicMs()));
+  recordProduce(sizeBytes: number): void {
+    const sensor = this.#sensor('producer_byte_rate');
+    if (sensor !== undefined)
+      this.#maybeThrottle(sensor, recordAndGetThrottleTimeMs(sensor, sizeBytes, this.#clock.monotonicMs()));
   }
 
   /** The most bytes that a fetch may read. More would be above the quota however long the client waits (KAFKA-9677). */
   get maxFetchBytes(): number {
-    const limit = this.#allowance('consumer_byte_rate')?.quota.limit ?? Number.POSITIVE_INFINITY;
+    const limit = this.#sensor('consumer_byte_rate')?.quota.limit ?? Number.POSITIVE_INFINITY;
     const { count, sizeMs } = this.#quotas.windows;
     return Number.isFinite(limit) ? Math.floor((limit * (count - 1) * sizeMs) / 1000) : limit;
   }
 
   /** False when the client is throttled. It then gets an empty response, which does not count against the quota. */
   mayFetch(sizeBytes: number): boolean {
-    this.#ask(...this.#chargeTime());
-    const allowance = this.#allowance('consumer_byte_rate');
-    if (allowance !== undefined) {
-      const { quota, usage } = allowance;
+    this.#maybeThrottle(...this.#recordRequestTime());
+    const sensor = this.#sensor('consumer_byte_rate');
+    if (sensor !== undefined) {
+      const { quota, usage } = sensor;
       const { count, sizeMs } = this.#quotas.windows;
       const nowMs = this.#clock.monotonicMs();
-      const isHopeless = sizeBytes > (quota.limit * (count + 1) * sizeMs) / 1000;
-      this.#ask(allowance, charge(allowance, sizeBytes, nowMs), isHopeless);
+      const exceedsMaxBurst = sizeBytes > (quota.limit * (count + 1) * sizeMs) / 1000;
+      this.#maybeThrottle(sensor, recordAndGetThrottleTimeMs(sensor, sizeBytes, nowMs), exceedsMaxBurst);
       usage.record(-sizeBytes, quota.limit, nowMs);
     }
     this.#isFetchAllowed = this.#throttle === undefined;
@@ -80,29 +88,29 @@ export class RequestMeter {
    * Records created or deleted partitions (KIP-599). When `isStrict`, throws KafkaError THROTTLING_QUOTA_EXCEEDED while
    * the token bucket is negative. Otherwise the mutation is accepted, and the client is throttled afterwards.
    */
-  mutate(partitionCount: number, isStrict: boolean): void {
-    const allowance = this.#allowance('controller_mutation_rate');
-    if (allowance === undefined) return;
+  recordMutation(partitionCount: number, isStrict: boolean): void {
+    const sensor = this.#sensor('controller_mutation_rate');
+    if (sensor === undefined) return;
     const nowMs = this.#clock.monotonicMs();
-    const timeMs = charge(allowance, isStrict ? 0 : partitionCount, nowMs);
-    this.#ask(allowance, timeMs);
+    const timeMs = recordAndGetThrottleTimeMs(sensor, isStrict ? 0 : partitionCount, nowMs);
+    this.#maybeThrottle(sensor, timeMs);
     if (!isStrict) return;
     if (timeMs > 0) throw new KafkaError('THROTTLING_QUOTA_EXCEEDED');
-    charge(allowance, partitionCount, nowMs);
+    recordAndGetThrottleTimeMs(sensor, partitionCount, nowMs);
   }
 
   /** Records an auto-created topic. False while the token bucket is negative; the client is not throttled. */
-  mayMutate(partitionCount: number): boolean {
-    const allowance = this.#allowance('controller_mutation_rate');
-    if (allowance === undefined) return true;
+  tryRecordMutation(partitionCount: number): boolean {
+    const sensor = this.#sensor('controller_mutation_rate');
+    if (sensor === undefined) return true;
     const nowMs = this.#clock.monotonicMs();
-    if (charge(allowance, 0, nowMs) > 0) return false;
-    charge(allowance, partitionCount, nowMs);
+    if (recordAndGetThrottleTimeMs(sensor, 0, nowMs) > 0) return false;
+    recordAndGetThrottleTimeMs(sensor, partitionCount, nowMs);
     return true;
   }
 
   /** Called before the response is encoded. Returns the throttle to apply, if any. */
-  settle(): Throttle | undefined {
+  computeThrottle(): Throttle | undefined {
     this.resume();
     const earlier = this.#throttle;
     if (earlier?.quota.key === 'controller_mutation_rate') {
@@ -110,8 +118,8 @@ export class RequestMeter {
       const timeMs = earlier.timeMs - Math.floor(this.#clock.monotonicMs() - this.#throttledAtMs);
       this.#throttle = timeMs > 0 ? { ...earlier, timeMs } : undefined;
     }
-    if (!this.#isFetchAllowed) this.#ask(...this.#chargeTime());
-    if (this.#throttle !== undefined) countThrottle(this.#throttle.quota, this.#throttle.timeMs);
+    if (!this.#isFetchAllowed) this.#maybeThrottle(...this.#recordRequestTime());
+    if (this.#throttle !== undefined) recordThrottle(this.#throttle.quota, this.#throttle.timeMs);
     return this.#throttle;
   }
 
@@ -119,32 +127,38 @@ export class RequestMeter {
    * Called with the encoded response. Records the remaining usage, which can only throttle the client's next request.
    */
   finish(response: readonly Uint8Array[]): void {
-    this.#chargeTime();
-    this.#workingSinceMs = undefined;
-    const allowance = this.#isFetchAllowed ? this.#allowance('consumer_byte_rate') : undefined;
-    if (allowance === undefined) return;
+    this.#recordRequestTime();
+    this.#processingSinceMs = undefined;
+    const sensor = this.#isFetchAllowed ? this.#sensor('consumer_byte_rate') : undefined;
+    if (sensor === undefined) return;
     const sizeBytes = response.reduce((sum, chunk) => sum + chunk.length, 0);
-    allowance.usage.record(sizeBytes, allowance.quota.limit, this.#clock.monotonicMs());
+    sensor.usage.record(sizeBytes, sensor.quota.limit, this.#clock.monotonicMs());
   }
 
   // The throttle time is capped at one window: a single slow request may be the broker's fault (KIP-124).
-  #chargeTime(): [allowance: Allowance | undefined, timeMs: number] {
-    const allowance = this.isExempt ? undefined : this.#allowance('request_percentage');
-    if (allowance === undefined) return [undefined, 0];
+  #recordRequestTime(): [sensor: QuotaSensor | undefined, timeMs: number] {
+    const sensor = this.isExempt ? undefined : this.#sensor('request_percentage');
+    if (sensor === undefined) return [undefined, 0];
     const nowMs = this.#clock.monotonicMs();
-    const workedMs = this.#workedMs + nowMs - (this.#workingSinceMs ?? nowMs);
-    this.#workedMs = 0;
-    this.#workingSinceMs = nowMs;
-    return [allowance, Math.min(charge(allowance, workedMs / MS_PER_PERCENT, nowMs), this.#quotas.windows.sizeMs)];
+    const processingTimeMs = this.#processingTimeMs + nowMs - (this.#processingSinceMs ?? nowMs);
+    this.#processingTimeMs = 0;
+    this.#processingSinceMs = nowMs;
+    return [
+      sensor,
+      Math.min(
+        recordAndGetThrottleTimeMs(sensor, processingTimeMs / MS_PER_PERCENT, nowMs),
+        this.#quotas.windows.sizeMs,
+      ),
+    ];
   }
 
-  #ask(allowance: Allowance | undefined, timeMs: number, isHopeless = false): void {
-    if (allowance === undefined || timeMs <= (this.#throttle?.timeMs ?? 0)) return;
-    this.#throttle = { timeMs: Math.min(timeMs, MAX_THROTTLE_TIME_MS), quota: allowance.quota, isHopeless };
+  #maybeThrottle(sensor: QuotaSensor | undefined, timeMs: number, exceedsMaxBurst = false): void {
+    if (sensor === undefined || timeMs <= (this.#throttle?.timeMs ?? 0)) return;
+    this.#throttle = { timeMs: Math.min(timeMs, MAX_THROTTLE_TIME_MS), quota: sensor.quota, exceedsMaxBurst };
     this.#throttledAtMs = this.#clock.monotonicMs();
   }
 
-  #allowance(key: QuotaKey): Allowance | undefined {
-    return this.#quotas.tables[key].allowanceOf(this.#user, this.#clientId);
+  #sensor(key: QuotaKey): QuotaSensor | undefined {
+    return this.#quotas.tables[key].sensorFor(this.#user, this.#clientId);
   }
 }

@@ -32,7 +32,7 @@ export const OAUTH_BEARER_MODULE = 'org.apache.kafka.common.security.oauthbearer
 const TOKEN =
   /\/\*[\s\S]*?(?:\*\/|$)|\/[^\r\n]*|(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)\1?|([a-zA-Z_$*\u00a0-\uffff-][\w$*.\u00a0-\uffff-]*)|[\d.]+|\S/g;
 /** Characters from web pages and word processors. Java makes them part of a name or a password. */
-const PASTED = /[\p{Z}\p{Cf}\u2018-\u201f]/u;
+const TYPOGRAPHIC_CHARACTER = /[\p{Z}\p{Cf}\u2018-\u201f]/u;
 const BARE_NAME = /^[a-zA-Z_][\w.-]*$/;
 const CONTROL_FLAG = /^(?:required|requisite|sufficient|optional)$/i;
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
@@ -56,10 +56,10 @@ class JaasReader {
     for (const { 0: source, 2: quoted, 3: word, index } of text.matchAll(TOKEN)) {
       if (source.startsWith('/')) continue;
       this.#tokens.push({ text: word ?? unescaped(quoted), source, index });
-      const pasted = word === undefined ? undefined : PASTED.exec(word)?.[0];
-      if (pasted === undefined) continue;
+      const typographic = word === undefined ? undefined : TYPOGRAPHIC_CHARACTER.exec(word)?.[0];
+      if (typographic === undefined) continue;
       this.#at = this.#tokens.length - 1;
-      throw this.error(`JAAS config has ${characterName(pasted)} outside of quotes; type it again`);
+      throw this.error(`JAAS config has ${characterName(typographic)} outside of quotes; type it again`);
     }
   }
 
@@ -68,46 +68,46 @@ class JaasReader {
   }
 
   /** Consumes the symbol if it comes next. */
-  skips(sign: string): boolean {
-    const isNext = this.#tokens[this.#at]?.source === sign;
+  accept(symbol: string): boolean {
+    const isNext = this.#tokens[this.#at]?.source === symbol;
     if (isNext) this.#at++;
     return isNext;
   }
 
-  sign(sign: string, problem: string): void {
-    if (!this.skips(sign)) throw this.error(problem);
+  expect(symbol: string, problem: string): void {
+    if (!this.accept(symbol)) throw this.error(problem);
   }
 
-  word(problem: string, pattern?: RegExp): string {
+  readWord(problem: string, pattern?: RegExp): string {
     const text = this.#tokens[this.#at]?.text;
     if (text === undefined || pattern?.test(text) === false) throw this.error(problem);
     this.#at++;
     return text;
   }
 
-  module(): LoginModule {
-    const className = this.word('Login module not specified in JAAS config');
-    this.word('Login module control flag not specified in JAAS config; write "required"', CONTROL_FLAG);
+  readModule(): LoginModule {
+    const className = this.readWord('Login module not specified in JAAS config');
+    this.readWord('Login module control flag not specified in JAAS config; write "required"', CONTROL_FLAG);
     const options = new Map<string, string>();
-    while (!this.skips(';')) {
-      const key = this.word('JAAS config entry not terminated by semi-colon');
+    while (!this.accept(';')) {
+      const key = this.readWord('JAAS config entry not terminated by semi-colon');
       const problem = 'Value not specified for a key in JAAS config; write key="value", with the quotes';
-      this.sign('=', problem);
-      options.set(key, this.word(problem));
+      this.expect('=', problem);
+      options.set(key, this.readWord(problem));
     }
     return { className, options };
   }
 
   error(problem: string): KafkaError {
     const lines = this.#text.slice(0, this.#tokens[this.#at]?.index).split('\n');
-    const place = this.isAtEnd ? 'at the end' : `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
-    return new KafkaError('INVALID_CONFIG', `${problem} (${this.#origin}, ${place})`);
+    const position = this.isAtEnd ? 'at the end' : `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
+    return new KafkaError('INVALID_CONFIG', `${problem} (${this.#origin}, ${position})`);
   }
 }
 
 function unescaped(quoted: string | undefined): string | undefined {
-  return quoted?.replaceAll(/\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|([\s\S]))/g, (_, octal?: string, sign = '') =>
-    octal === undefined ? (ESCAPES[sign] ?? sign) : String.fromCharCode(Number.parseInt(octal, 8)),
+  return quoted?.replaceAll(/\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|([\s\S]))/g, (_, octal?: string, symbol = '') =>
+    octal === undefined ? (ESCAPES[symbol] ?? symbol) : String.fromCharCode(Number.parseInt(octal, 8)),
   );
 }
 
@@ -117,7 +117,7 @@ function unescaped(quoted: string | undefined): string | undefined {
  */
 export function parseJaasConfig(text: string, origin = 'sasl.jaas.config'): LoginModule {
   const reader = new JaasReader(text, origin);
-  const module = reader.module();
+  const module = reader.readModule();
   if (!reader.isAtEnd) throw reader.error('JAAS config property continues after its login module, should be 1 module');
   return module;
 }
@@ -141,15 +141,15 @@ export function parseJaasFile(
     });
   const sections = new Map<string, LoginModule[]>();
   while (!reader.isAtEnd) {
-    const name = reader.word('The name of a section is missing in JAAS config');
+    const name = reader.readWord('The name of a section is missing in JAAS config');
     if (sections.has(name)) throw reader.error('Two sections have the same name in JAAS config');
-    reader.sign('{', 'A section does not begin with { in JAAS config');
+    reader.expect('{', 'A section does not begin with { in JAAS config');
     const modules: LoginModule[] = [];
-    while (!reader.skips('}')) {
-      const { className, options } = reader.module();
+    while (!reader.accept('}')) {
+      const { className, options } = reader.readModule();
       modules.push({ className, options: new Map([...options].map(([key, value]) => [key, expand(value)])) });
     }
-    reader.sign(';', 'A section does not end with }; in JAAS config');
+    reader.expect(';', 'A section does not end with }; in JAAS config');
     if (modules.length > 0) sections.set(name, modules);
   }
   return { path, sections };
@@ -165,9 +165,9 @@ export function jaasConfigText({ className, options }: LoginModule): string {
 
 /** The module of a section with which a client authenticates. Kafka takes the first user name that any module has. */
 export function clientModule(modules: readonly LoginModule[], mechanism: string): LoginModule | undefined {
-  const fits = ({ className, options }: LoginModule): boolean =>
+  const matchesMechanism = ({ className, options }: LoginModule): boolean =>
     mechanism === 'OAUTHBEARER' ? className === OAUTH_BEARER_MODULE : options.has('username');
-  return modules.find(fits) ?? modules[0];
+  return modules.find(matchesMechanism) ?? modules[0];
 }
 
 /** Kafka's text for a JAAS configuration without any of the sections. */

@@ -19,7 +19,7 @@ export interface KeySetOptions {
   /** The age at which the keys are read again. */
   readonly refreshMs: number;
   /** The minimum interval between reloads caused by unknown keys or failures. */
-  readonly pauseMs: number;
+  readonly minReloadIntervalMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -33,7 +33,7 @@ export class KeySet {
   readonly #options: KeySetOptions;
   #keys: readonly SigningKey[];
   #loadedAtMs: number;
-  #triedAtMs = Number.NEGATIVE_INFINITY;
+  #lastAttemptMs = Number.NEGATIVE_INFINITY;
   #hasFailed = false;
   #loading: Promise<void> | undefined;
 
@@ -49,17 +49,17 @@ export class KeySet {
   }
 
   /** Finds the first matching key. `done` may be called synchronously. */
-  find(fits: (key: SigningKey) => boolean, done: (key: SigningKey | undefined) => void): void {
-    const { clock, refreshMs, pauseMs } = this.#options;
+  find(predicate: (key: SigningKey) => boolean, done: (key: SigningKey | undefined) => void): void {
+    const { clock, refreshMs, minReloadIntervalMs } = this.#options;
     const nowMs = clock.monotonicMs();
-    const key = this.#keys.find(fits);
-    const isOld = nowMs - this.#loadedAtMs >= refreshMs;
-    const isInDoubt = key === undefined || isOld;
-    const mayAsk = (isOld && !this.#hasFailed) || nowMs - this.#triedAtMs >= pauseMs;
-    if (isInDoubt && mayAsk) this.#loading ??= this.#reload();
+    const key = this.#keys.find(predicate);
+    const isStale = nowMs - this.#loadedAtMs >= refreshMs;
+    const needsReload = key === undefined || isStale;
+    const mayReload = (isStale && !this.#hasFailed) || nowMs - this.#lastAttemptMs >= minReloadIntervalMs;
+    if (needsReload && mayReload) this.#loading ??= this.#reload();
     // A provider that has failed may take long to fail again. Known keys do not wait for that.
-    const waits = key === undefined || (isOld && !this.#hasFailed);
-    if (waits && this.#loading !== undefined) void this.#loading.then(() => done(this.#keys.find(fits)));
+    const shouldWait = key === undefined || (isStale && !this.#hasFailed);
+    if (shouldWait && this.#loading !== undefined) void this.#loading.then(() => done(this.#keys.find(predicate)));
     else done(key);
   }
 
@@ -70,12 +70,12 @@ export class KeySet {
       this.#loadedAtMs = clock.monotonicMs();
       this.#hasFailed = false;
     } catch (error) {
-      const why = messageOf(error);
+      const reason = messageOf(error);
       if (!this.#hasFailed)
-        logger.warn(`the keys for bearer tokens cannot be read again, so the old ones stay: ${why}`);
+        logger.warn(`the keys for bearer tokens cannot be read again, so the old ones stay: ${reason}`);
       this.#hasFailed = true;
     }
-    this.#triedAtMs = clock.monotonicMs();
+    this.#lastAttemptMs = clock.monotonicMs();
     this.#loading = undefined;
   }
 }

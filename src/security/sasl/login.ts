@@ -2,7 +2,7 @@ import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type KafkaPrincipal, principalText } from '../principal.ts';
-import { type Identity, type Mechanism, Refusal, type TokenExchange } from './mechanism.ts';
+import { type AuthenticatedIdentity, type Mechanism, SaslFailure, type TokenExchange } from './mechanism.ts';
 
 /** A mechanism in `sasl.enabled.mechanisms` of a listener. */
 export interface EnabledMechanism {
@@ -11,47 +11,47 @@ export interface EnabledMechanism {
   readonly maxSessionMs: number;
 }
 
-export interface LoginAnswer {
+export interface SaslAuthenticateResult {
   readonly authBytes: Uint8Array;
   /** The time within which the client must re-authenticate; 0 = never, or authentication is not complete. */
   readonly sessionLifetimeMs: number;
 }
 
 /** The reason for a failed authentication. The broker logs it after the client's name. */
-export interface LoginProblem {
+export interface AuthenticationProblem {
   readonly kind: 'missing-login' | 'wrong-mechanism' | 'wrong-password';
   readonly reason: string;
 }
 
 /** The message that a client must send next. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
-export type LoginState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
+export type SaslState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
 
 /** Kafka lets a connection re-authenticate once a second (KafkaChannel.maybeBeginServerReauthentication). */
-const MIN_RENEWAL_INTERVAL_MS = 1000;
+const MIN_REAUTH_INTERVAL_MS = 1000;
 /** A hundred years. Java clients fail on a lifetime that does not fit into an int64 of nanoseconds. */
 const MAX_SESSION_MS = 100 * 365 * 86_400_000;
 /** The syntax of mechanism names (RFC 4422). Other client-supplied strings are not logged. */
 const MECHANISM_NAME = /^[\w-]{1,20}$/;
 
 /** The SASL state machine of one connection: authentication and re-authentication (KIP-368). A failure is final. */
-export class Login {
+export class SaslServerAuthenticator {
   readonly #enabled: ReadonlyMap<string, EnabledMechanism>;
   readonly #clock: Clock;
-  #state: LoginState = 'versions';
+  #state: SaslState = 'versions';
   #mechanismName = '';
   #exchange: TokenExchange | undefined;
   #principal: KafkaPrincipal | undefined;
-  #problem: LoginProblem | undefined;
+  #problem: AuthenticationProblem | undefined;
   /** The monotonic time at which the session ends; undefined = never. */
-  #endsAtMs: number | undefined;
-  #renewedAtMs = Number.NEGATIVE_INFINITY;
+  #sessionExpiresAtMs: number | undefined;
+  #lastReauthMs = Number.NEGATIVE_INFINITY;
 
   constructor(enabled: ReadonlyMap<string, EnabledMechanism>, clock: Clock) {
     this.#enabled = enabled;
     this.#clock = clock;
   }
 
-  get state(): LoginState {
+  get state(): SaslState {
     return this.#state;
   }
 
@@ -60,7 +60,7 @@ export class Login {
     return this.#principal;
   }
 
-  get problem(): LoginProblem | undefined {
+  get problem(): AuthenticationProblem | undefined {
     return this.#problem;
   }
 
@@ -69,44 +69,46 @@ export class Login {
   }
 
   get hasExpired(): boolean {
-    return this.#endsAtMs !== undefined && this.#clock.monotonicMs() > this.#endsAtMs;
+    return this.#sessionExpiresAtMs !== undefined && this.#clock.monotonicMs() > this.#sessionExpiresAtMs;
   }
 
   /** True when a SaslHandshake would start a re-authentication. */
-  get mayRenew(): boolean {
-    return this.#endsAtMs !== undefined && this.#clock.monotonicMs() - this.#renewedAtMs >= MIN_RENEWAL_INTERVAL_MS;
+  get mayReauthenticate(): boolean {
+    return (
+      this.#sessionExpiresAtMs !== undefined && this.#clock.monotonicMs() - this.#lastReauthMs >= MIN_REAUTH_INTERVAL_MS
+    );
   }
 
   /** The client may not send another ApiVersions request before it has authenticated. */
-  versionsSent(): void {
+  onApiVersionsSent(): void {
     if (this.#state === 'versions') this.#state = 'handshake';
   }
 
   /**
    * Handles a SaslHandshake. Throws KafkaError UNSUPPORTED_SASL_MECHANISM, or ILLEGAL_SASL_STATE when none is expected.
    */
-  begin(mechanismName: string, hasBareTokens: boolean): void {
-    const isRenewal = this.#state === 'complete' && this.mayRenew;
-    if (!isRenewal && this.#state !== 'versions' && this.#state !== 'handshake') {
+  begin(mechanismName: string, usesRawTokens: boolean): void {
+    const isReauthentication = this.#state === 'complete' && this.mayReauthenticate;
+    if (!isReauthentication && this.#state !== 'versions' && this.#state !== 'handshake') {
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
     const enabled = this.#enabled.get(mechanismName);
     if (enabled === undefined) {
-      const wanted = MECHANISM_NAME.test(mechanismName) ? mechanismName : 'an unknown mechanism';
-      const reason = `tries to authenticate with ${wanted}, but this listener supports ${this.mechanismNames.join(', ')}; set sasl.mechanism in the client`;
-      this.refuse({ kind: 'wrong-mechanism', reason });
+      const requestedMechanism = MECHANISM_NAME.test(mechanismName) ? mechanismName : 'an unknown mechanism';
+      const reason = `tries to authenticate with ${requestedMechanism}, but this listener supports ${this.mechanismNames.join(', ')}; set sasl.mechanism in the client`;
+      this.fail({ kind: 'wrong-mechanism', reason });
       throw new KafkaError('UNSUPPORTED_SASL_MECHANISM');
     }
-    if (isRenewal && mechanismName !== this.#mechanismName) {
+    if (isReauthentication && mechanismName !== this.#mechanismName) {
       // Kafka responds to the handshake, and then closes the connection.
-      this.refuse({
+      this.fail({
         kind: 'wrong-mechanism',
         reason: `authenticated with ${this.#mechanismName} and now requests ${mechanismName}`,
       });
       return;
     }
-    if (isRenewal) this.#renewedAtMs = this.#clock.monotonicMs();
-    this.#state = hasBareTokens ? 'bare token' : 'token';
+    if (isReauthentication) this.#lastReauthMs = this.#clock.monotonicMs();
+    this.#state = usesRawTokens ? 'bare token' : 'token';
     this.#mechanismName = mechanismName;
     this.#exchange = enabled.mechanism.begin();
   }
@@ -115,15 +117,15 @@ export class Login {
    * Evaluates a token; `done` may be called synchronously. Errors: SASL_AUTHENTICATION_FAILED, or ILLEGAL_SASL_STATE
    * without a handshake.
    */
-  authenticate(token: Buffer, done: Callback<LoginAnswer>): void {
+  authenticate(token: Buffer, done: Callback<SaslAuthenticateResult>): void {
     if (this.#exchange === undefined) {
       done(new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication'));
     } else {
-      this.#exchange(token, (answer) => {
-        if (answer instanceof Refusal) return done(this.#failure(answer));
-        if (answer.identity !== undefined) return done(this.#complete(answer.token, answer.identity));
-        if (answer.reason !== undefined) this.#problem = { kind: 'wrong-password', reason: answer.reason };
-        return done({ authBytes: answer.token, sessionLifetimeMs: 0 });
+      this.#exchange(token, (result) => {
+        if (result instanceof SaslFailure) return done(this.#failure(result));
+        if (result.identity !== undefined) return done(this.#complete(result.token, result.identity));
+        if (result.reason !== undefined) this.#problem = { kind: 'wrong-password', reason: result.reason };
+        return done({ authBytes: result.token, sessionLifetimeMs: 0 });
       });
     }
   }
@@ -132,27 +134,30 @@ export class Login {
    * Fails the authentication. An earlier problem is kept, because some clients continue after OAUTHBEARER has rejected
    * their token.
    */
-  refuse(problem: LoginProblem): void {
+  fail(problem: AuthenticationProblem): void {
     this.#state = 'refused';
     this.#exchange = undefined;
     this.#problem ??= problem;
   }
 
-  #failure({ reason, message }: Refusal): KafkaError {
-    this.refuse({ kind: 'wrong-password', reason });
-    const during = this.#principal === undefined ? 'authentication' : 're-authentication';
+  #failure({ reason, message }: SaslFailure): KafkaError {
+    this.fail({ kind: 'wrong-password', reason });
+    const phase = this.#principal === undefined ? 'authentication' : 're-authentication';
     return new KafkaError(
       'SASL_AUTHENTICATION_FAILED',
       message ??
-        `Authentication failed during ${during} due to invalid credentials with SASL mechanism ${this.#mechanismName}`,
+        `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanismName}`,
     );
   }
 
-  #complete(authBytes: Uint8Array, { principal, expiresAtMs }: Identity): LoginAnswer | KafkaError {
+  #complete(
+    authBytes: Uint8Array,
+    { principal, expiresAtMs }: AuthenticatedIdentity,
+  ): SaslAuthenticateResult | KafkaError {
     const before = this.#principal;
     if (before !== undefined && principalText(before) !== principalText(principal)) {
       const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${principal.type}.${principal.name}`;
-      return this.#failure(new Refusal('re-authenticates as a different user', message));
+      return this.#failure(new SaslFailure('re-authenticates as a different user', message));
     }
     this.#state = 'complete';
     this.#exchange = undefined;
@@ -164,11 +169,11 @@ export class Login {
       ...(expiresAtMs === undefined ? [] : [expiresAtMs - this.#clock.nowMs()]),
     ];
     if (limitsMs.length === 0) {
-      this.#endsAtMs = undefined;
+      this.#sessionExpiresAtMs = undefined;
       return { authBytes, sessionLifetimeMs: 0 };
     }
     const sessionLifetimeMs = Math.max(0, Math.floor(Math.min(MAX_SESSION_MS, ...limitsMs)));
-    this.#endsAtMs = this.#clock.monotonicMs() + sessionLifetimeMs;
+    this.#sessionExpiresAtMs = this.#clock.monotonicMs() + sessionLifetimeMs;
     return { authBytes, sessionLifetimeMs };
   }
 }

@@ -1,4 +1,4 @@
-import { type Identity, type Mechanism, NO_TOKEN, Refusal } from './mechanism.ts';
+import { type AuthenticatedIdentity, type Mechanism, NO_TOKEN, SaslFailure } from './mechanism.ts';
 
 export class InvalidToken {
   /** The reason for the broker's log: `has expired`. It contains no part of the token. */
@@ -13,7 +13,7 @@ export class InvalidToken {
 }
 
 /** Validates a bearer token. `done` may be called synchronously. */
-export type TokenValidator = (token: string, done: (result: Identity | InvalidToken) => void) => void;
+export type TokenValidator = (token: string, done: (result: AuthenticatedIdentity | InvalidToken) => void) => void;
 
 /** Identity providers keep their tokens far smaller, because they must fit into an HTTP header. */
 const MAX_MESSAGE_BYTES = 128 * 1024;
@@ -45,23 +45,24 @@ function errorText({ requiredScope }: InvalidToken): string {
 export function oauthBearerMechanism(validate: TokenValidator): Mechanism {
   return {
     begin() {
-      let refusal: Refusal | undefined;
+      let failure: SaslFailure | undefined;
       return (message, done) => {
-        if (refusal !== undefined && message.length === 1 && message[0] === 1) return done(refusal);
+        if (failure !== undefined && message.length === 1 && message[0] === 1) return done(failure);
         const parsed = parseMessage(message);
-        if (parsed === undefined) return done(new Refusal('sends a SASL message that is not valid for OAUTHBEARER'));
+        if (parsed === undefined)
+          return done(new SaslFailure('sends a SASL message that is not valid for OAUTHBEARER'));
         return validate(parsed.token, (result) => {
           if (result instanceof InvalidToken) {
             const text = errorText(result);
-            refusal = new Refusal(`fails authentication with a bearer token that ${result.reason}`, text);
-            return done({ token: Buffer.from(text), reason: refusal.reason });
+            failure = new SaslFailure(`fails authentication with a bearer token that ${result.reason}`, text);
+            return done({ token: Buffer.from(text), reason: failure.reason });
           }
           const { name } = result.principal;
           const { authorizationId = name } = parsed;
           if (authorizationId === name) return done({ token: NO_TOKEN, identity: result });
           const text = `Authentication failed: Client requested an authorization id (${authorizationId}) that is different from the token's principal name (${name})`;
           return done(
-            new Refusal(
+            new SaslFailure(
               'authenticates with the bearer token of one user but requests the authorization id of another',
               text,
             ),
@@ -69,9 +70,9 @@ export function oauthBearerMechanism(validate: TokenValidator): Mechanism {
         });
       };
     },
-    check(given, done) {
-      if (!('token' in given)) done(undefined);
-      else validate(given.token, (result) => done(result instanceof InvalidToken ? undefined : result.principal));
+    check(credentials, done) {
+      if (!('token' in credentials)) done(undefined);
+      else validate(credentials.token, (result) => done(result instanceof InvalidToken ? undefined : result.principal));
     },
   };
 }

@@ -1,17 +1,17 @@
 import { FOLLOWS_SCRAM_OPTION, type LoginModule, PLAIN_MODULE } from './jaas.ts';
 import {
+  AUTHORIZATION_ID_MISMATCH,
   type Challenge,
-  isSameSecret,
+  constantTimeEquals,
   type Mechanism,
   NO_TOKEN,
-  OTHER_AUTHORIZATION_ID,
-  Refusal,
-  userNamed,
+  SaslFailure,
+  userPrincipal,
 } from './mechanism.ts';
 import { outdatedPasswordCheck, type ScramUsers } from './scram.ts';
 
 const USER_PREFIX = 'user_';
-const INVALID_LOGIN = 'Authentication failed: Invalid username or password';
+const INVALID_CREDENTIALS = 'Authentication failed: Invalid username or password';
 
 /** The passwords by user, from the options `user_<name>="<password>"`. The first module with a user counts. */
 export function plainUsers(modules: readonly LoginModule[]): ReadonlyMap<string, string> {
@@ -39,41 +39,50 @@ export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () =>
  */
 export function plainMechanism(users: ReadonlyMap<string, string>, isOutdated: PasswordCheck = () => false): Mechanism {
   // An unknown user takes as long as a wrong password.
-  const isRight = (user: string, password: string): boolean =>
-    isSameSecret(users.get(user) ?? '', password) && password !== '';
+  const passwordMatches = (user: string, password: string): boolean =>
+    constantTimeEquals(users.get(user) ?? '', password) && password !== '';
 
-  const answer = (token: Buffer): Challenge | Refusal => {
+  const evaluate = (token: Buffer): Challenge | SaslFailure => {
     const parts = token.toString().split('\0', 4);
     if (parts.length !== 3) {
       const message = `Invalid SASL/PLAIN response: expected 3 tokens, got ${parts.length}`;
-      return new Refusal('sends a SASL message that is not valid for PLAIN', message);
+      return new SaslFailure('sends a SASL message that is not valid for PLAIN', message);
     }
     const [authorizationId, user = '', password = ''] = parts;
     if (user === '')
-      return new Refusal('fails authentication without a user name', 'Authentication failed: username not specified');
+      return new SaslFailure(
+        'fails authentication without a user name',
+        'Authentication failed: username not specified',
+      );
     if (password === '') {
-      return new Refusal('fails authentication without a password', 'Authentication failed: password not specified');
+      return new SaslFailure(
+        'fails authentication without a password',
+        'Authentication failed: password not specified',
+      );
     }
-    if (!isRight(user, password)) {
+    if (!passwordMatches(user, password)) {
       // An unknown name is not logged: it may be a password in the wrong field.
       const reason = users.has(user)
         ? `fails authentication with a wrong password for user ${JSON.stringify(user)} (PLAIN)`
         : 'fails authentication with a user name that PLAIN does not know; its users are in the JAAS configuration';
-      return new Refusal(reason, INVALID_LOGIN);
+      return new SaslFailure(reason, INVALID_CREDENTIALS);
     }
     if (isOutdated(user, password)) {
       const reason = `fails authentication with the former password of user ${JSON.stringify(user)} (PLAIN); its SCRAM credentials have changed, so it has to use SCRAM`;
-      return new Refusal(reason, INVALID_LOGIN);
+      return new SaslFailure(reason, INVALID_CREDENTIALS);
     }
-    if (authorizationId !== '' && authorizationId !== user) return OTHER_AUTHORIZATION_ID;
-    return { token: NO_TOKEN, identity: { principal: userNamed(user) } };
+    if (authorizationId !== '' && authorizationId !== user) return AUTHORIZATION_ID_MISMATCH;
+    return { token: NO_TOKEN, identity: { principal: userPrincipal(user) } };
   };
 
   return {
-    begin: () => (token, done) => done(answer(token)),
-    check: (given, done) => {
-      const isValid = 'user' in given && isRight(given.user, given.password) && !isOutdated(given.user, given.password);
-      done(isValid ? userNamed(given.user) : undefined);
+    begin: () => (token, done) => done(evaluate(token)),
+    check: (credentials, done) => {
+      const isValid =
+        'user' in credentials &&
+        passwordMatches(credentials.user, credentials.password) &&
+        !isOutdated(credentials.user, credentials.password);
+      done(isValid ? userPrincipal(credentials.user) : undefined);
     },
   };
 }

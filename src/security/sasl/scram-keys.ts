@@ -50,7 +50,12 @@ export function storedKeyOf({ algorithm }: ScramHash, clientKey: Uint8Array): Bu
 }
 
 /** XORs with the ClientSignature. This turns the ClientKey into the ClientProof, and back. */
-export function masked(hash: ScramHash, bytes: Uint8Array, storedKey: Uint8Array, conversation: string): Buffer {
-  const mask = signature(hash, storedKey, conversation);
-  return Buffer.from(bytes.map((byte, i) => byte ^ (mask[i] ?? 0)));
+export function xorClientSignature(
+  hash: ScramHash,
+  bytes: Uint8Array,
+  storedKey: Uint8Array,
+  authMessage: string,
+): Buffer {
+  const clientSignature = signature(hash, storedKey, authMessage);
+  return Buffer.from(bytes.map((byte, i) => byte ^ (clientSignature[i] ?? 0)));
 }

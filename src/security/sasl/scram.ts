@@ -3,26 +3,26 @@ import type { Random } from '../../base/random.ts';
 import { tokenHmac } from '../delegation-tokens.ts';
 import type { KafkaPrincipal } from '../principal.ts';
 import {
+  AUTHORIZATION_ID_MISMATCH,
+  type AuthenticatedIdentity,
   type Challenge,
   type Credentials,
-  type Identity,
-  isSameSecret,
+  constantTimeEquals,
   type Mechanism,
-  OTHER_AUTHORIZATION_ID,
-  Refusal,
+  SaslFailure,
   type TokenExchange,
-  userNamed,
+  userPrincipal,
 } from './mechanism.ts';
 import {
   isCredentialOf,
   MIN_ITERATIONS,
-  masked,
   SCRAM_HASHES,
   type ScramHash,
   type ScramName,
   scramKeys,
   signature,
   storedKeyOf,
+  xorClientSignature,
 } from './scram-keys.ts';
 
 interface ScramCredential {
@@ -71,13 +71,13 @@ export interface ScramOptions {
 }
 
 /** The state between the first and the final message of a client. */
-interface Conversation {
+interface ExchangeState {
   readonly user: string;
-  readonly identity: Identity;
+  readonly identity: AuthenticatedIdentity;
   readonly credential: ScramCredential;
   readonly nonce: string;
   /** The first messages of both sides, which the proof signs. */
-  readonly beginning: string;
+  readonly firstMessages: string;
 }
 
 /** Real messages have about 100 bytes. The first one is kept until the exchange ends. */
@@ -115,26 +115,26 @@ export class ScramMechanism implements Mechanism {
   }
 
   begin(): TokenExchange {
-    let conversation: Conversation | undefined;
+    let exchange: ExchangeState | undefined;
     return (token, done) => {
       const message = token.length > MAX_MESSAGE_BYTES ? '' : token.toString('latin1');
-      if (conversation !== undefined) return done(this.#finish(conversation, message));
+      if (exchange !== undefined) return done(this.#finish(exchange, message));
       const match = CLIENT_FIRST.exec(message);
       if (match === null) return done(this.#malformed());
-      const [, authorizationId, bare, name = '', clientNonce, extensions = ''] = match;
+      const [, authorizationId, clientFirstBare, name = '', clientNonce, extensions = ''] = match;
       const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
-      const challenge = (credential: ScramCredential, identity: Identity): void => {
+      const challenge = (credential: ScramCredential, identity: AuthenticatedIdentity): void => {
         const nonce = `${clientNonce}${this.#options.random.bytes(16).toString('hex')}`;
-        const answer = `r=${nonce},s=${Buffer.from(credential.salt).toString('base64')},i=${credential.iterations}`;
-        conversation = { user, identity, credential, nonce, beginning: `${bare},${answer}` };
-        done((authorizationId ?? user) === user ? { token: Buffer.from(answer) } : OTHER_AUTHORIZATION_ID);
+        const serverFirst = `r=${nonce},s=${Buffer.from(credential.salt).toString('base64')},i=${credential.iterations}`;
+        exchange = { user, identity, credential, nonce, firstMessages: `${clientFirstBare},${serverFirst}` };
+        done((authorizationId ?? user) === user ? { token: Buffer.from(serverFirst) } : AUTHORIZATION_ID_MISMATCH);
       };
       if (/,tokenauth=[tT][rR][uU][eE](?:,|$)/.test(extensions)) return this.#findToken(user, challenge, done);
       const credential = this.#credentialOf(user);
-      if (credential !== undefined) return challenge(credential, { principal: userNamed(user) });
+      if (credential !== undefined) return challenge(credential, { principal: userPrincipal(user) });
       // An unknown name is not logged: it may be a password in the wrong field.
       return done(
-        new Refusal(
+        new SaslFailure(
           `fails authentication with a user name that has no ${this.#name} credential; kafka-configs adds one`,
         ),
       );
@@ -148,15 +148,15 @@ export class ScramMechanism implements Mechanism {
 
   #findToken(
     tokenId: string,
-    found: (credential: ScramCredential, identity: Identity) => void,
-    refuse: (refusal: Refusal) => void,
+    onFound: (credential: ScramCredential, identity: AuthenticatedIdentity) => void,
+    onFailure: (failure: SaslFailure) => void,
   ): void {
     const { users, tokenSecretKey, clock, random } = this.#options;
     const token = tokenSecretKey === '' ? undefined : users().delegationTokens.get(tokenId);
     const expiresAtMs = token === undefined ? 0 : Math.min(token.expirationTimestamp, token.maxTimestamp);
     if (token === undefined || expiresAtMs <= clock.nowMs()) {
-      refuse(
-        new Refusal(
+      onFailure(
+        new SaslFailure(
           `fails authentication with a delegation token that ${token ? 'has expired' : 'this node does not know'}`,
         ),
       );
@@ -175,68 +175,75 @@ export class ScramMechanism implements Mechanism {
       }));
       this.#tokenCredentials.set(token, credential);
     }
-    const owner = userNamed(token.owner.slice(token.owner.indexOf(':') + 1));
+    const owner = userPrincipal(token.owner.slice(token.owner.indexOf(':') + 1));
     credential.then(
-      (derived) => found(derived, { principal: { ...owner, isTokenAuthenticated: true }, expiresAtMs }),
-      () => refuse(new Refusal('fails authentication with a delegation token whose keys cannot be computed')),
+      (derived) => onFound(derived, { principal: { ...owner, isTokenAuthenticated: true }, expiresAtMs }),
+      () => onFailure(new SaslFailure('fails authentication with a delegation token whose keys cannot be computed')),
     );
   }
 
-  #finish({ user, identity, credential, nonce, beginning }: Conversation, message: string): Challenge | Refusal {
+  #finish(
+    { user, identity, credential, nonce, firstMessages }: ExchangeState,
+    message: string,
+  ): Challenge | SaslFailure {
     const match = CLIENT_FINAL.exec(message);
     if (match === null) return this.#malformed();
-    const [, withoutProof, givenNonce = '', proof = ''] = match;
-    if (givenNonce !== nonce) {
-      const isOldLibrary = givenNonce.endsWith(nonce);
-      const advice = isOldLibrary
+    const [, withoutProof, receivedNonce = '', proof = ''] = match;
+    if (receivedNonce !== nonce) {
+      const isOldLibrary = receivedNonce.endsWith(nonce);
+      const hint = isOldLibrary
         ? ', as librdkafka does before 2.6.1; Kafka 4 rejects that, so update it or use PLAIN'
         : '';
-      return new Refusal(`sends a wrong nonce in its ${this.#name} authentication${advice}`);
+      return new SaslFailure(`sends a wrong nonce in its ${this.#name} authentication${hint}`);
     }
-    const whole = `${beginning},${withoutProof}`;
-    const clientKey = masked(this.#hash, Buffer.from(proof, 'base64'), credential.storedKey, whole);
-    if (!isSameSecret(storedKeyOf(this.#hash, clientKey), credential.storedKey)) {
-      const whose = identity.principal.isTokenAuthenticated ? 'HMAC for delegation token' : 'password for user';
-      return new Refusal(`fails authentication with a wrong ${whose} ${JSON.stringify(user)} (${this.#name})`);
+    const authMessage = `${firstMessages},${withoutProof}`;
+    const clientKey = xorClientSignature(this.#hash, Buffer.from(proof, 'base64'), credential.storedKey, authMessage);
+    if (!constantTimeEquals(storedKeyOf(this.#hash, clientKey), credential.storedKey)) {
+      const secretKind = identity.principal.isTokenAuthenticated ? 'HMAC for delegation token' : 'password for user';
+      return new SaslFailure(`fails authentication with a wrong ${secretKind} ${JSON.stringify(user)} (${this.#name})`);
     }
     return {
-      token: Buffer.from(`v=${signature(this.#hash, credential.serverKey, whole).toString('base64')}`),
+      token: Buffer.from(`v=${signature(this.#hash, credential.serverKey, authMessage).toString('base64')}`),
       identity,
     };
   }
 
-  #malformed(): Refusal {
-    return new Refusal(`sends a SASL message that is not valid for ${this.#name}; user names must be ASCII`);
+  #malformed(): SaslFailure {
+    return new SaslFailure(`sends a SASL message that is not valid for ${this.#name}; user names must be ASCII`);
   }
 
-  check(given: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void {
-    if ('user' in given) this.#checkPassword(given, done);
+  check(httpCredentials: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void {
+    if ('user' in httpCredentials) this.#checkPassword(httpCredentials, done);
     else done(undefined);
   }
 
   #checkPassword(
-    given: { user: string; password: string },
+    httpCredentials: { user: string; password: string },
     done: (principal: KafkaPrincipal | undefined) => void,
   ): void {
-    const credential = this.#credentialOf(given.user);
-    const fingerprint = signature(this.#hash, this.#checkKey, given.password);
+    const credential = this.#credentialOf(httpCredentials.user);
+    const fingerprint = signature(this.#hash, this.#checkKey, httpCredentials.password);
     const checked = credential && this.#checkedPasswords.get(credential);
-    const isKnown = checked !== undefined && isSameSecret(checked, fingerprint);
-    if (isKnown || this.#waitingChecks >= MAX_WAITING_CHECKS) {
-      done(isKnown ? userNamed(given.user) : undefined);
+    const isCached = checked !== undefined && constantTimeEquals(checked, fingerprint);
+    if (isCached || this.#waitingChecks >= MAX_WAITING_CHECKS) {
+      done(isCached ? userPrincipal(httpCredentials.user) : undefined);
       return;
     }
     this.#waitingChecks++;
     // One check runs at a time, because the syncs of logs need libuv's threads, too. An unknown user takes as long as others.
     const { salt, iterations } = credential ?? { salt: this.#checkKey, iterations: MIN_ITERATIONS };
-    const keys = this.#lastCheck.then(() => scramKeys(this.#hash, given.password, salt, iterations)).catch(() => {});
+    const keys = this.#lastCheck
+      .then(() => scramKeys(this.#hash, httpCredentials.password, salt, iterations))
+      .catch(() => {});
     this.#lastCheck = keys;
     void keys.then((derived) => {
       this.#waitingChecks--;
-      const isRight =
-        credential !== undefined && derived !== undefined && isSameSecret(derived.storedKey, credential.storedKey);
-      if (isRight) this.#checkedPasswords.set(credential, fingerprint);
-      done(isRight ? userNamed(given.user) : undefined);
+      const isValid =
+        credential !== undefined &&
+        derived !== undefined &&
+        constantTimeEquals(derived.storedKey, credential.storedKey);
+      if (isValid) this.#checkedPasswords.set(credential, fingerprint);
+      done(isValid ? userPrincipal(httpCredentials.user) : undefined);
     });
   }
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { isUserName, type Jwt, parseJwt } from './jwt.ts';
 import type { KeySet, SigningKey } from './key-set.ts';
-import { type Identity, userNamed } from './mechanism.ts';
+import { type AuthenticatedIdentity, userPrincipal } from './mechanism.ts';
 import { InvalidToken, type TokenValidator } from './oauth-bearer.ts';
 
 export interface ClaimRules {
@@ -47,12 +47,12 @@ export function signedValidator(keySet: KeySet, rules: ClaimRules, clock: Clock)
     const algorithm = ALGORITHMS.get(alg);
     if (algorithm === undefined) return done(new InvalidToken('is not signed with RSA, ECDSA or EdDSA'));
     if (crit !== undefined) return done(new InvalidToken('has critical headers'));
-    const fits = ({ id, algorithmName = alg, key }: SigningKey): boolean => {
+    const isMatchingKey = ({ id, algorithmName = alg, key }: SigningKey): boolean => {
       const { namedCurve, modulusLength = MIN_RSA_BITS } = key.asymmetricKeyDetails ?? {};
       const isOfKind = algorithm.keyKinds.includes(namedCurve ?? key.asymmetricKeyType ?? '');
       return (kid === undefined || kid === id) && algorithmName === alg && isOfKind && modulusLength >= MIN_RSA_BITS;
     };
-    return keySet.find(fits, (key) => {
+    return keySet.find(isMatchingKey, (key) => {
       if (key === undefined) done(new InvalidToken('is signed with a key that the key set (JWKS) does not have'));
       else if (!isSignedBy(jwt, key, algorithm)) done(new InvalidToken('has a wrong signature'));
       else done(checkClaims(jwt.claims, rules, Math.floor(clock.nowMs() / 1000)));
@@ -69,7 +69,7 @@ function isSignedBy({ signedText, signature }: Jwt, { key }: SigningKey, { hash,
   }
 }
 
-function checkClaims(claims: JsonObject, rules: ClaimRules, nowSeconds: number): Identity | InvalidToken {
+function checkClaims(claims: JsonObject, rules: ClaimRules, nowSeconds: number): AuthenticatedIdentity | InvalidToken {
   const { audiences, issuer, clockSkewSeconds, subjectClaim, scopeClaim } = rules;
   const { exp, iat, nbf = 0, aud, iss, [subjectClaim]: subject, [scopeClaim]: scope } = claims;
   if (typeof exp !== 'number' || typeof iat !== 'number' || typeof nbf !== 'number' || iat < 0) {
@@ -77,18 +77,18 @@ function checkClaims(claims: JsonObject, rules: ClaimRules, nowSeconds: number):
   }
   if (nowSeconds - clockSkewSeconds >= exp || exp < iat || exp < nbf) return new InvalidToken('has expired');
   if (nowSeconds + clockSkewSeconds < nbf) return new InvalidToken('is not valid yet');
-  const givenAudiences: unknown[] = [aud].flat();
-  if (audiences.length > 0 && !audiences.some((audience) => givenAudiences.includes(audience))) {
+  const tokenAudiences: unknown[] = [aud].flat();
+  if (audiences.length > 0 && !audiences.some((audience) => tokenAudiences.includes(audience))) {
     return new InvalidToken('is for another audience than sasl.oauthbearer.expected.audience');
   }
   if (issuer !== '' && iss !== issuer) {
     return new InvalidToken('is from another issuer than sasl.oauthbearer.expected.issuer');
   }
-  const givenScopes: unknown[] = typeof scope === 'string' || Array.isArray(scope) ? [scope].flat() : [];
-  const scopes = givenScopes.map((item) => (typeof item === 'string' ? item.trim() : ''));
+  const tokenScopes: unknown[] = typeof scope === 'string' || Array.isArray(scope) ? [scope].flat() : [];
+  const scopes = tokenScopes.map((item) => (typeof item === 'string' ? item.trim() : ''));
   if (scopes.includes('') || new Set(scopes).size < scopes.length) {
     return new InvalidToken(`has an empty or repeated scope in its claim ${scopeClaim}`);
   }
   if (!isUserName(subject)) return new InvalidToken(`has no user name in its claim ${subjectClaim}`);
-  return { principal: userNamed(subject.trim()), expiresAtMs: Math.floor(exp) * 1000 };
+  return { principal: userPrincipal(subject.trim()), expiresAtMs: Math.floor(exp) * 1000 };
 }

@@ -2,15 +2,15 @@
 import type { Clock } from '../../base/clock.ts';
 import { configError } from '../../base/kafka-error.ts';
 import { isUserName, parseJwt } from './jwt.ts';
-import { type Identity, userNamed } from './mechanism.ts';
+import { type AuthenticatedIdentity, userPrincipal } from './mechanism.ts';
 import { InvalidToken, type TokenValidator } from './oauth-bearer.ts';
 
 type Options = ReadonlyMap<string, string>;
 
 const CLAIM_OPTION = /^unsecuredLogin(String|Number|List)Claim_(.+)$/;
 
-function numberOption(options: Options, name: string, pattern: RegExp, byDefault: string): number {
-  const text = options.get(name)?.trim() || byDefault;
+function numberOption(options: Options, name: string, pattern: RegExp, defaultValue: string): number {
+  const text = options.get(name)?.trim() || defaultValue;
   if (pattern.test(text)) return Number(text);
   throw configError(`the JAAS option ${name} must be a number, received "${text}"`, 'sasl.jaas.config');
 }
@@ -22,7 +22,7 @@ export function unsecuredValidator(options: Options, clock: Clock): TokenValidat
   const requiredScope = options.get('unsecuredValidatorRequiredScope')?.match(/\S+/g) ?? [];
   const skewMs = numberOption(options, 'unsecuredValidatorAllowableClockSkewMs', /^\d+$/, '0');
 
-  const validate = (token: string): Identity | InvalidToken => {
+  const validate = (token: string): AuthenticatedIdentity | InvalidToken => {
     const jwt = parseJwt(token);
     if (jwt === undefined) return new InvalidToken('is not a JWT');
     if (jwt.header['alg'] !== 'none' || jwt.signature.length > 0) {
@@ -38,7 +38,7 @@ export function unsecuredValidator(options: Options, clock: Clock): TokenValidat
     if (!requiredScope.every((item) => scopes.includes(item))) {
       return new InvalidToken(`lacks a scope of ${requiredScope.join(' ')}`, requiredScope);
     }
-    return { principal: userNamed(name), expiresAtMs: Math.round(exp * 1000) };
+    return { principal: userPrincipal(name), expiresAtMs: Math.round(exp * 1000) };
   };
   return (token, done) => done(validate(token));
 }

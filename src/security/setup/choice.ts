@@ -7,16 +7,16 @@ export interface User {
 }
 
 /** The options `--user`, `--tls` and `--acls`. */
-export interface SecurityChoice {
+export interface SecurityFlags {
   /** The first user is a super user. Without users there is no authentication. */
   readonly users: readonly User[];
   readonly tls: boolean;
   readonly acls: boolean;
 }
 
-export const NO_SECURITY: SecurityChoice = { users: [], tls: false, acls: false };
+export const NO_SECURITY: SecurityFlags = { users: [], tls: false, acls: false };
 
-export function isSecured({ users, tls, acls }: SecurityChoice): boolean {
+export function isSecured({ users, tls, acls }: SecurityFlags): boolean {
   return users.length > 0 || tls || acls;
 }
 
@@ -31,16 +31,17 @@ export function makeNodePassword(random: Random): string {
 const USER_NAME = /^[A-Za-z_][\w.@-]*$/;
 
 /** Throws KafkaError INVALID_CONFIG. A wrong name is not repeated in the message, because it may be a password. */
-export function checkChoice({ users, acls }: SecurityChoice): void {
-  const refuse = (why: string): KafkaError => new KafkaError('INVALID_CONFIG', why);
-  if (acls && users.length === 0) throw refuse('ACLs need a user (--user), who becomes the super user');
+export function validateSecurityFlags({ users, acls }: SecurityFlags): void {
+  const invalid = (reason: string): KafkaError => new KafkaError('INVALID_CONFIG', reason);
+  if (acls && users.length === 0) throw invalid('ACLs need a user (--user), who becomes the super user');
   for (const [i, { name, password }] of users.entries()) {
     if (!USER_NAME.test(name))
-      throw refuse(`the name of user ${i + 1} must begin with a letter and may have A-Z, a-z, digits and . _ - @`);
-    if (name === NODE_USER || name === 'ANONYMOUS') throw refuse(`the user name ${name} is reserved`);
-    if (users.findIndex((other) => other.name === name) < i) throw refuse(`the user ${name} is given twice`);
-    if (password === '') throw refuse(`the password of ${name} is empty`);
-    if (/\p{Cc}/u.test(password)) throw refuse(`the password of ${name} has a line break or another control character`);
+      throw invalid(`the name of user ${i + 1} must begin with a letter and may have A-Z, a-z, digits and . _ - @`);
+    if (name === NODE_USER || name === 'ANONYMOUS') throw invalid(`the user name ${name} is reserved`);
+    if (users.findIndex((other) => other.name === name) < i) throw invalid(`the user ${name} is given twice`);
+    if (password === '') throw invalid(`the password of ${name} is empty`);
+    if (/\p{Cc}/u.test(password))
+      throw invalid(`the password of ${name} has a line break or another control character`);
   }
 }
 

@@ -2,13 +2,18 @@
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import {
+  GENERATED_FILE_HEADER,
+  isUserFile,
+  OWNER_ONLY,
+  SECURITY_FILE_NAMES,
+} from '../../base/system/files/safe-removal.ts';
 import { propertiesText } from '../../configs/properties.ts';
 import { jaasConfig, type User } from './choice.ts';
 import { protocolName } from './node-properties.ts';
 
 /** The credentials and the TLS settings that a client needs for a listener. */
-export interface Access {
+export interface ListenerSecurity {
   /** Empty when the listener has no authentication. */
   readonly users: readonly User[];
   readonly tls: boolean;
@@ -16,7 +21,7 @@ export interface Access {
   readonly caFile?: string | undefined;
 }
 
-export const OPEN_ACCESS: Access = { users: [], tls: false };
+export const UNSECURED_LISTENER: ListenerSecurity = { users: [], tls: false };
 
 /** The mechanism for Java clients and kafkajs. It never sends the password, so it is safe without TLS, too. */
 export const CLIENT_MECHANISM = 'SCRAM-SHA-512';
@@ -24,11 +29,11 @@ type Mechanism = typeof CLIENT_MECHANISM | 'PLAIN';
 
 /** The properties of a Java client or a tool that authenticates as the first user; none for an open listener. */
 export function clientProperties(
-  { users: [user], tls, caFile }: Access,
+  { users: [user], tls, caFile }: ListenerSecurity,
   mechanism: Mechanism = CLIENT_MECHANISM,
 ): Record<string, string> {
   if (user === undefined && !tls) return {};
-  const login = user && {
+  const sasl = user && {
     'sasl.mechanism': mechanism,
     'sasl.jaas.config': jaasConfig(
       mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram',
@@ -37,7 +42,7 @@ export function clientProperties(
   };
   return {
     'security.protocol': protocolName(user !== undefined, tls),
-    ...login,
+    ...sasl,
     ...(caFile === undefined ? {} : { 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': caFile }),
   };
 }
@@ -46,7 +51,7 @@ export function clientProperties(
  * The same for librdkafka: kcat, confluent-kafka, node-rdkafka. It gets PLAIN, because its SCRAM sends a nonce that Kafka 4
  * rejects before version 2.6.1, and the kcat of most systems is older.
  */
-export function librdkafkaProperties({ users: [user], tls, caFile }: Access): Record<string, string> {
+export function librdkafkaProperties({ users: [user], tls, caFile }: ListenerSecurity): Record<string, string> {
   if (user === undefined && !tls) return {};
   return {
     'security.protocol': protocolName(user !== undefined, tls).toLowerCase(),
@@ -71,8 +76,8 @@ export function clientFilesIn(directory: string): ClientFiles {
  * listener does not need is undefined. The names do not begin with KAFKA_, because `ottla serve` reads such variables
  * as its properties.
  */
-export function clientVariables(access: Access, directory: string): Record<string, string | undefined> {
-  const properties = librdkafkaProperties(access);
+export function clientVariables(security: ListenerSecurity, directory: string): Record<string, string | undefined> {
+  const properties = librdkafkaProperties(security);
   const protocol = properties['security.protocol']?.toUpperCase();
   const files = protocol === undefined ? undefined : clientFilesIn(directory);
   return {
@@ -82,31 +87,31 @@ export function clientVariables(access: Access, directory: string): Record<strin
     OTTLA_SASL_MECHANISM: properties['sasl.mechanisms'],
     OTTLA_SASL_USERNAME: properties['sasl.username'],
     OTTLA_SASL_PASSWORD: properties['sasl.password'],
-    OTTLA_CA_FILE: access.caFile,
+    OTTLA_CA_FILE: security.caFile,
   };
 }
 
 /** Throws KafkaError INVALID_CONFIG when {@link writeClientFiles} would replace a file of the user's. */
 export function checkClientFiles(fileSystem: FileSystem, directory: string): void {
-  const foreign = Object.values(clientFilesIn(directory)).find((path) => isForeignFile(fileSystem, path));
-  if (foreign === undefined) return;
-  const remedy = 'move it away, or use another data directory';
-  throw new KafkaError('INVALID_CONFIG', `${foreign} is not ottla's, and ottla writes a file of this name; ${remedy}`);
+  const userFile = Object.values(clientFilesIn(directory)).find((path) => isUserFile(fileSystem, path));
+  if (userFile === undefined) return;
+  const hint = 'move it away, or use another data directory';
+  throw new KafkaError('INVALID_CONFIG', `${userFile} is not ottla's, and ottla writes a file of this name; ${hint}`);
 }
 
 export function writeClientFiles(
   fileSystem: FileSystem,
   directory: string,
-  access: Access & { readonly bootstrapServers: string; readonly mechanism?: Mechanism },
+  security: ListenerSecurity & { readonly bootstrapServers: string; readonly mechanism?: Mechanism },
 ): void {
   checkClientFiles(fileSystem, directory);
   const { commandConfig, kcatConfig } = clientFilesIn(directory);
-  const head = `${OWN_FILE_MARK} at each start. Change a copy, not this file.\n`;
+  const header = `${GENERATED_FILE_HEADER} at each start. Change a copy, not this file.\n`;
   // Without an address, a tool could send the credentials to another broker on this machine.
-  const address = { 'bootstrap.servers': access.bootstrapServers.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:') };
-  const forTools = propertiesText({ ...address, ...clientProperties(access, access.mechanism) });
-  fileSystem.writeFileAtomically(commandConfig, head + forTools, OWNER_ONLY);
-  const forKcat = { ...address, ...librdkafkaProperties(access) };
+  const address = { 'bootstrap.servers': security.bootstrapServers.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:') };
+  const forTools = propertiesText({ ...address, ...clientProperties(security, security.mechanism) });
+  fileSystem.writeFileAtomically(commandConfig, header + forTools, OWNER_ONLY);
+  const forKcat = { ...address, ...librdkafkaProperties(security) };
   const lines = Object.entries(forKcat).map(([name, value]) => `${name}=${value}\n`);
-  fileSystem.writeFileAtomically(kcatConfig, head + lines.join(''), OWNER_ONLY);
+  fileSystem.writeFileAtomically(kcatConfig, header + lines.join(''), OWNER_ONLY);
 }

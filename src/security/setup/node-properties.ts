@@ -3,9 +3,9 @@
 import { networkInterfaces } from 'node:os';
 import { configError } from '../../base/kafka-error.ts';
 import { listOf } from '../../configs/properties.ts';
-import type { KeptCertificates } from '../certificates/kept-certificates.ts';
+import type { CertificateFiles } from '../certificates/kept-certificates.ts';
 import { FOLLOWS_SCRAM_OPTION } from '../sasl/jaas.ts';
-import { jaasConfig, NODE_USER, type SecurityChoice, type User } from './choice.ts';
+import { jaasConfig, NODE_USER, type SecurityFlags, type User } from './choice.ts';
 
 type Properties = ReadonlyMap<string, string>;
 type Pairs = [name: string, value: string][];
@@ -13,8 +13,8 @@ type Pairs = [name: string, value: string][];
 export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 export const SCRAM_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
-export function protocolName(hasLogin: boolean, hasTls: boolean): string {
-  return `${hasLogin ? 'SASL_' : ''}${hasTls ? 'SSL' : 'PLAINTEXT'}`;
+export function protocolName(hasSasl: boolean, hasTls: boolean): string {
+  return `${hasSasl ? 'SASL_' : ''}${hasTls ? 'SSL' : 'PLAINTEXT'}`;
 }
 
 const nameOf = (listener: string): string => (listener.split('://')[0] ?? '').toUpperCase();
@@ -31,9 +31,14 @@ export function hostsOf(properties: Properties): string[] {
 /** The `sasl.jaas.config` of PLAIN: the node's own credentials, and all users who may authenticate. */
 export function plainJaasConfig(users: readonly User[], nodePassword: string): string {
   const all = [{ name: NODE_USER, password: nodePassword }, ...users];
-  const known = all.map(({ name, password }) => [`user_${name}`, password] as const);
-  const follows = users.length === 0 ? [] : [[FOLLOWS_SCRAM_OPTION, 'true'] as const];
-  return jaasConfig('plain.Plain', [['username', NODE_USER], ['password', nodePassword], ...known, ...follows]);
+  const userOptions = all.map(({ name, password }) => [`user_${name}`, password] as const);
+  const followsScramOption = users.length === 0 ? [] : [[FOLLOWS_SCRAM_OPTION, 'true'] as const];
+  return jaasConfig('plain.Plain', [
+    ['username', NODE_USER],
+    ['password', nodePassword],
+    ...userOptions,
+    ...followsScramOption,
+  ]);
 }
 
 /** Nodes authenticate to each other with PLAIN, because SCRAM would need the metadata log before there is one. */
@@ -42,7 +47,7 @@ export const NODE_MECHANISMS: Readonly<Pairs> = [
   ['sasl.mechanism.controller.protocol', 'PLAIN'],
 ];
 
-export function storeProperties({ caFile, keyStoreFile }: KeptCertificates): Pairs {
+export function storeProperties({ caFile, keyStoreFile }: CertificateFiles): Pairs {
   return [
     ['ssl.keystore.type', 'PEM'],
     ['ssl.keystore.location', keyStoreFile],
@@ -52,24 +57,24 @@ export function storeProperties({ caFile, keyStoreFile }: KeptCertificates): Pai
 }
 
 export function withSuperUsers(superUsers: string | undefined, names: readonly string[]): string {
-  const given = (superUsers ?? '').split(';').flatMap((user) => user.trim() || []);
-  return [...new Set([...names.map((name) => `User:${name}`), ...given])].join(';');
+  const configured = (superUsers ?? '').split(';').flatMap((user) => user.trim() || []);
+  return [...new Set([...names.map((name) => `User:${name}`), ...configured])].join(';');
 }
 
-export interface NodeSecurity extends SecurityChoice {
+export interface NodeSecurity extends SecurityFlags {
   readonly nodePassword: string;
   /** Undefined without `tls`. */
-  readonly certificates: KeptCertificates | undefined;
+  readonly certificates: CertificateFiles | undefined;
 }
 
 /**
  * Secures all listeners of a node, including the controller's. A listener keeps any SASL or TLS that it already has.
  * Throws KafkaError INVALID_CONFIG when the properties have other users or another key store.
  */
-export function securedProperties(given: Properties, security: NodeSecurity): Map<string, string> {
+export function securedProperties(baseProperties: Properties, security: NodeSecurity): Map<string, string> {
   const { users, nodePassword, certificates } = security;
-  const properties = new Map(given);
-  const names = protectListeners(properties, security);
+  const properties = new Map(baseProperties);
+  const names = secureListeners(properties, security);
   const add = (option: string, pairs: Readonly<Pairs>): void => {
     for (const [name, value] of pairs) {
       if ((properties.get(name) ?? value) !== value)
@@ -79,7 +84,7 @@ export function securedProperties(given: Properties, security: NodeSecurity): Ma
   };
   if (certificates !== undefined) add('--tls', storeProperties(certificates));
   if (users.length > 0) {
-    const mechanisms = ['PLAIN', ...SCRAM_MECHANISMS, ...listOf(given.get('sasl.enabled.mechanisms'))];
+    const mechanisms = ['PLAIN', ...SCRAM_MECHANISMS, ...listOf(baseProperties.get('sasl.enabled.mechanisms'))];
     properties.set('sasl.enabled.mechanisms', [...new Set(mechanisms)].join(','));
     add('--user', NODE_MECHANISMS);
     for (const name of names) {
@@ -90,14 +95,14 @@ export function securedProperties(given: Properties, security: NodeSecurity): Ma
   }
   if (security.acls) add('--acls', [['authorizer.class.name', STANDARD_AUTHORIZER]]);
   if (users[0] !== undefined && properties.get('authorizer.class.name'))
-    properties.set('super.users', withSuperUsers(given.get('super.users'), [NODE_USER, users[0].name]));
+    properties.set('super.users', withSuperUsers(baseProperties.get('super.users'), [NODE_USER, users[0].name]));
   return properties;
 }
 
 /** Changes the security protocols of the listeners. Returns their names. */
-function protectListeners(properties: Map<string, string>, { users, tls }: SecurityChoice): string[] {
+function secureListeners(properties: Map<string, string>, { users, tls }: SecurityFlags): string[] {
   const controllers = listOf(properties.get('controller.listener.names') ?? 'CONTROLLER').map(nameOf);
-  const given = listOf(properties.get('listeners')).map(nameOf);
+  const listenerNames = listOf(properties.get('listeners')).map(nameOf);
   const pairs = listOf(properties.get('listener.security.protocol.map')?.toUpperCase());
   const before = new Map(pairs.map((pair) => pair.split(':', 2).map((part) => part.trim()) as [string, string]));
   const protocolOf = (name: string): string => {
@@ -106,18 +111,21 @@ function protectListeners(properties: Map<string, string>, { users, tls }: Secur
   };
   // A protected listener with the name PLAINTEXT would mislead.
   const newName = (name: string): string =>
-    name === 'PLAINTEXT' && !given.includes(protocolOf(name)) ? protocolOf(name) : name;
+    name === 'PLAINTEXT' && !listenerNames.includes(protocolOf(name)) ? protocolOf(name) : name;
   for (const option of ['listeners', 'advertised.listeners']) {
     const renamed = listOf(properties.get(option)).map((text) => text.replace(/^[^:]*/, newName(nameOf(text))));
     if (renamed.length > 0) properties.set(option, renamed.join(','));
   }
-  const all = [...new Set([...given, ...controllers])];
+  const all = [...new Set([...listenerNames, ...controllers])];
   properties.set('listener.security.protocol.map', all.map((name) => `${newName(name)}:${protocolOf(name)}`).join(','));
-  const byProtocol = properties.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
-  const between =
+  const interBrokerProtocol = properties.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+  const interBrokerListener =
     properties.get('inter.broker.listener.name') ??
-    (given.includes(byProtocol) ? byProtocol : given.find((name) => !controllers.includes(name)));
+    (listenerNames.includes(interBrokerProtocol)
+      ? interBrokerProtocol
+      : listenerNames.find((name) => !controllers.includes(name)));
   properties.delete('security.inter.broker.protocol');
-  if (between !== undefined) properties.set('inter.broker.listener.name', newName(between.toUpperCase()));
+  if (interBrokerListener !== undefined)
+    properties.set('inter.broker.listener.name', newName(interBrokerListener.toUpperCase()));
   return all.map(newName);
 }

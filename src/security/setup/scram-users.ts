@@ -35,13 +35,15 @@ export async function storeScramUsers(
   const untagged = { unknownTaggedFields: undefined };
   // A request may name a user only once, so each mechanism has its own.
   for (const [mechanismName, { id: mechanism, algorithm, sizeBytes }] of Object.entries(SCRAM_HASHES)) {
-    const own = users.filter((user) => (user.mechanism ?? mechanismName) === mechanismName);
-    const upsertions = [...new Map(own.map((user) => [user.name, user.password]))].map(([name, password]) => {
-      const salt = random.bytes(SALT_BYTES);
-      const iterations = iterationsOf(name, mechanism) ?? MIN_ITERATIONS;
-      const saltedPassword = pbkdf2Sync(password, salt, iterations, sizeBytes, algorithm);
-      return { name, mechanism, iterations, salt, saltedPassword, ...untagged };
-    });
+    const mechanismUsers = users.filter((user) => (user.mechanism ?? mechanismName) === mechanismName);
+    const upsertions = [...new Map(mechanismUsers.map((user) => [user.name, user.password]))].map(
+      ([name, password]) => {
+        const salt = random.bytes(SALT_BYTES);
+        const iterations = iterationsOf(name, mechanism) ?? MIN_ITERATIONS;
+        const saltedPassword = pbkdf2Sync(password, salt, iterations, sizeBytes, algorithm);
+        return { name, mechanism, iterations, salt, saltedPassword, ...untagged };
+      },
+    );
     const deletions = dropped.map((name) => ({ name, mechanism, ...untagged }));
     if (upsertions.length + deletions.length === 0) continue;
     const { results = [] } = await alter({ upsertions, deletions, ...untagged });

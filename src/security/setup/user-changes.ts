@@ -16,7 +16,7 @@ export interface UserChanges {
 }
 
 /** Hides the users who are about to change, because the controller listener opens before the changes can be made. */
-export function withoutChanging(all: ScramUsers, { users, droppedNames }: UserChanges): ScramUsers {
+export function withoutPendingUsers(all: ScramUsers, { users, droppedNames }: UserChanges): ScramUsers {
   const names = new Set([...droppedNames, ...users.map(({ name }) => name)]);
   const owners = new Set(droppedNames.map((name) => `User:${name}`));
   return {

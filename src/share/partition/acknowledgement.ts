@@ -1,7 +1,7 @@
 /** Checks the acknowledgements of a request. The error messages are those of Kafka's SharePartition. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { isLocked, type OffsetRange, type RecordRange, sizeOf, type Window } from './window.ts';
+import { type InFlightWindow, isLocked, type OffsetRange, type RecordRange, sizeOf } from './window.ts';
 
 /** A gap is an offset without a record for the application: a marker, or a record that compaction has removed. */
 export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
@@ -38,7 +38,7 @@ export function areWellFormed(batches: readonly AcknowledgementBatch[], isRenewA
  * the window are ignored: retention may have deleted records that were locked.
  */
 export function checkAcknowledgements(
-  window: Window,
+  window: InFlightWindow,
   memberId: string,
   batches: readonly AcknowledgementBatch[],
   mayRenew: boolean,
@@ -48,32 +48,32 @@ export function checkAcknowledgements(
     if (batch.lastOffset < window.startOffset) continue;
     if (batch.lastOffset >= window.endOffset) return notFound(window, batch);
     if (batch.firstOffset === acknowledgements.at(-1)?.lastOffset) return invalidState(OFFSET_NOT_ACQUIRED);
-    const foreign = window.overlapping(batch).find((range) => !isLocked(range) || range.memberId !== memberId);
-    if (foreign !== undefined) return notOwned(foreign);
+    const unowned = window.overlapping(batch).find((range) => !isLocked(range) || range.memberId !== memberId);
+    if (unowned !== undefined) return notOwned(unowned);
     if (!mayRenew && batch.acknowledgeTypes.includes(AcknowledgeType.renew)) {
       return invalidState('Renewing acquisition locks is not enabled for the group.');
     }
-    addRuns(acknowledgements, batch);
+    appendRanges(acknowledgements, batch);
   }
   return acknowledgements;
 }
 
-function addRuns(runs: Acknowledgement[], batch: AcknowledgementBatch): void {
+function appendRanges(ranges: Acknowledgement[], batch: AcknowledgementBatch): void {
   const types = batch.acknowledgeTypes;
-  let run = runs.at(-1);
+  let current = ranges.at(-1);
   let firstOffset = batch.firstOffset;
   for (const type of types) {
     const lastOffset = types.length === 1 ? batch.lastOffset : firstOffset;
-    if (run?.type === type && run.lastOffset + 1 === firstOffset) run.lastOffset = lastOffset;
+    if (current?.type === type && current.lastOffset + 1 === firstOffset) current.lastOffset = lastOffset;
     else {
-      run = { firstOffset, lastOffset, type };
-      runs.push(run);
+      current = { firstOffset, lastOffset, type };
+      ranges.push(current);
     }
     firstOffset++;
   }
 }
 
-function notFound(window: Window, { firstOffset }: OffsetRange): KafkaError {
+function notFound(window: InFlightWindow, { firstOffset }: OffsetRange): KafkaError {
   if (window.size === 0)
     return invalidState('Batch record not found. The request batch offsets are not found in the cache.');
   const which = firstOffset >= window.endOffset ? 'first' : 'last';

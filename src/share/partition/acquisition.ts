@@ -2,10 +2,17 @@
 
 import type { LogBatches } from './log-batches.ts';
 import type { DeliverySettings } from './settings.ts';
-import { type DeliveryBatch, isAvailable, type OffsetRange, type RecordRange, sizeOf, type Window } from './window.ts';
+import {
+  type DeliveryBatch,
+  type InFlightWindow,
+  isAvailable,
+  type OffsetRange,
+  type RecordRange,
+  sizeOf,
+} from './window.ts';
 
 /** The parameters of a member's share fetch. */
-export interface Demand {
+export interface AcquireRequest {
   readonly memberId: string;
   readonly maxRecords: number;
   /** The preferred number of records in one acquired range. */
@@ -24,66 +31,66 @@ export interface Delivery extends AcquiredRecords {
 }
 
 /** The limits of one fetch. A full window takes no new records, but its own records can be delivered again. */
-function limitsOf(window: Window, { maxRecordLocks }: DeliverySettings, maxRecords: number) {
-  const room = maxRecordLocks - window.size;
-  return room > 0
-    ? { maxRecords: Math.min(maxRecords, room), lastOffset: Number.POSITIVE_INFINITY }
+function limitsOf(window: InFlightWindow, { maxRecordLocks }: DeliverySettings, maxRecords: number) {
+  const capacity = maxRecordLocks - window.size;
+  return capacity > 0
+    ? { maxRecords: Math.min(maxRecords, capacity), lastOffset: Number.POSITIVE_INFINITY }
     : { maxRecords, lastOffset: window.endOffset - 1 };
 }
 
 /** The last offset that a fetch needs from the log. */
-export function lastNeededOffset(window: Window, settings: DeliverySettings, demand: Demand): number {
-  const limits = limitsOf(window, settings, demand.maxRecords);
-  let missing = limits.maxRecords;
+export function lastNeededOffset(window: InFlightWindow, settings: DeliverySettings, request: AcquireRequest): number {
+  const limits = limitsOf(window, settings, request.maxRecords);
+  let remaining = limits.maxRecords;
   let last: RecordRange | undefined;
   for (const range of window.ranges) {
     if (!isAvailable(range)) continue;
-    if (missing <= 0 && range.batch !== last?.batch) break;
-    const mayCut = demand.isRecordLimit || range.batch === undefined;
-    if (mayCut && sizeOf(range) >= missing) return range.firstOffset + missing - 1;
-    missing -= sizeOf(range);
+    if (remaining <= 0 && range.batch !== last?.batch) break;
+    const maySplit = request.isRecordLimit || range.batch === undefined;
+    if (maySplit && sizeOf(range) >= remaining) return range.firstOffset + remaining - 1;
+    remaining -= sizeOf(range);
     last = range;
   }
-  const needsNew = missing > 0 && limits.lastOffset >= window.endOffset;
-  return needsNew || last === undefined ? window.endOffset + missing - 1 : last.lastOffset;
+  const needsNew = remaining > 0 && limits.lastOffset >= window.endOffset;
+  return needsNew || last === undefined ? window.endOffset + remaining - 1 : last.lastOffset;
 }
 
 /** Chooses among the records in `batches`: first those of the window, then new ones. */
 export class Acquisition {
   readonly deliveries: Delivery[] = [];
   readonly #batches: LogBatches;
-  readonly #demand: Demand;
+  readonly #request: AcquireRequest;
   readonly #deliveryCountLimit: number;
   readonly #lastOffset: number;
-  #missing: number;
+  #remaining: number;
 
-  constructor(window: Window, batches: LogBatches, settings: DeliverySettings, demand: Demand) {
-    const limits = limitsOf(window, settings, demand.maxRecords);
+  constructor(window: InFlightWindow, batches: LogBatches, settings: DeliverySettings, request: AcquireRequest) {
+    const limits = limitsOf(window, settings, request.maxRecords);
     this.#batches = batches;
-    this.#demand = demand;
+    this.#request = request;
     this.#deliveryCountLimit = settings.deliveryCountLimit;
     this.#lastOffset = Math.min(batches.lastOffset, limits.lastOffset);
-    this.#missing = limits.maxRecords;
+    this.#remaining = limits.maxRecords;
     const available = window.overlapping(batches).filter(isAvailable);
     let start = 0;
     for (const [i, { batch, firstOffset, lastOffset }] of available.entries()) {
-      if (this.#missing <= 0) break;
+      if (this.#remaining <= 0) break;
       if (batch === undefined) this.#deliverNew(firstOffset, Math.min(lastOffset, this.#lastOffset));
       else if (available[i + 1]?.batch === batch) continue;
-      else this.#deliverAgain(batch, available.slice(start, i + 1));
+      else this.#redeliver(batch, available.slice(start, i + 1));
       start = i + 1;
     }
-    if (this.#missing > 0) this.#deliverNew(window.endOffset, this.#lastOffset);
+    if (this.#remaining > 0) this.#deliverNew(window.endOffset, this.#lastOffset);
   }
 
   #deliverNew(from: number, maxOffset: number): void {
-    const { isRecordLimit, batchSize } = this.#demand;
-    const end = Math.min(maxOffset, this.#batches.lastOfBatchWith(from + this.#missing - 1)) + 1;
+    const { isRecordLimit, batchSize } = this.#request;
+    const end = Math.min(maxOffset, this.#batches.lastOfBatchWith(from + this.#remaining - 1)) + 1;
     const step = isRecordLimit ? end - from : Math.max(1, batchSize);
     for (let first = from; first < end; ) {
       const next = Math.min(end, this.#batches.baseOffsetAfter(first + step - 1));
       const size = next - first;
-      const count = isRecordLimit ? Math.min(size, this.#missing) : size;
+      const count = isRecordLimit ? Math.min(size, this.#remaining) : size;
       const batch = { size, isSplit: count < size };
       this.#add(batch, first, count, 1);
       if (count < size) this.#add(batch, first + count, size - count, 0);
@@ -93,13 +100,13 @@ export class Acquisition {
 
   // A poison record must not exhaust the delivery attempts of adjacent records. So from half of the limit on, each
   // delivery has half as many records and nothing else, and the last delivery has a single record.
-  #deliverAgain(batch: DeliveryBatch, ranges: readonly RecordRange[]): void {
+  #redeliver(batch: DeliveryBatch, ranges: readonly RecordRange[]): void {
     const limit = this.#deliveryCountLimit;
     const throttledFrom = Math.max(2, Math.ceil(limit / 2));
     const throttled = ranges.find(({ deliveryCount }) => deliveryCount >= throttledFrom);
-    let maxCount = this.#demand.isRecordLimit ? this.#missing : batch.size;
+    let maxCount = this.#request.isRecordLimit ? this.#remaining : batch.size;
     if (throttled !== undefined) {
-      this.#missing = 0;
+      this.#remaining = 0;
       if (this.deliveries.length > 0) return;
     }
     let total = 0;
@@ -122,7 +129,7 @@ export class Acquisition {
     if (continues) this.deliveries.pop();
     const firstOffset = continues ? last.firstOffset : first;
     this.deliveries.push({ firstOffset, lastOffset: first + count - 1, deliveryCount, batch });
-    this.#missing -= count;
+    this.#remaining -= count;
   }
 }
 

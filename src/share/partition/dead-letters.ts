@@ -7,7 +7,7 @@ import { RecordCursor } from '../../records/record-cursor.ts';
 import type { AcquiredRecords } from './acquisition.ts';
 
 /** Records that are never delivered again: a member has rejected them, or they have reached the delivery count limit. */
-export interface DeadRecords extends AcquiredRecords {
+export interface DeadLetterRange extends AcquiredRecords {
   readonly isRejected: boolean;
 }
 
@@ -20,16 +20,16 @@ export interface DeadLetterSource {
 }
 
 /** Building a batch and reading its source records block the event loop. */
-const MAX_LETTERS_PER_BATCH = 1000;
+const MAX_RECORDS_PER_BATCH = 1000;
 const MAX_READ_BYTES_PER_BATCH = 4 * 1024 * 1024;
 /** The lengths of a header's name and value take at most this many bytes. */
 const HEADER_OVERHEAD = 4;
 
 /** Builds batches with one DLQ record for each offset in the given ranges. */
-export class DeadLetters {
+export class DeadLetterBatchBuilder {
   readonly #source: DeadLetterSource;
   /** The unprocessed ranges in descending order. */
-  readonly #remaining: DeadRecords[];
+  readonly #remaining: DeadLetterRange[];
   readonly #cursor = new RecordCursor();
   #nextOffset = 0;
   /** The last offset of the cursor's batch. */
@@ -37,7 +37,7 @@ export class DeadLetters {
   #readBytes = 0;
   #hasRecord = false;
 
-  constructor(source: DeadLetterSource, records: readonly DeadRecords[]) {
+  constructor(source: DeadLetterSource, records: readonly DeadLetterRange[]) {
     this.#source = source;
     this.#remaining = [...records].sort((a, b) => b.firstOffset - a.firstOffset);
   }
@@ -50,7 +50,7 @@ export class DeadLetters {
     const builder = new BatchBuilder();
     const cursor = this.#cursor;
     this.#readBytes = 0;
-    while (builder.recordCount < MAX_LETTERS_PER_BATCH && this.#readBytes < MAX_READ_BYTES_PER_BATCH) {
+    while (builder.recordCount < MAX_RECORDS_PER_BATCH && this.#readBytes < MAX_READ_BYTES_PER_BATCH) {
       const records = this.#remaining.at(-1);
       if (records === undefined) break;
       const offset = Math.max(this.#nextOffset, records.firstOffset);
@@ -89,7 +89,7 @@ export class DeadLetters {
     return this.#hasRecord && cursor.offset === offset;
   }
 
-  #headers({ deliveryCount, isRejected }: DeadRecords, offset: number) {
+  #headers({ deliveryCount, isRejected }: DeadLetterRange, offset: number) {
     const { topic, partition, groupId: group } = this.#source;
     const message = isRejected ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.';
     return Object.entries({ topic, partition, offset, group, 'delivery.count': deliveryCount, message }).map(

@@ -1,7 +1,7 @@
 import * as batch from '../../records/record-batch.ts';
 import type { OffsetRange } from './window.ts';
 
-export interface AbortedStart {
+export interface AbortedTransactionStart {
   readonly producerId: number;
   readonly firstOffset: number;
 }
@@ -18,7 +18,7 @@ export class LogBatches implements OffsetRange {
   readonly #sizeBytes: number;
 
   /** @param transactions the aborted transactions whose records must not be delivered */
-  constructor(bytes: Buffer, transactions: readonly AbortedStart[]) {
+  constructor(bytes: Buffer, transactions: readonly AbortedTransactionStart[]) {
     this.#bytes = bytes;
     for (const at of batch.batchesIn(bytes)) this.#positions.push(at);
     const lastAt = this.#positions.at(-1) ?? 0;
@@ -32,20 +32,21 @@ export class LogBatches implements OffsetRange {
     return this.#positions.length;
   }
 
-  #findAborted(transactions: readonly AbortedStart[]): void {
+  #findAborted(transactions: readonly AbortedTransactionStart[]): void {
     const bytes = this.#bytes;
-    const coming = [...transactions].sort((a, b) => b.firstOffset - a.firstOffset);
-    const aborting = new Set<number>();
+    const upcoming = [...transactions].sort((a, b) => b.firstOffset - a.firstOffset);
+    const abortedProducerIds = new Set<number>();
     for (const at of this.#positions) {
       if (!batch.isTransactional(bytes, at)) continue;
       const lastOffset = batch.lastOffset(bytes, at);
-      for (let next = coming.at(-1); next !== undefined && next.firstOffset <= lastOffset; next = coming.at(-1)) {
-        aborting.add(next.producerId);
-        coming.pop();
+      for (let next = upcoming.at(-1); next !== undefined && next.firstOffset <= lastOffset; next = upcoming.at(-1)) {
+        abortedProducerIds.add(next.producerId);
+        upcoming.pop();
       }
       const producerId = batch.producerId(bytes, at);
-      if (batch.isControl(bytes, at)) aborting.delete(producerId);
-      else if (aborting.has(producerId)) this.aborted.push({ firstOffset: batch.baseOffset(bytes, at), lastOffset });
+      if (batch.isControl(bytes, at)) abortedProducerIds.delete(producerId);
+      else if (abortedProducerIds.has(producerId))
+        this.aborted.push({ firstOffset: batch.baseOffset(bytes, at), lastOffset });
     }
   }
 

@@ -3,18 +3,18 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ShareStateWrite, StateBatch } from '../persister.ts';
 import { type AcknowledgementBatch, AcknowledgeType, checkAcknowledgements } from './acknowledgement.ts';
-import { type AcquiredRecords, Acquisition, type Demand, separateAborted } from './acquisition.ts';
-import type { DeadRecords } from './dead-letters.ts';
+import { type AcquiredRecords, type AcquireRequest, Acquisition, separateAborted } from './acquisition.ts';
+import type { DeadLetterRange } from './dead-letters.ts';
 import type { LogBatches } from './log-batches.ts';
 import type { DeliverySettings } from './settings.ts';
 import {
+  type InFlightWindow,
   isAvailable,
   isLocked,
   type OffsetRange,
   RECORD_STATES,
   type RecordRange,
   type RecordState,
-  type Window,
 } from './window.ts';
 
 /** The dependencies of a share partition. All methods call `done` asynchronously. */
@@ -23,11 +23,11 @@ export interface SharePartitionHost {
   settings(): DeliverySettings;
   write(state: Omit<ShareStateWrite, 'stateEpoch' | 'leaderEpoch'>, done: Callback<undefined>): void;
   /** Writes dead letters. Calls `done` also when that is impossible. */
-  sendDeadLetters(records: readonly DeadRecords[], done: () => void): void;
+  sendDeadLetters(records: readonly DeadLetterRange[], done: () => void): void;
   /** Called for records that reached the delivery count limit when the group has no dead-letter topic. */
-  dropped(records: OffsetRange): void;
+  onDropped(records: OffsetRange): void;
   /** Called after each write: records may be available again, or the in-flight window may have capacity. */
-  changed(): void;
+  onStateChanged(): void;
 }
 
 interface Transition {
@@ -45,14 +45,14 @@ const MAX_INT32 = 0x7fffffff;
  */
 export class SharePartition {
   /** Read only. */
-  readonly window: Window;
+  readonly window: InFlightWindow;
   readonly #host: SharePartitionHost;
   /** One timer serves all locks. An acknowledgement does not move it, so it often finds nothing to do. */
   #lockTimer: Timer | undefined;
-  #lockTimerEndMs = Number.POSITIVE_INFINITY;
+  #lockTimerDeadlineMs = Number.POSITIVE_INFINITY;
   #isClosed = false;
 
-  constructor(host: SharePartitionHost, window: Window) {
+  constructor(host: SharePartitionHost, window: InFlightWindow) {
     this.#host = host;
     this.window = window;
     // The last leader may have stopped before it wrote these dead letters. Their cause is not stored.
@@ -82,24 +82,24 @@ export class SharePartition {
     const { window } = this;
     if (logStartOffset <= window.startOffset || logStartOffset <= window.nextOffset) return;
     window.dropBefore(logStartOffset);
-    window.dropDone();
+    window.advanceStartOffset();
   }
 
   /** Locks records for a member. `batches` were read from {@link fetchOffset}. */
-  acquire(demand: Demand, batches: LogBatches): AcquiredRecords[] {
+  acquire(request: AcquireRequest, batches: LogBatches): AcquiredRecords[] {
     const { window } = this;
     const settings = this.#host.settings();
     if (batches.firstOffset > window.nextOffset) this.#skipCompacted(batches.firstOffset);
-    const { deliveries } = new Acquisition(window, batches, settings, demand);
-    const lockEndMs = this.#newLockEndMs();
+    const { deliveries } = new Acquisition(window, batches, settings, request);
+    const lockDeadlineMs = this.#newLockDeadlineMs();
     window.extendTo((deliveries.at(-1)?.lastOffset ?? -1) + 1);
-    window.isolate(deliveries, (range, { batch, deliveryCount }) => {
+    window.splitAndVisit(deliveries, (range, { batch, deliveryCount }) => {
       range.batch = batch;
       if (deliveryCount === 0) return;
       range.state = 'acquired';
       range.deliveryCount = deliveryCount;
-      range.memberId = demand.memberId;
-      range.lockEndMs = lockEndMs;
+      range.memberId = request.memberId;
+      range.lockDeadlineMs = lockDeadlineMs;
     });
     const { acquired, aborted } = separateAborted(deliveries, batches.aborted);
     this.#skip(aborted);
@@ -108,18 +108,21 @@ export class SharePartition {
 
   #skipCompacted(endOffset: number): void {
     this.window.extendTo(endOffset);
-    const gone = this.window.overlapping({ firstOffset: 0, lastOffset: endOffset - 1 }).filter(isAvailable);
+    const compacted = this.window.overlapping({ firstOffset: 0, lastOffset: endOffset - 1 }).filter(isAvailable);
     this.#skip(
-      gone.map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset: Math.min(lastOffset, endOffset - 1) })),
+      compacted.map(({ firstOffset, lastOffset }) => ({
+        firstOffset,
+        lastOffset: Math.min(lastOffset, endOffset - 1),
+      })),
     );
   }
 
   // Nothing is written: the next leader finds the same in the log.
-  #skip(parts: readonly OffsetRange[]): void {
-    this.window.isolate(parts, (range) => {
+  #skip(ranges: readonly OffsetRange[]): void {
+    this.window.splitAndVisit(ranges, (range) => {
       range.state = 'archived';
     });
-    this.window.dropDone();
+    this.window.advanceStartOffset();
   }
 
   /**
@@ -133,8 +136,8 @@ export class SharePartition {
       return;
     }
     const transitions: Transition[] = [];
-    this.window.isolate(acknowledgements, (range, { type }) => {
-      if (type === AcknowledgeType.renew) range.lockEndMs = this.#newLockEndMs();
+    this.window.splitAndVisit(acknowledgements, (range, { type }) => {
+      if (type === AcknowledgeType.renew) range.lockDeadlineMs = this.#newLockDeadlineMs();
       else transitions.push(this.#transition(range, type));
     });
     this.#write(transitions, done);
@@ -143,14 +146,14 @@ export class SharePartition {
   /** Releases all records that a member holds. */
   releaseAll(memberId: string): void {
     // A failed write gives records back to the member, so the locks of running acknowledgements end, too.
-    for (const range of this.window.ranges) if (range.memberId === memberId) range.lockEndMs = 0;
+    for (const range of this.window.ranges) if (range.memberId === memberId) range.lockDeadlineMs = 0;
     this.#expireLocks();
   }
 
   /** Expires all acquisition locks now. Returns the records that were locked. */
   expireAll(): RecordRange[] {
     const locked = this.window.ranges.filter(isLocked);
-    for (const range of locked) range.lockEndMs = 0;
+    for (const range of locked) range.lockDeadlineMs = 0;
     this.#expireLocks();
     return locked;
   }
@@ -172,14 +175,14 @@ export class SharePartition {
       return;
     }
     for (const { range, state } of transitions) range.nextState = state;
-    const { startOffset, doneCount } = this.window;
+    const { startOffset, deliveryCompleteCount: doneCount } = this.window;
     const deliveryCompleteCount = Math.min(doneCount, MAX_INT32);
     this.#host.write({ startOffset, deliveryCompleteCount, stateBatches: stateBatchesOf(transitions) }, (error) => {
       for (const { range } of transitions) range.nextState = undefined;
       if (!this.#isClosed) {
         if (error === undefined || done === undefined) this.#apply(transitions);
         else this.#expireLocks();
-        this.#host.changed();
+        this.#host.onStateChanged();
       }
       done?.(error);
     });
@@ -188,39 +191,39 @@ export class SharePartition {
   #apply(transitions: readonly Transition[]): void {
     for (const { range, state, isDropped } of transitions) {
       range.state = state;
-      if (isDropped) this.#host.dropped(range);
+      if (isDropped) this.#host.onDropped(range);
     }
-    this.window.dropDone();
+    this.window.advanceStartOffset();
     this.#sendDeadLetters(transitions);
   }
 
   #sendDeadLetters(transitions: readonly Transition[]): void {
-    const dead = transitions.filter(({ state }) => state === 'archiving');
-    if (dead.length === 0) return;
+    const archiving = transitions.filter(({ state }) => state === 'archiving');
+    if (archiving.length === 0) return;
     this.#host.sendDeadLetters(
-      dead.map(({ range: { firstOffset, lastOffset, deliveryCount }, isRejected }) => ({
+      archiving.map(({ range: { firstOffset, lastOffset, deliveryCount }, isRejected }) => ({
         firstOffset,
         lastOffset,
         deliveryCount,
         isRejected,
       })),
-      () => this.#write(dead.map((transition) => ({ ...transition, state: 'archived' }))),
+      () => this.#write(archiving.map((transition) => ({ ...transition, state: 'archived' }))),
     );
   }
 
-  #newLockEndMs(): number {
-    const endMs = this.#host.clock.monotonicMs() + this.#host.settings().lockDurationMs;
-    this.#checkLocksAt(endMs);
-    return endMs;
+  #newLockDeadlineMs(): number {
+    const deadlineMs = this.#host.clock.monotonicMs() + this.#host.settings().lockDurationMs;
+    this.#checkLocksAt(deadlineMs);
+    return deadlineMs;
   }
 
-  #checkLocksAt(endMs: number): void {
-    if (endMs >= this.#lockTimerEndMs) return;
+  #checkLocksAt(deadlineMs: number): void {
+    if (deadlineMs >= this.#lockTimerDeadlineMs) return;
     const { clock } = this.#host;
     this.#lockTimer?.cancel();
-    this.#lockTimerEndMs = endMs;
-    this.#lockTimer = clock.schedule(Math.ceil(endMs - clock.monotonicMs()), () => {
-      this.#lockTimerEndMs = Number.POSITIVE_INFINITY;
+    this.#lockTimerDeadlineMs = deadlineMs;
+    this.#lockTimer = clock.schedule(Math.ceil(deadlineMs - clock.monotonicMs()), () => {
+      this.#lockTimerDeadlineMs = Number.POSITIVE_INFINITY;
       this.#expireLocks();
     });
   }
@@ -229,8 +232,8 @@ export class SharePartition {
     const nowMs = this.#host.clock.monotonicMs();
     const expired: Transition[] = [];
     for (const range of this.window.ranges.filter(isLocked)) {
-      if (range.lockEndMs <= nowMs) expired.push(this.#transition(range, AcknowledgeType.release));
-      else this.#checkLocksAt(range.lockEndMs);
+      if (range.lockDeadlineMs <= nowMs) expired.push(this.#transition(range, AcknowledgeType.release));
+      else this.#checkLocksAt(range.lockDeadlineMs);
     }
     this.#write(expired);
   }

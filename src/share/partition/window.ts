@@ -26,13 +26,13 @@ export interface RecordRange {
   deliveryCount: number;
   /** The lock's owner and monotonic deadline; valid while the range is acquired. */
   memberId: string;
-  lockEndMs: number;
+  lockDeadlineMs: number;
   /** Undefined for records that count as new. */
   batch: DeliveryBatch | undefined;
 }
 
 export const sizeOf = ({ firstOffset, lastOffset }: OffsetRange): number => lastOffset - firstOffset + 1;
-export const isDone = (state: RecordState): boolean => state === 'acknowledged' || state === 'archived';
+export const isTerminal = (state: RecordState): boolean => state === 'acknowledged' || state === 'archived';
 export const isAvailable = ({ state }: RecordRange): boolean => state === 'available';
 export const isLocked = ({ state, nextState }: RecordRange): boolean => state === 'acquired' && nextState === undefined;
 
@@ -43,7 +43,7 @@ export const isLocked = ({ state, nextState }: RecordRange): boolean => state ==
  * Adjacent ranges with the same state are not merged: Kafka redelivers records in the batches of their first delivery,
  * and halves these after repeated redeliveries.
  */
-export class Window {
+export class InFlightWindow {
   #ranges: RecordRange[] = [];
   #startOffset: number;
   #endOffset: number;
@@ -61,7 +61,7 @@ export class Window {
       range.deliveryCount = deliveryCount;
       range.batch = { size: sizeOf(range), isSplit: false };
     }
-    this.dropDone();
+    this.advanceStartOffset();
   }
 
   get ranges(): readonly RecordRange[] {
@@ -87,9 +87,9 @@ export class Window {
   }
 
   /** The number of records that are in a terminal state, or will be when the pending writes succeed. */
-  get doneCount(): number {
+  get deliveryCompleteCount(): number {
     let count = 0;
-    for (const range of this.#ranges) if (isDone(range.nextState ?? range.state)) count += sizeOf(range);
+    for (const range of this.#ranges) if (isTerminal(range.nextState ?? range.state)) count += sizeOf(range);
     return count;
   }
 
@@ -103,7 +103,7 @@ export class Window {
       nextState: undefined,
       deliveryCount: 0,
       memberId: '',
-      lockEndMs: 0,
+      lockDeadlineMs: 0,
       batch: undefined,
     };
     this.#ranges.push(range);
@@ -133,26 +133,30 @@ export class Window {
    * sorted, disjoint, and cover only available or locked records. This takes one pass, because a request can have
    * 100,000.
    */
-  isolate<T extends OffsetRange>(parts: readonly T[], visit: (range: RecordRange, part: T) => void): void {
-    if (parts.length === 0) return;
+  splitAndVisit<T extends OffsetRange>(targets: readonly T[], visit: (range: RecordRange, target: T) => void): void {
+    if (targets.length === 0) return;
     const ranges: RecordRange[] = [];
-    const cutBefore = (range: RecordRange, offset: number): RecordRange => {
-      const front = { ...range, lastOffset: offset - 1 };
+    const splitBefore = (range: RecordRange, offset: number): RecordRange => {
+      const head = { ...range, lastOffset: offset - 1 };
       range.firstOffset = offset;
       if (range.batch !== undefined) range.batch.isSplit = true;
-      ranges.push(front);
-      return front;
+      ranges.push(head);
+      return head;
     };
     let next = 0;
     for (const range of this.#ranges) {
-      for (let part = parts[next]; part !== undefined && part.firstOffset <= range.lastOffset; part = parts[++next]) {
-        if (part.lastOffset < range.firstOffset) continue;
-        if (part.firstOffset > range.firstOffset) cutBefore(range, part.firstOffset);
-        if (part.lastOffset >= range.lastOffset) {
-          visit(range, part);
+      for (
+        let target = targets[next];
+        target !== undefined && target.firstOffset <= range.lastOffset;
+        target = targets[++next]
+      ) {
+        if (target.lastOffset < range.firstOffset) continue;
+        if (target.firstOffset > range.firstOffset) splitBefore(range, target.firstOffset);
+        if (target.lastOffset >= range.lastOffset) {
+          visit(range, target);
           break;
         }
-        visit(cutBefore(range, part.lastOffset + 1), part);
+        visit(splitBefore(range, target.lastOffset + 1), target);
       }
       ranges.push(range);
     }
@@ -160,8 +164,8 @@ export class Window {
   }
 
   /** Moves the start offset past the leading acknowledged or archived records. */
-  dropDone(): void {
-    this.dropBefore(this.#ranges.find(({ state }) => !isDone(state))?.firstOffset ?? this.#endOffset);
+  advanceStartOffset(): void {
+    this.dropBefore(this.#ranges.find(({ state }) => !isTerminal(state))?.firstOffset ?? this.#endOffset);
   }
 
   /** Moves the start to `offset`, whatever the state of the records before it is. */

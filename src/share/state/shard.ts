@@ -66,7 +66,7 @@ export class ShareShard implements CoordinatorState {
   /** Share state is never part of a transaction. */
   endTransaction(): void {}
 
-  loaded(): void {
+  onLoaded(): void {
     this.#repeat(this.#pruneTimer, this.#options.pruneIntervalMs, () => this.#prune());
     this.#repeat(this.#snapshotTimer, this.#options.coldSnapshotIntervalMs, () => {
       // A topic may have been deleted while this partition had no leader.
@@ -75,14 +75,14 @@ export class ShareShard implements CoordinatorState {
     });
   }
 
-  unloaded(): void {
+  onUnloaded(): void {
     this.#pruneTimer.cancel();
     this.#snapshotTimer.cancel();
   }
 
   dropDeletedTopics(): void {
     const deleted = [...this.partitions.values()].filter(({ key }) => !this.#options.exists(key));
-    this.services.performInParts(deleted.map(({ key }) => newSnapshotRecord(key, null)));
+    this.services.writeNonAtomic(deleted.map(({ key }) => newSnapshotRecord(key, null)));
   }
 
   #repeat(timer: TimerSlot, intervalMs: number, work: () => void): void {
@@ -108,6 +108,6 @@ export class ShareShard implements CoordinatorState {
     const { clock, coldSnapshotIntervalMs } = this.#options;
     const nowMs = clock.nowMs();
     const old = partitions.filter(({ snapshotTimestampMs }) => nowMs - snapshotTimestampMs >= coldSnapshotIntervalMs);
-    this.services.performInParts(old.map((stored) => stored.coldSnapshotRecord(nowMs)));
+    this.services.writeNonAtomic(old.map((stored) => stored.coldSnapshotRecord(nowMs)));
   }
 }

@@ -24,7 +24,7 @@ export interface ShareCoordinatorOptions
 }
 
 /** The records to write, and the result to report once they are committed. */
-interface StateDecision<R> {
+interface OperationResult<R> {
   readonly records: readonly CoordinatorRecord[];
   readonly result: R;
 }
@@ -58,7 +58,7 @@ export class ShareCoordinator implements Persister {
   }
 
   initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number, done: Callback<undefined>): void {
-    this.#perform(key, done, (stored) => {
+    this.#runOperation(key, done, (stored) => {
       requireNotNegative(stateEpoch, 'state epoch');
       if (stored !== undefined && stored.stateEpoch > stateEpoch) throw new KafkaError('FENCED_STATE_EPOCH');
       const nowMs = this.#options.clock.nowMs();
@@ -76,7 +76,7 @@ export class ShareCoordinator implements Persister {
 
   read(key: SharePartitionKey, leaderEpoch: number, done: Callback<StoredShareState>): void {
     const { updatesPerSnapshot, clock } = this.#options;
-    this.#perform(key, done, (stored) => {
+    this.#runOperation(key, done, (stored) => {
       requireNotNegative(leaderEpoch, 'leader epoch');
       requireCurrentLeader(stored, leaderEpoch, 'Read');
       const { stateEpoch, startOffset, deliveryCompleteCount } = stored;
@@ -89,7 +89,7 @@ export class ShareCoordinator implements Persister {
 
   write(key: SharePartitionKey, state: ShareStateWrite, done: Callback<undefined>): void {
     const { updatesPerSnapshot, clock } = this.#options;
-    this.#perform(key, done, (stored) => {
+    this.#runOperation(key, done, (stored) => {
       requireNotNegative(state.leaderEpoch, 'leader epoch');
       requireNotNegative(state.stateEpoch, 'state epoch');
       requireCurrentLeader(stored, state.leaderEpoch, 'Write');
@@ -107,32 +107,32 @@ export class ShareCoordinator implements Persister {
   }
 
   delete(key: SharePartitionKey, done: Callback<undefined>): void {
-    this.#perform(key, done, (stored) => ({
+    this.#runOperation(key, done, (stored) => ({
       records: stored === undefined ? [] : [newSnapshotRecord(key, null)],
       result: undefined,
     }));
   }
 
   readSummary(key: SharePartitionKey, done: Callback<ShareStateSummary>): void {
-    this.#perform(key, done, (stored) => {
+    this.#runOperation(key, done, (stored) => {
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = stored ?? NO_STATE;
       return { records: [], result: { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } };
     });
   }
 
   // The order of the checks is that of Kafka's ShareCoordinatorShard.
-  #perform<R>(
+  #runOperation<R>(
     key: SharePartitionKey,
     done: Callback<R>,
-    decide: (stored: StoredPartition | undefined) => StateDecision<R>,
+    decide: (stored: StoredPartition | undefined) => OperationResult<R>,
   ): void {
     const name = sharePartitionName(key);
-    this.runtime.onKey<R | KafkaError>(name, done, toError, (shard, answer) => {
+    this.runtime.runForKey<R | KafkaError>(name, done, toError, (shard, respond) => {
       requireNotNegative(key.partition, 'partition id');
       const decision = decide(shard.partitions.get(name));
       if (!this.#options.exists(key)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
-      shard.services.perform(decision, (error) =>
-        answer(error === undefined ? decision.result : coordinatorError(error)),
+      shard.services.write(decision, (error) =>
+        respond(error === undefined ? decision.result : coordinatorError(error)),
       );
     });
   }

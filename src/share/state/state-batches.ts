@@ -5,7 +5,7 @@ import type { ShareStateWrite, StateBatch } from '../persister.ts';
 type Progress = Pick<ShareStateWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
 /** The more advanced of two. The count is relative to the start offset, so they are chosen together. */
-export function furtherProgress(a: Progress, b: Progress): Progress {
+export function maxProgress(a: Progress, b: Progress): Progress {
   const isFurther = (b.startOffset - a.startOffset || b.deliveryCompleteCount - a.deliveryCompleteCount) > 0;
   return isFurther ? b : a;
 }
@@ -13,7 +13,7 @@ export function furtherProgress(a: Progress, b: Progress): Progress {
 /** One write with the effect of several. It has the epochs of `last`. */
 export function combineWrites(earlier: readonly ShareStateWrite[], last: ShareStateWrite): ShareStateWrite {
   if (earlier.length === 0) return last;
-  const { startOffset, deliveryCompleteCount } = earlier.reduce<Progress>(furtherProgress, last);
+  const { startOffset, deliveryCompleteCount } = earlier.reduce<Progress>(maxProgress, last);
   const stateBatches = [...earlier, last].flatMap((write) => write.stateBatches);
   return { ...last, startOffset, deliveryCompleteCount, stateBatches };
 }
@@ -23,15 +23,15 @@ export function combineWrites(earlier: readonly ShareStateWrite[], last: ShareSt
  * count wins, and then the higher state (Kafka's PersisterStateBatchCombiner).
  */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
-  const kept: StateBatch[] = [];
+  const retained: StateBatch[] = [];
   let isInOrder = true;
   for (const batch of batches) {
     const firstOffset = Math.max(batch.firstOffset, startOffset);
     if (firstOffset > batch.lastOffset) continue;
-    isInOrder &&= firstOffset > (kept.at(-1)?.lastOffset ?? -Infinity);
-    kept.push(firstOffset === batch.firstOffset ? batch : { ...batch, firstOffset });
+    isInOrder &&= firstOffset > (retained.at(-1)?.lastOffset ?? -Infinity);
+    retained.push(firstOffset === batch.firstOffset ? batch : { ...batch, firstOffset });
   }
-  return joinNeighbours(isInOrder ? kept : resolveOverlaps(kept));
+  return mergeAdjacent(isInOrder ? retained : resolveOverlaps(retained));
 }
 
 // Halving keeps the work at n log n, however the batches overlap.
@@ -51,7 +51,7 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
     const startOfA = Math.max(a?.firstOffset ?? Infinity, nextOffset);
     const startOfB = Math.max(b?.firstOffset ?? Infinity, nextOffset);
     const isOverlap = a !== undefined && b !== undefined && startOfA === startOfB;
-    const winner = (isOverlap ? rank(a, b) > 0 : startOfA < startOfB) ? a : b;
+    const winner = (isOverlap ? comparePriority(a, b) > 0 : startOfA < startOfB) ? a : b;
     if (winner === undefined) return merged;
     const limit = isOverlap ? Math.min(a.lastOffset, b.lastOffset) : Math.max(startOfA, startOfB) - 1;
     const lastOffset = Math.min(winner.lastOffset, limit);
@@ -62,15 +62,15 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
   }
 }
 
-function rank(a: StateBatch, b: StateBatch): number {
+function comparePriority(a: StateBatch, b: StateBatch): number {
   return a.deliveryCount - b.deliveryCount || a.deliveryState - b.deliveryState;
 }
 
-function joinNeighbours(batches: readonly StateBatch[]): StateBatch[] {
+function mergeAdjacent(batches: readonly StateBatch[]): StateBatch[] {
   const joined: StateBatch[] = [];
   for (const batch of batches) {
     const last = joined.at(-1);
-    if (last?.lastOffset !== batch.firstOffset - 1 || rank(last, batch) !== 0) joined.push(batch);
+    if (last?.lastOffset !== batch.firstOffset - 1 || comparePriority(last, batch) !== 0) joined.push(batch);
     else joined[joined.length - 1] = { ...last, lastOffset: batch.lastOffset };
   }
   return joined;

@@ -10,7 +10,7 @@ import {
   shareUpdateKey,
   shareUpdateValue,
 } from './record-schemas.ts';
-import { combineBatches, furtherProgress } from './state-batches.ts';
+import { combineBatches, maxProgress } from './state-batches.ts';
 
 /** More batches force a snapshot. The log rejects a snapshot that is too large, so a peer cannot grow the state for ever. */
 const MAX_UNCOMBINED_BATCHES = 20_000;
@@ -81,7 +81,7 @@ export class StoredPartition {
     nowMs: number,
   ): CoordinatorRecord {
     const { snapshotEpoch } = this;
-    const { startOffset, deliveryCompleteCount } = furtherProgress(this, change);
+    const { startOffset, deliveryCompleteCount } = maxProgress(this, change);
     const isSnapshot = this.#updateCount >= updatesPerSnapshot || this.#batches.length > MAX_UNCOMBINED_BATCHES;
     const stateBatches = combineBatches(
       isSnapshot ? this.#batches.concat(change.stateBatches) : change.stateBatches,

@@ -26,37 +26,39 @@ export interface Runner {
 }
 
 /** Registered first in a file, so they run before the user's setup hooks and after the user's teardown hooks. */
-export function addReturns(broker: SuiteHelpers, runner: Runner, timeoutMs: number): void {
+export function addRestoreHooks(broker: SuiteHelpers, runner: Runner, timeoutMs: number): void {
   // A restore with seeds may wait twice.
   const hookMs = Math.min(MAX_HOOK_MS, 2 * timeoutMs + HOOK_MARGIN_MS);
-  const shown = new Set<string>();
-  const restore = async (state: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
-    for (const note of state === undefined ? [] : (await broker.restore(state, { keepMembers, timeoutMs })).notes) {
-      if (!shown.has(note)) warnProcess(`${when}: ${note}`);
-      shown.add(note);
+  const reported = new Set<string>();
+  const restore = async (snapshotId: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
+    for (const warning of snapshotId === undefined
+      ? []
+      : (await broker.restore(snapshotId, { keepMembers, timeoutMs })).notes) {
+      if (!reported.has(warning)) warnProcess(`${when}: ${warning}`);
+      reported.add(warning);
     }
   };
-  let ofFile: string | undefined;
-  let ofTest: string | undefined;
+  let fileSnapshot: string | undefined;
+  let testSnapshot: string | undefined;
   runner.beforeAll(async () => {
-    ofFile = await broker.remember();
+    fileSnapshot = await broker.remember();
   }, hookMs);
   runner.beforeEach(async () => {
     const test = runner.currentTest();
     if (test?.concurrent === true)
       throw new Error('ottla({ restore: true }) empties the broker for each test, so tests cannot be concurrent');
-    ofTest = await broker.remember();
+    testSnapshot = await broker.remember();
     // A beforeAll may have written records. Each test begins without them, not only the second one.
-    await restore(ofTest, true, `before the test "${test?.name}"`);
+    await restore(testSnapshot, true, `before the test "${test?.name}"`);
   }, hookMs);
   runner.afterEach(async () => {
-    const [state, test] = [ofTest, runner.currentTest()];
-    ofTest = undefined;
+    const [snapshotId, test] = [testSnapshot, runner.currentTest()];
+    testSnapshot = undefined;
     const hasFailed = test?.result?.state === 'fail';
     // Report missed records now: they explain many failures, and the restore clears the doctor's history.
     for (const { sentence } of hasFailed ? (await broker.doctor().catch(() => [])).filter(isAboutMissedRecords) : [])
       warnProcess(`in the test "${test?.name}": ${sentence}`);
-    await restore(state, !hasFailed, `after the test "${test?.name}"`);
+    await restore(snapshotId, !hasFailed, `after the test "${test?.name}"`);
   }, hookMs);
-  runner.afterAll(() => restore(ofFile, false, 'after a test file'), hookMs);
+  runner.afterAll(() => restore(fileSnapshot, false, 'after a test file'), hookMs);
 }

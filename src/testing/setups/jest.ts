@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { jestRunnerPath } from './jest-runner.ts';
-import { needsTurns, PROJECT, type RunOptions, rememberOptions } from './suite.ts';
+import { needsSerialRun, PROJECT, type RunOptions, registerOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -18,11 +18,12 @@ export interface OwnSettings {
 }
 
 /** The settings that give the files of one project their brokers. */
-function forFiles(options: RunOptions, project: string, settings: OwnSettings = {}) {
+function projectSettings(options: RunOptions, project: string, settings: OwnSettings = {}) {
   // jest reads `maxWorkers` only in the root, but each project can have its own runner.
-  const canTakeTurns = (): boolean => settings['runner'] === undefined && jestRunnerPath() !== undefined;
+  const canUseSerialRunner = (): boolean => settings['runner'] === undefined && jestRunnerPath() !== undefined;
   return {
-    ...(needsTurns(options) && (canTakeTurns() ? { runner: join(__dirname, 'jest-serial.js') } : { maxWorkers: 1 })),
+    ...(needsSerialRun(options) &&
+      (canUseSerialRunner() ? { runner: join(__dirname, 'jest-serial.js') } : { maxWorkers: 1 })),
     ...(options.restore && {
       setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings['setupFilesAfterEnv'] ?? []].flat(),
     }),
@@ -43,15 +44,17 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
       `jest takes one ${name}, and ottla needs it; call yours in a file of setupFiles, received ${settings[name]}`,
     );
   }
-  const project = rememberOptions(options);
+  const project = registerOptions(options);
   // Projects inherit nothing from the root in jest. An inline one without its own `ottla()` gets the root's options here.
-  const withBroker = (own: string | OwnSettings) =>
-    typeof own === 'string' || PROJECT in Object(own['globals']) ? own : { ...own, ...forFiles(options, project, own) };
+  const withBroker = (inline: string | OwnSettings) =>
+    typeof inline === 'string' || PROJECT in Object(inline['globals'])
+      ? inline
+      : { ...inline, ...projectSettings(options, project, inline) };
   const projects = settings?.['projects'];
   return {
     ...(settings as S),
     ...(Array.isArray(projects) && { projects: projects.map(withBroker) }),
-    ...forFiles(options, project, settings),
+    ...projectSettings(options, project, settings),
     globalSetup: join(__dirname, 'run-start.js'),
     globalTeardown: join(__dirname, 'run-end.js'),
   };

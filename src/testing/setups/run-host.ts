@@ -5,11 +5,11 @@ import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { listenOn } from '../../base/system/listen.ts';
-import { hasKey } from '../../control/http/permission.ts';
+import { hasLauncherKey } from '../../control/http/permission.ts';
 import { operationRoute } from '../../control/http/routes.ts';
 import { BROKER_HANDLE } from '../../control/remote.ts';
 import type { BrokerHandle } from '../../control/target.ts';
-import { RUN_MARK } from '../../control/use/refusal.ts';
+import { RUN_MARKER } from '../../control/use/refusal.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
@@ -18,7 +18,7 @@ import { warnProcess } from '../options.ts';
 import { type Broker, startBroker } from '../start-broker.ts';
 import type { RunOptions } from './suite.ts';
 
-interface BrokerFacts {
+interface RunBrokerInfo {
   readonly bootstrapServers: string;
   /** Undefined when the broker has no web UI and no schema registry. */
   readonly url: string | undefined;
@@ -34,18 +34,18 @@ interface BrokerFacts {
 /** The operations that a worker has beside those of every broker. */
 export interface RunOperations extends Pick<Broker, 'clear' | 'remember'> {
   /** Describes the worker's broker, which the host has just replaced. */
-  start(): Promise<BrokerFacts>;
+  start(): Promise<RunBrokerInfo>;
   findings: BrokerHandle['findings'];
   fail(input: Parameters<Broker['fail']>): Promise<void>;
   restore(input: Parameters<Broker['restore']>): ReturnType<Broker['restore']>;
 }
 
-const OPTIONS_OF_WORKER = ['users', 'tls', 'restore', 'restoreTimeoutMs'];
+const WORKER_OPTIONS = ['users', 'tls', 'restore', 'restoreTimeoutMs'];
 
 function operationsOfRun(broker: Broker, options: RunOptions): RunOperations {
   const { page, schemaRegistry, containers } = options;
   const handle: BrokerHandle | undefined = Reflect.get(broker, BROKER_HANDLE);
-  const mark: string | undefined = Reflect.get(broker, RUN_MARK);
+  const mark: string | undefined = Reflect.get(broker, RUN_MARKER);
   return {
     ...handle?.operations,
     start: async () => ({
@@ -55,7 +55,7 @@ function operationsOfRun(broker: Broker, options: RunOptions): RunOperations {
       caFile: broker.clientOptions().caFile,
       dataDir: broker.dataDir,
       mark,
-      options: Object.fromEntries(Object.entries(options).filter(([name]) => OPTIONS_OF_WORKER.includes(name))),
+      options: Object.fromEntries(Object.entries(options).filter(([name]) => WORKER_OPTIONS.includes(name))),
     }),
     findings: async () => (await handle?.findings()) ?? [],
     fail: async (input) => broker.fail(...input),
@@ -78,7 +78,7 @@ export class RunHost {
   /** Listens on a free port. Every user of the machine can reach it, so a request needs the key. */
   async listen(key: string): Promise<{ port: number; close(): void }> {
     const route = operationRoute(async (name, request) => {
-      if (!hasKey(request, key)) throw new HttpError(403, 'this port serves only the workers of its test run');
+      if (!hasLauncherKey(request, key)) throw new HttpError(403, 'this port serves only the workers of its test run');
       const { broker, options } = this.#brokerFor(name, request);
       return operationsOfRun(await broker, options);
     });
@@ -97,14 +97,14 @@ export class RunHost {
     const isShared = options.per === 'run';
     const worker = `worker ${query.get('worker')}`;
     // `restore` empties a shared broker. If the runner ignores the single-worker setting, each worker gets its own.
-    const own = isShared ? `project ${project} ${options.restore ? worker : ''}` : worker;
+    const localOwner = isShared ? `project ${project} ${options.restore ? worker : ''}` : worker;
     // An external cluster has one topic namespace, so files run serially, and each replaces the run of the previous
     // one.
-    const user = process.env['OTTLA_USE'] ? '' : own;
-    const before = this.#brokers.get(user);
+    const owner = process.env['OTTLA_USE'] ? '' : localOwner;
+    const before = this.#brokers.get(owner);
     if (before !== undefined && (operation !== 'start' || (isShared && before.options === options))) return before;
     const next = { options, broker: this.#replace(before?.broker, options) };
-    this.#brokers.set(user, next);
+    this.#brokers.set(owner, next);
     return next;
   }
 

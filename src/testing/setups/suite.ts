@@ -7,19 +7,19 @@ import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
-import { type ClearOptions, checkClear } from '../../control/clear.ts';
-import { shown } from '../../control/options.ts';
-import { operationsBy, sendOperation } from '../../control/remote.ts';
+import { type ClearOptions, checkClearOptions } from '../../control/clear.ts';
+import { formatInput } from '../../control/options.ts';
+import { createOperationsProxy, sendOperation } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
 import { RESTORE_TIMEOUT_MS } from '../../control/states/types.ts';
-import type { AsyncOperations, BrokerHandle, Target } from '../../control/target.ts';
-import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
-import { notWithRealKafka } from '../../control/use/refusal.ts';
-import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
+import type { AsyncOperations, BrokerHandle, TestCluster } from '../../control/target.ts';
+import { externalClusterSettings, externalTestCluster } from '../../control/use/real-kafka.ts';
+import { needsOttlaBrokerError } from '../../control/use/refusal.ts';
+import { clientProperties, clientVariables, type ListenerSecurity } from '../../security/setup/client-settings.ts';
 import { type FaultOptions, warnProcess } from '../options.ts';
 import type { StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
-import { addReturns, type Runner } from './each-test.ts';
+import { addRestoreHooks, type Runner } from './each-test.ts';
 import type { RunHost, RunOperations } from './run-host.ts';
 
 /** The broker options of a test run. */
@@ -56,13 +56,13 @@ const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
 const CONTAINERS = 'OTTLA_SUITE_CONTAINERS';
 const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
-const MARK = 'OTTLA_SUITE_MARK';
+const MARKER = 'OTTLA_SUITE_MARK';
 const CA_FILE = 'OTTLA_SUITE_CA_FILE';
 const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
 
-interface Remembered {
+interface OptionsRegistry {
   readonly all: RunOptions[];
   last?: RunOptions;
 }
@@ -71,8 +71,8 @@ interface Remembered {
  * The options of all calls of `ottla()` in this process. They are global, because the projects of a run may load ottla from
  * different directories.
  */
-function rememberedOptions(): Remembered {
-  const holder = globalThis as { [key: symbol]: Remembered | undefined };
+function optionsRegistry(): OptionsRegistry {
+  const holder = globalThis as { [key: symbol]: OptionsRegistry | undefined };
   const key = Symbol.for('ottla.suite.options');
   holder[key] ??= { all: [] };
   return holder[key];
@@ -82,20 +82,22 @@ function rememberedOptions(): Remembered {
  * Stores the options until the run starts, and returns their index. Runners load the settings of all projects earlier,
  * in the same process. Equal options get the same index, because Vitest reloads the root's settings for each project.
  */
-export function rememberOptions({ seed, ...options }: RunOptions): string {
+export function registerOptions({ seed, ...options }: RunOptions): string {
   const { per = 'file', restore = false, restoreTimeoutMs = 0 } = options;
   if (per !== 'file' && per !== 'run') throw new Error(`per must be "file" or "run", received ${JSON.stringify(per)}`);
   if (typeof restore !== 'boolean')
     throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
   if (!Number.isInteger(restoreTimeoutMs) || restoreTimeoutMs < 0 || restoreTimeoutMs > NO_LIMIT_MS)
-    throw new Error(`restoreTimeoutMs must be a whole number of milliseconds, received ${shown(restoreTimeoutMs)}`);
+    throw new Error(
+      `restoreTimeoutMs must be a whole number of milliseconds, received ${formatInput(restoreTimeoutMs)}`,
+    );
   // The seed is left out: it may be too large for an environment variable, and JSON would change its bytes.
   process.env[OPTIONS] = JSON.stringify(options);
-  const whole: RunOptions = { ...JSON.parse(process.env[OPTIONS]), ...(seed !== undefined && { seed }) };
-  const remembered = rememberedOptions();
-  remembered.last = whole;
-  const index = remembered.all.findIndex((other) => isDeepStrictEqual(other, whole));
-  return String(index === -1 ? remembered.all.push(whole) - 1 : index);
+  const fullOptions: RunOptions = { ...JSON.parse(process.env[OPTIONS]), ...(seed !== undefined && { seed }) };
+  const registry = optionsRegistry();
+  registry.last = fullOptions;
+  const index = registry.all.findIndex((other) => isDeepStrictEqual(other, fullOptions));
+  return String(index === -1 ? registry.all.push(fullOptions) - 1 : index);
 }
 
 /**
@@ -103,7 +105,7 @@ export function rememberOptions({ seed, ...options }: RunOptions): string {
  * loaded them.
  */
 function optionsOf(project: string): RunOptions {
-  const { all, last = optionsInVariable() } = rememberedOptions();
+  const { all, last = optionsFromEnv() } = optionsRegistry();
   if (project !== '') return all[Number(project)] ?? last;
   if (all.length > 1)
     warnProcess("a test file gets the options of the last ottla(); in jest, put `globals` into ottla()'s settings");
@@ -111,14 +113,14 @@ function optionsOf(project: string): RunOptions {
 }
 
 /** The main process has the options of the last call here. A worker has a part of those of its file. */
-function optionsInVariable(): RunOptions {
+function optionsFromEnv(): RunOptions {
   return JSON.parse(process.env[OPTIONS] ?? '{}');
 }
 
 /**
  * True when files would interfere: they share the topics of an external cluster, or a broker that each test empties.
  */
-export function needsTurns({ per, restore }: RunOptions): boolean {
+export function needsSerialRun({ per, restore }: RunOptions): boolean {
   return Boolean(process.env['OTTLA_USE']) || (per === 'run' && restore === true);
 }
 
@@ -161,13 +163,13 @@ const NO_LIMIT_MS = 0x7fffffff;
 type Operations = RunOperations & AsyncOperations;
 
 /** Runs an operation in the main process, on the broker of this worker. */
-function atHost<Name extends keyof Operations>(name: Name, ...[input]: Parameters<Operations[Name]>) {
+function callHost<Name extends keyof Operations>(name: Name, ...[input]: Parameters<Operations[Name]>) {
   // One runner may have started the other, whose workers then inherit its variable.
   const id = [process.env['VITEST_POOL_ID'], process.env['JEST_WORKER_ID']].join('-');
   // Projects of vitest 3 can use processes and threads at once, and both pools count their workers from 1.
   const query = `worker=${isMainThread ? 'process' : 'thread'}-${id}&project=${process.env[PROJECT] ?? ''}`;
-  const target = { address: { host: '127.0.0.1', port: Number(variableOfRun(PORT)) }, route: {}, clock: systemClock };
-  const host = { name: 'the main process of the run', target, key: variableOfRun(KEY), timeoutMs: NO_LIMIT_MS };
+  const target = { address: { host: '127.0.0.1', port: Number(requireEnv(PORT)) }, route: {}, clock: systemClock };
+  const host = { name: 'the main process of the run', target, key: requireEnv(KEY), timeoutMs: NO_LIMIT_MS };
   return sendOperation(host, `${name}?${query}`, input) as ReturnType<Operations[Name]>;
 }
 
@@ -189,7 +191,7 @@ function replaceVariables(variables: Record<string, string | undefined>): void {
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(project = process.env[PROJECT] ?? ''): Promise<void> {
   process.env[PROJECT] = project;
-  const { bootstrapServers, url, containers, caFile = '', dataDir, mark, options } = await atHost('start');
+  const { bootstrapServers, url, containers, caFile = '', dataDir, mark, options } = await callHost('start');
   process.env[OPTIONS] = JSON.stringify(options);
   process.env[CA_FILE] = caFile;
   process.env[DATA_DIR] = dataDir;
@@ -197,19 +199,19 @@ export async function prepareFile(project = process.env[PROJECT] ?? ''): Promise
   const each = (names: string[], value: string | undefined) => Object.fromEntries(names.map((name) => [name, value]));
   replaceVariables({
     ...each([SERVERS, ...APPLICATION_VARIABLES], bootstrapServers),
-    ...(mark === undefined ? clientVariables(accessOfRun(), dataDir) : { [MARK]: mark }),
+    ...(mark === undefined ? clientVariables(accessOfRun(), dataDir) : { [MARKER]: mark }),
     ...each([SUITE_URL, URL_VARIABLE, 'OTTLA_URL'], url),
   });
 }
 
-function variableOfRun(name: string): string {
+function requireEnv(name: string): string {
   const value = process.env[name];
   if (value !== undefined) return value;
   throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
 }
 
-function accessOfRun(): Access {
-  const { users, tls } = optionsInVariable();
+function accessOfRun(): ListenerSecurity {
+  const { users, tls } = optionsFromEnv();
   return {
     users: Object.entries(users ?? {}).map(([name, password]) => ({ name, password })),
     tls: tls === true,
@@ -217,49 +219,53 @@ function accessOfRun(): Access {
   };
 }
 
-const handle: BrokerHandle = { id: 0, operations: operationsBy(atHost), findings: () => atHost('findings') };
-const ownBroker: Target = {
+const handle: BrokerHandle = {
+  id: 0,
+  operations: createOperationsProxy(callHost),
+  findings: () => callHost('findings'),
+};
+const hostedBroker: TestCluster = {
   kind: 'broker',
-  forClients: () => ({ bootstrapServers: variableOfRun(SERVERS), access: accessOfRun() }),
+  connectionInfo: () => ({ bootstrapServers: requireEnv(SERVERS), access: accessOfRun() }),
   clientProperties: () =>
-    Object.entries({ 'bootstrap.servers': variableOfRun(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
+    Object.entries({ 'bootstrap.servers': requireEnv(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
   brokers: () => [handle],
-  folder: () => variableOfRun(DATA_DIR),
+  directory: () => requireEnv(DATA_DIR),
 };
 
 /** The variables change with each test file, and this module may outlast a file. */
-function realKafka(): Target {
-  const run = { mark: variableOfRun(MARK), folder: variableOfRun(DATA_DIR), warn: warnProcess };
-  return realKafkaTarget(settingsOf(process.env, workingDirectory()), run);
+function externalCluster(): TestCluster {
+  const run = { mark: requireEnv(MARKER), directory: requireEnv(DATA_DIR), warn: warnProcess };
+  return externalTestCluster(externalClusterSettings(process.env, workingDirectory()), run);
 }
 
-const viaRealKafka: Target = {
+const lazyExternalCluster: TestCluster = {
   kind: 'cluster',
-  get use() {
-    return realKafka().use;
+  get external() {
+    return externalCluster().external;
   },
-  forClients: () => realKafka().forClients(),
-  clientProperties: () => realKafka().clientProperties(),
-  brokers: () => realKafka().brokers(),
-  folder: () => variableOfRun(DATA_DIR),
+  connectionInfo: () => externalCluster().connectionInfo(),
+  clientProperties: () => externalCluster().clientProperties(),
+  brokers: () => externalCluster().brokers(),
+  directory: () => requireEnv(DATA_DIR),
 };
-const session = new Session(process.env['OTTLA_USE'] ? viaRealKafka : ownBroker);
+const session = new Session(process.env['OTTLA_USE'] ? lazyExternalCluster : hostedBroker);
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {
   ...suiteHelpers(session),
   get bootstrapServers(): string {
-    return variableOfRun(SERVERS);
+    return requireEnv(SERVERS);
   },
   get url(): string {
-    if (session.target.use !== undefined) throw notWithRealKafka(session.target.use, 'url');
+    if (session.target.external !== undefined) throw needsOttlaBrokerError(session.target.external, 'url');
     const url = process.env[SUITE_URL];
     if (url === undefined)
       throw new Error('url needs ottla({ schemaRegistry: true }) in the configuration of the tests');
     return url;
   },
   get containers(): ContainerAddresses {
-    const addresses = variableOfRun(CONTAINERS);
+    const addresses = requireEnv(CONTAINERS);
     if (addresses === '')
       throw new Error('containers needs ottla({ containers: true }) in the configuration of the tests');
     return JSON.parse(addresses);
@@ -267,20 +273,20 @@ export const broker: FileBroker = {
   async fail(api: string, errorName: string, options: FaultOptions = {}): Promise<void> {
     // JSON cannot contain Infinity.
     const times = Math.min(options.times ?? 1, Number.MAX_SAFE_INTEGER);
-    await atHost('fail', [api, errorName, { times }]);
+    await callHost('fail', [api, errorName, { times }]);
   },
   async clear(options: ClearOptions = {}): Promise<void> {
-    checkClear(options);
-    await atHost('clear', options);
+    checkClearOptions(options);
+    await callHost('clear', options);
   },
-  remember: async (options = {}) => atHost('remember', options),
-  restore: async (state, options = {}) => atHost('restore', [state, options]),
+  remember: async (options = {}) => callHost('remember', options),
+  restore: async (state, options = {}) => callHost('restore', [state, options]),
 };
 // Printing or copying the broker must not throw.
 Object.defineProperty(broker, 'containers', { enumerable: false });
 
 /** Adds the hooks of the option `restore` to the next test file. A project may inherit this call from a root with other options. */
 export function restoreEachTest(runner: Runner): void {
-  const { restore, restoreTimeoutMs = RESTORE_TIMEOUT_MS } = optionsInVariable();
-  if (restore) addReturns(broker, runner, restoreTimeoutMs);
+  const { restore, restoreTimeoutMs = RESTORE_TIMEOUT_MS } = optionsFromEnv();
+  if (restore) addRestoreHooks(broker, runner, restoreTimeoutMs);
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { needsTurns, PROJECT, type RunOptions, rememberOptions } from './suite.ts';
+import { needsSerialRun, PROJECT, type RunOptions, registerOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -20,7 +20,7 @@ interface ViteSettings {
  * from this module as `broker`; applications read KAFKA_BOOTSTRAP_SERVERS.
  */
 export function ottla(options: RunOptions = {}): VitestPlugin {
-  const project = rememberOptions(options);
+  const project = registerOptions(options);
   const files = ['vitest-file.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])];
   const plugin = {
     name: 'ottla',
@@ -31,14 +31,14 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
         if (typeof inline === 'object') inline.plugins = [...(inline.plugins ?? []), { name: 'ottla:own-server' }];
       }
       // The root's plugin runs before the project's own, which then overrides the options index.
-      const present = [test.setupFiles].flat();
+      const existing = [test.setupFiles].flat();
       return {
         test: {
           sharedViteServer: false,
           env: { [PROJECT]: project },
           globalSetup: [join(__dirname, 'run-start.js')],
-          setupFiles: files.map((name) => join(__dirname, name)).filter((file) => !present.includes(file)),
-          ...(needsTurns(options) ? { fileParallelism: false } : {}),
+          setupFiles: files.map((name) => join(__dirname, name)).filter((file) => !existing.includes(file)),
+          ...(needsSerialRun(options) ? { fileParallelism: false } : {}),
           // An inlined setup file runs for each test file, even when files share a process.
           server: { deps: { inline: [/vitest-(?:file|restore)\.mjs$/] } },
         },
@@ -46,7 +46,7 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
     },
     configureVitest({ vitest }: { vitest: { config: { fileParallelism?: boolean } } }) {
       // vitest 3 reads this setting only in the root.
-      if (needsTurns(options)) vitest.config.fileParallelism = false;
+      if (needsSerialRun(options)) vitest.config.fileParallelism = false;
     },
   };
   return plugin;

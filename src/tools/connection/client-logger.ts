@@ -2,10 +2,10 @@ import { safeLine } from '../../base/text/escape.ts';
 import type { ClientEnvironment, ClientLogger, Exchange, LogEvent } from '../../client/environment.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
-import { addAdvice } from '../framework/warnings.ts';
+import { deferHint } from '../framework/warnings.ts';
 import { logLine } from '../kafka/java/log-line.ts';
-import { BrokerWatch } from './broker-watch.ts';
-import { permissionAdvice } from './security/missing-permissions.ts';
+import { BrokerStatusReporter } from './broker-watch.ts';
+import { permissionHints } from './security/missing-permissions.ts';
 
 /** The class of org.apache.kafka.clients that logs a line. All other lines come from NetworkClient. */
 const LOGGERS: Partial<Record<LogEvent, string>> = {
@@ -17,7 +17,7 @@ const LOGGERS: Partial<Record<LogEvent, string>> = {
 /**
  * Warnings logged on every retry. At a terminal, {@link BrokerStatusReporter} and the tools' own messages replace them.
  */
-const REPEATED = new Set<LogEvent | undefined>([
+const PER_RETRY_EVENTS = new Set<LogEvent | undefined>([
   'connection-failed',
   'topic-errors',
   'unknown-topics',
@@ -35,9 +35,9 @@ export function clientLogger(io: CommandContext): ClientLogger {
   const log = (level: 'WARN' | 'ERROR', message: string, event: LogEvent | undefined): void => {
     if (io.terminal.stderr) {
       // Two warnings that differ only in numbers, such as correlation IDs, count as the same.
-      const form = message.replaceAll(/\d+/g, '0');
-      if (REPEATED.has(event) || printed.has(form)) return;
-      printed.add(form);
+      const template = message.replaceAll(/\d+/g, '0');
+      if (PER_RETRY_EVENTS.has(event) || printed.has(template)) return;
+      printed.add(template);
     }
     logLine(io, level, safeLine(message), `org.apache.kafka.clients.${(event && LOGGERS[event]) ?? 'NetworkClient'}`);
   };
@@ -47,8 +47,13 @@ export function clientLogger(io: CommandContext): ClientLogger {
     error: (message, _cause, event) => log('ERROR', message, event),
   };
   if (!io.terminal.stderr) return logger;
-  const watch = new BrokerWatch(io);
-  return { ...logger, nodeNews: watch.onConnectionEvent, closed: watch.end, answered: adviser(io) };
+  const reporter = new BrokerStatusReporter(io);
+  return {
+    ...logger,
+    onConnectionEvent: reporter.onConnectionEvent,
+    closed: reporter.end,
+    onResponse: permissionHintListener(io),
+  };
 }
 
 /** The environment of a client of one of Kafka's tools. */
@@ -58,8 +63,8 @@ export function clientEnvironment(io: CommandContext): ClientEnvironment {
     random: io.random,
     logger: clientLogger(io),
     guard: io.target.resolved?.guard,
-    hasKafkaTexts: true,
-    onRefusal({ message }) {
+    usesKafkaMessages: true,
+    onReadOnlyViolation({ message }) {
       if (io.tool !== undefined) io.tool.readOnlyError ??= new CommandError('READ_ONLY', message);
     },
     onSettings: (properties, kind) => kind !== 'admin' && io.tool?.checkSettings?.(properties),
@@ -69,9 +74,9 @@ export function clientEnvironment(io: CommandContext): ClientEnvironment {
 /** Requests that tools send implicitly and can do without, so an authorization failure needs no hint. */
 const OPTIONAL_REQUESTS: ReadonlySet<string> = new Set(['ListPartitionReassignments', 'ListConfigResources']);
 
-function adviser(io: CommandContext): (exchange: Exchange) => void {
+function permissionHintListener(io: CommandContext): (exchange: Exchange) => void {
   return (exchange) => {
-    if (OPTIONAL_REQUESTS.has(exchange.apiName) && exchange.apiName !== io.tool?.connects?.requires) return;
-    for (const text of permissionAdvice(exchange, io)) addAdvice(io, text);
+    if (OPTIONAL_REQUESTS.has(exchange.apiName) && exchange.apiName !== io.tool?.connects?.requiredApi) return;
+    for (const text of permissionHints(exchange, io)) deferHint(io, text);
   };
 }

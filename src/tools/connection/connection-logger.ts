@@ -1,8 +1,8 @@
 import { silentLogger } from '../../base/logger.ts';
-import type { ClientLogger, NodeNews } from '../../client/environment.ts';
+import type { ClientLogger, ConnectionEvent } from '../../client/environment.ts';
 import { isRetriable } from '../../network/errors.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { keepsRequest } from './broker-watch.ts';
+import { isRequestStalled } from './broker-watch.ts';
 import { clientLogger } from './client-logger.ts';
 
 /** During an outage there is a failure every second. A longer gap means that the broker was back in between. */
@@ -15,14 +15,15 @@ const OUTAGE_GAP_MS = 5000;
 export function connectionLogger(io: CommandContext): ClientLogger {
   if (io.terminal.stderr) return clientLogger(io);
   const lastFailureMs = new Map<string, number>();
-  const nodeNews = (event: NodeNews): void => {
+  const onConnectionEvent = (event: ConnectionEvent): void => {
     const { state, host, port, error } = event;
-    if (state !== 'failed' || !isRetriable(error) || keepsRequest(event)) return;
+    if (state !== 'failed' || !isRetriable(error) || isRequestStalled(event)) return;
     const address = `${host}:${port}`;
     const nowMs = io.clock.monotonicMs();
-    const isNew = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > OUTAGE_GAP_MS;
+    const isNewOutage = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > OUTAGE_GAP_MS;
     lastFailureMs.set(address, nowMs);
-    if (isNew) io.stderr.write(`${io.name}: the broker at ${address} does not answer; trying again until it does\n`);
+    if (isNewOutage)
+      io.stderr.write(`${io.name}: the broker at ${address} does not answer; trying again until it does\n`);
   };
-  return { ...silentLogger, nodeNews };
+  return { ...silentLogger, onConnectionEvent };
 }

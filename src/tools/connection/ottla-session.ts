@@ -4,18 +4,18 @@ import { silentLogger } from '../../base/logger.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
 import { parseHostPort, resolveHost } from '../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/own-defaults.ts';
 import type { Properties } from '../../configs/properties.ts';
-import { hasReason, reportWrongSettings } from '../../network/errors.ts';
+import { hasReason, reportInvalidSettings } from '../../network/errors.ts';
 import { hostPortText, MAX_PORT, tunnelTo } from '../../network/tunnels.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { isListening, LOCAL_HOST } from '../instances/local-broker.ts';
-import { type Purpose, settleTarget } from '../targeting/announce.ts';
+import { resolveAndAnnounceTarget, type TargetUsage } from '../targeting/announce.ts';
 import { settingsOf, type Target } from '../targeting/target.ts';
 import { TargetError } from '../targeting/words.ts';
 import { clientLogger } from './client-logger.ts';
-import { localExportLine } from './security/local-settings.ts';
+import { commandConfigExportLine } from './security/local-settings.ts';
 import { WaitReporter } from './wait-reporter.ts';
 
 /**
@@ -25,16 +25,16 @@ const TIMEOUT_MS = 10_000;
 
 /** The addresses of a list, or the local ends of their tunnels. */
 export function endpointsOf(addresses: string, io: CommandContext): { host: string; port: number }[] {
-  const given = addresses
+  const parsed = addresses
     .split(',')
     .flatMap((address) => parseHostPort(address) ?? [])
     .filter(({ port }) => port <= MAX_PORT);
-  return given.map((address) => tunnelTo(io.target.resolved?.tunnels ?? [], address) ?? address);
+  return parsed.map((address) => tunnelTo(io.target.resolved?.tunnels ?? [], address) ?? address);
 }
 
-async function hasKnownHost(endpoints: readonly { host: string }[], io: CommandContext): Promise<boolean> {
-  const names = io.target.resolved?.guard.addresses ?? { resolve: resolveHost };
-  return Promise.any(endpoints.map(({ host }) => names.resolve(host))).then(Boolean, () => false);
+async function anyHostResolves(endpoints: readonly { host: string }[], io: CommandContext): Promise<boolean> {
+  const resolver = io.target.resolved?.guard.addresses ?? { resolve: resolveHost };
+  return Promise.any(endpoints.map(({ host }) => resolver.resolve(host))).then(Boolean, () => false);
 }
 
 /**
@@ -45,10 +45,10 @@ async function hasKnownHost(endpoints: readonly { host: string }[], io: CommandC
 export async function mayBeListening(addresses: string, io: CommandContext, hasClient = true): Promise<boolean> {
   const endpoints = endpointsOf(addresses, io);
   const { resolved } = io.target;
-  const watch = resolved?.guard.addresses;
-  if (hasClient && watch !== undefined && !endpoints.every(({ host }) => LOCAL_HOST.test(host))) {
-    watch.endsOnRefusal = true;
-    return hasKnownHost(endpoints, io);
+  const addressGuard = resolved?.guard.addresses;
+  if (hasClient && addressGuard !== undefined && !endpoints.every(({ host }) => LOCAL_HOST.test(host))) {
+    addressGuard.failsOnConnectionRefused = true;
+    return anyHostResolves(endpoints, io);
   }
   const setting = resolved && attempt(() => settingsOf(resolved, io.cwd).get('socket.connection.setup.timeout.ms'));
   const timeoutMs = Number(setting) > 0 ? Number(setting) : undefined;
@@ -66,12 +66,12 @@ async function noBrokerError(addresses: string, io: CommandContext): Promise<Err
   const endpoints = endpointsOf(addresses, io);
   const [first] = endpoints;
   if (first === undefined) {
-    reportWrongSettings(['bootstrap.servers']);
+    reportInvalidSettings(['bootstrap.servers']);
     return new TargetError(`a broker's address is HOST:PORT, received ${quotedAddress(addresses)}`);
   }
   const hosts = [...new Set(endpoints.map(({ host }) => host))];
-  if (!(await hasKnownHost(endpoints, io))) {
-    reportWrongSettings(['bootstrap.servers']);
+  if (!(await anyHostResolves(endpoints, io))) {
+    reportInvalidSettings(['bootstrap.servers']);
     return new CommandError('BROKER_UNREACHABLE', `unknown host ${hosts.join(' or ')}`, { outcome: 'refused' });
   }
   if (io.target.resolved?.tunnels.some(({ local }) => hostPortText(local) === hostPortText(first)) === true) {
@@ -79,13 +79,13 @@ async function noBrokerError(addresses: string, io: CommandContext): Promise<Err
     const message = `no broker at ${addresses}: nothing listens at ${hostPortText(first)}`;
     return new CommandError('BROKER_UNREACHABLE', message, { hint, outcome: 'refused' });
   }
-  const { noBrokerAt } = await import('../instances/absent-nodes.ts');
-  const { message, hint } = noBrokerAt(addresses, first, io.env);
+  const { explainNoBroker } = await import('../instances/absent-nodes.ts');
+  const { message, hint } = explainNoBroker(addresses, first, io.env);
   return new CommandError('BROKER_UNREACHABLE', message, { hint, outcome: 'refused' });
 }
 
 /** A target with the settings of its clients. */
-export interface OpenTarget {
+export interface TargetWithSettings {
   readonly target: Target;
   /** Kafka client properties, including `bootstrap.servers`. */
   readonly settings: Properties;
@@ -97,35 +97,35 @@ export interface OpenTarget {
  */
 export async function openTarget(
   io: CommandContext,
-  purpose: Purpose & { readonly takesUrl?: boolean } = {},
-): Promise<OpenTarget> {
-  const target = await settleTarget({ takesUrl: purpose.takesUrl === true }, purpose, io);
+  purpose: TargetUsage & { readonly takesUrl?: boolean } = {},
+): Promise<TargetWithSettings> {
+  const target = await resolveAndAnnounceTarget({ takesUrl: purpose.takesUrl === true }, purpose, io);
   return { target, settings: settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers) };
 }
 
-async function openNamedTarget(io: CommandContext, purpose?: Purpose): Promise<OpenTarget> {
+async function openTargetWithClientId(io: CommandContext, purpose?: TargetUsage): Promise<TargetWithSettings> {
   const { target, settings } = await openTarget(io, purpose);
   return { target, settings: new Map([['client.id', io.name.replace(' ', '-')], ...settings]) };
 }
 
 /** Like {@link openTarget}, but rejects a target where nothing listens. `client.id` defaults to the command's name. */
-export async function reachTarget(io: CommandContext, purpose?: Purpose): Promise<OpenTarget> {
-  const open = await openNamedTarget(io, purpose);
-  await checkReachable(open.target.bootstrapServers, io, true);
-  return open;
+export async function openReachableTarget(io: CommandContext, purpose?: TargetUsage): Promise<TargetWithSettings> {
+  const cluster = await openTargetWithClientId(io, purpose);
+  await checkReachable(cluster.target.bootstrapServers, io, true);
+  return cluster;
 }
 
 /** Runs `use` with an admin client for the command's target. The client's own connection shows whether a broker listens. */
 export async function withTargetAdmin<T>(
   io: CommandContext,
-  use: (admin: KafkaClient, open: OpenTarget) => Promise<T>,
+  use: (admin: KafkaClient, cluster: TargetWithSettings) => Promise<T>,
 ): Promise<T> {
-  const open = await openNamedTarget(io);
-  const { bootstrapServers: addresses, guard } = open.target;
-  if (!(await hasKnownHost(endpointsOf(addresses, io), io))) throw await noBrokerError(addresses, io);
-  if (guard.addresses !== undefined) guard.addresses.endsOnRefusal = true;
-  return withOttlaAdmin(open, io, (admin) =>
-    use(admin, open).catch(async (error: unknown) => {
+  const cluster = await openTargetWithClientId(io);
+  const { bootstrapServers: addresses, guard } = cluster.target;
+  if (!(await anyHostResolves(endpointsOf(addresses, io), io))) throw await noBrokerError(addresses, io);
+  if (guard.addresses !== undefined) guard.addresses.failsOnConnectionRefused = true;
+  return withOttlaAdmin(cluster, io, (admin) =>
+    use(admin, cluster).catch(async (error: unknown) => {
       throw hasReason(error, 'no-broker') ? await noBrokerError(addresses, io) : error;
     }),
   );
@@ -136,13 +136,13 @@ export async function withTargetAdmin<T>(
  * their cause.
  */
 export async function withOttlaAdmin<T>(
-  { settings }: OpenTarget,
+  { settings }: TargetWithSettings,
   io: CommandContext,
   use: (admin: KafkaClient) => Promise<T>,
 ): Promise<T> {
   let admin: KafkaClient | undefined;
   try {
-    admin = await KafkaClient.create('admin', withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings), {
+    admin = await KafkaClient.create('admin', withClientDefaults(adminTimeoutProperties(TIMEOUT_MS), settings), {
       ...new WaitReporter(io).environment,
       logger: io.terminal.stderr ? clientLogger(io) : silentLogger,
     });
@@ -151,7 +151,7 @@ export async function withOttlaAdmin<T>(
     const classified = await (await import('../framework/classify-error.ts')).classifyError(error);
     // At a terminal, BrokerStatusReporter prints this hint.
     const lacksCredentials = !io.terminal.stderr && hasReason(error, 'needs-login');
-    const line = lacksCredentials ? localExportLine(admin?.config.bootstrapServers ?? [], io) : undefined;
+    const line = lacksCredentials ? commandConfigExportLine(admin?.config.bootstrapServers ?? [], io) : undefined;
     throw line === undefined
       ? classified
       : classified.with({ hint: `To use the credentials of this local broker: ${line}` });
@@ -160,6 +160,6 @@ export async function withOttlaAdmin<T>(
   }
 }
 
-export function timeoutsOf(timeoutMs: number): Properties {
+export function adminTimeoutProperties(timeoutMs: number): Properties {
   return new Map(['default.api.timeout.ms', 'request.timeout.ms'].map((name) => [name, String(timeoutMs)]));
 }

@@ -6,12 +6,12 @@ import type { Reason } from '../../inspect/problems/reasons.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 /** Longer than a normal election or leader change. */
-const QUIET_MS = 2500;
-const CHECK_MS = 500;
+const REPORT_AFTER_MS = 2500;
+const CHECK_INTERVAL_MS = 500;
 /** The interval between two diagnoses of the cluster doubles up to this. */
-const LONGEST_PAUSE_MS = 8000;
+const MAX_BACKOFF_MS = 8000;
 /** A reason that has not been observed for this long is reported again. */
-const FORGET_MS = 30_000;
+const REASON_EXPIRY_MS = 30_000;
 
 /** Monitors the pending calls of a command's clients, and prints each new reason for a delay once. */
 export class WaitReporter {
@@ -21,7 +21,7 @@ export class WaitReporter {
   lastReason: string | undefined;
   readonly #io: CommandContext;
   /** The monotonic time at which each reason was last observed. */
-  readonly #seenMs = new Map<string, number>();
+  readonly #lastSeenMs = new Map<string, number>();
 
   readonly #reportedElsewhere: Reason['kind'];
 
@@ -30,7 +30,7 @@ export class WaitReporter {
     this.#reportedElsewhere = reportedElsewhere;
     this.#io = io;
     this.print = (text) => {
-      io.progress.shown?.makeRoom();
+      io.progress.current?.clearLine();
       io.stderr.write(`${io.name}: ${text}\n`);
     };
   }
@@ -43,41 +43,42 @@ export class WaitReporter {
       random,
       guard: this.#io.target.resolved?.guard,
       // A line would damage the screen of `--watch`, which shows the failure of each run.
-      onClient: isWatching ? undefined : (client) => this.#checkLater(client, CHECK_MS, QUIET_MS),
+      onClient: isWatching ? undefined : (client) => this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS),
       localControllers: async (id) => (await import('../instances/absent-nodes.ts')).localControllers(id, env),
     };
   }
 
-  #checkLater(client: KafkaClient, delayMs: number, pauseMs: number): void {
-    this.#io.clock.schedule(delayMs, () => void this.#check(client, pauseMs), true);
+  #scheduleCheck(client: KafkaClient, delayMs: number, backoffMs: number): void {
+    this.#io.clock.schedule(delayMs, () => void this.#check(client, backoffMs), true);
   }
 
-  async #check(client: KafkaClient, pauseMs: number): Promise<void> {
+  async #check(client: KafkaClient, backoffMs: number): Promise<void> {
     if (client.isClosed) return;
     const wait = this.#longWait(client);
-    if (wait === undefined) return this.#checkLater(client, CHECK_MS, QUIET_MS);
+    if (wait === undefined) return this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS);
     const { problemOf } = await import('../../inspect/cause.ts');
     const reason = await problemOf(client, wait);
     const stillWaiting = this.#longWait(client);
-    const text = reason?.text ?? (wait.subject.isLongWork === true ? undefined : stillWaiting?.lastNews);
+    const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);
     // A logger that gets connection events has reported the lost ones.
-    const reportsLosses = client.environment.logger.nodeNews !== undefined;
-    const isElection = reason === undefined && stillWaiting?.refusal?.errorName === 'LEADER_NOT_AVAILABLE';
+    const reportsDisconnects = client.environment.logger.onConnectionEvent !== undefined;
+    const isElection = reason === undefined && stillWaiting?.brokerError?.errorName === 'LEADER_NOT_AVAILABLE';
     const kind = isElection ? 'no leader' : reason?.kind;
-    const isReported = kind === 'no broker' ? reportsLosses : kind !== undefined && kind === this.#reportedElsewhere;
+    const isReported =
+      kind === 'no broker' ? reportsDisconnects : kind !== undefined && kind === this.#reportedElsewhere;
     if (stillWaiting !== undefined && text !== undefined) this.#report(text, isReported);
-    this.#checkLater(client, pauseMs, Math.min(2 * pauseMs, LONGEST_PAUSE_MS));
+    this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
   }
 
   #longWait({ waits, isClosed }: KafkaClient): Wait | undefined {
     const wait = isClosed ? undefined : waits.longest;
-    return wait !== undefined && this.#io.clock.nowMs() - wait.sinceMs >= QUIET_MS ? wait : undefined;
+    return wait !== undefined && this.#io.clock.nowMs() - wait.sinceMs >= REPORT_AFTER_MS ? wait : undefined;
   }
 
   #report(reason: string, isReported: boolean): void {
     const nowMs = this.#io.clock.monotonicMs();
-    const isNew = nowMs - (this.#seenMs.get(reason) ?? Number.NEGATIVE_INFINITY) > FORGET_MS;
-    this.#seenMs.set(reason, nowMs);
+    const isNew = nowMs - (this.#lastSeenMs.get(reason) ?? Number.NEGATIVE_INFINITY) > REASON_EXPIRY_MS;
+    this.#lastSeenMs.set(reason, nowMs);
     this.lastReason = reason;
     if (isNew && !isReported) this.print(`waiting, because ${reason}`);
   }

@@ -3,13 +3,13 @@ import { InvalidArgumentError } from 'commander';
 import { causesOf, messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { TextError } from '../../base/text/decode.ts';
-import { endedWaitOf } from '../../client/waits.ts';
+import { failedWaitOf } from '../../client/waits.ts';
 import { ClusterError, NotFoundError, PortError } from '../../cluster/layout.ts';
 import { InstanceError } from '../../instances/error.ts';
 import { hasReason, TlsError } from '../../network/errors.ts';
 import { NAME_MISMATCH_HINT, nameMismatchText } from '../connection/security/authentication-errors.ts';
 import { CommandError, type ErrorCode } from './error.ts';
-import { systemFailureOf } from './system-failure.ts';
+import { fileErrorMessage } from './system-failure.ts';
 
 function isUnreachable(error: unknown): boolean {
   return causesOf(error).some((cause) => hasReason(cause, 'no-broker', 'advertised-unreachable'));
@@ -20,13 +20,13 @@ function codeOf(error: unknown): ErrorCode {
   if (hasReason(error, 'read-only')) return 'READ_ONLY';
   if (hasReason(error, 'other-cluster')) return 'INVALID_TARGET';
   if (isUnreachable(error)) return 'BROKER_UNREACHABLE';
-  const ofFile = causesOf(error).find((cause) => cause instanceof TextError);
-  if (ofFile !== undefined)
-    return ['missing', 'folder', 'unreadable'].includes(ofFile.problem) ? 'FILE_ERROR' : 'INVALID_INPUT';
+  const fileError = causesOf(error).find((cause) => cause instanceof TextError);
+  if (fileError !== undefined)
+    return ['missing', 'folder', 'unreadable'].includes(fileError.problem) ? 'FILE_ERROR' : 'INVALID_INPUT';
   if (error instanceof NotFoundError) return 'NOT_FOUND';
   if (error instanceof KafkaError) return error.errorName as ErrorCode;
   if (error instanceof ClusterError) return error instanceof PortError ? 'PORT_IN_USE' : 'INSTANCE_ERROR';
-  return systemFailureOf(error) === undefined ? 'FAILED' : 'FILE_ERROR';
+  return fileErrorMessage(error) === undefined ? 'FAILED' : 'FILE_ERROR';
 }
 
 /** Adds the cause to the errors for which Kafka's own text names none. */
@@ -50,6 +50,6 @@ export async function classifyError(error: unknown): Promise<CommandError> {
   const explained = explainedError(error);
   if (explained !== undefined) return explained;
   const cause =
-    endedWaitOf(error) === undefined ? error : await (await import('../../inspect/cause.ts')).withCause(error);
-  return new CommandError(codeOf(cause), systemFailureOf(cause) ?? messageOf(cause));
+    failedWaitOf(error) === undefined ? error : await (await import('../../inspect/cause.ts')).withCause(error);
+  return new CommandError(codeOf(cause), fileErrorMessage(cause) ?? messageOf(cause));
 }

@@ -58,24 +58,24 @@ export interface ProcessIo {
   /** Shows a status line at the terminal. The next status replaces it, any other output removes it, and '' clears it. */
   readonly showStatus?: (line: string) => void;
   /** The progress bar on stderr. Other output must clear its line first. */
-  readonly progress: { shown?: Progress };
+  readonly progress: { current?: Progress };
   /** Flushes all output and exits at once; for a tool that waits for something that will never happen. */
-  readonly end?: (exitCode: number) => void;
+  readonly exit?: (exitCode: number) => void;
   /** Flushes the V8 compile cache now; for a tool that expects to be killed. */
-  readonly keepCompiledCode?: () => void;
+  readonly flushCompileCache?: () => void;
   /**
    * Calls `run` on SIGINT, SIGTERM or SIGHUP; returns a function that removes the hook. Without a hook, the process
    * exits with {@link SIGNAL_EXIT_CODES}. With one, the tool has two seconds to exit, and a second signal ends it at
    * once. A tool that may need longer for a clean shutdown passes `waitsFor`, such as `the broker to stop`, which lifts
    * the timeout and is shown to the user.
    */
-  onInterrupt(run: (signal: Interrupt) => void, waitsFor?: string): () => void;
+  onInterrupt(run: (signal: ShutdownSignal) => void, waitsFor?: string): () => void;
 }
 
-export type Interrupt = 'SIGHUP' | 'SIGINT' | 'SIGTERM';
+export type ShutdownSignal = 'SIGHUP' | 'SIGINT' | 'SIGTERM';
 
 /** The exit code that a shell reports for a process that the signal ended. */
-export const EXIT_CODE_OF: Readonly<Record<Interrupt, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
+export const SIGNAL_EXIT_CODES: Readonly<Record<ShutdownSignal, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
 export type OutputFormat = 'text' | 'json';
 
@@ -94,7 +94,7 @@ export interface CommandContext extends ProcessIo {
   /** True when the command changes data. */
   readonly writes: boolean;
   /** True when the command deletes data. */
-  readonly destroys?: boolean;
+  readonly isDestructive?: boolean;
   /** True while `--watch` repeats the command. */
   readonly isWatching: boolean;
   readonly target: TargetState;
@@ -108,7 +108,7 @@ export function ioWith<Io extends ProcessIo>(io: Io, changes: Partial<CommandCon
   return Object.create(io, Object.getOwnPropertyDescriptors(changes));
 }
 
-export function createContext(io: ProcessIo, given: Partial<CommandContext> = {}): CommandContext {
+export function createContext(io: ProcessIo, overrides: Partial<CommandContext> = {}): CommandContext {
   return ioWith(io as CommandContext, {
     name: io.calledAs,
     output: 'text',
@@ -116,7 +116,7 @@ export function createContext(io: ProcessIo, given: Partial<CommandContext> = {}
     writes: false,
     isWatching: false,
     target: { origins: new Map() },
-    warnings: { printed: new Set(), advice: new Map() },
-    ...given,
+    warnings: { printed: new Set(), hints: new Map() },
+    ...overrides,
   });
 }

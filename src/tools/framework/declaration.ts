@@ -2,7 +2,7 @@
 import type { Command, Option } from 'commander';
 import type { CommandContext, JsonStyle } from './context.ts';
 import type { Examples } from './options/examples.ts';
-import type { Result } from './render.ts';
+import type { CommandResult } from './render.ts';
 
 export interface CommandDeclaration<Options = never, Json = unknown> {
   readonly name: string;
@@ -26,7 +26,7 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
    * The command deletes data. If ottla picked the cluster, it prompts at a terminal and prints a notice otherwise.
    * Requires `writes`.
    */
-  readonly destroys?: true;
+  readonly isDestructive?: true;
   /** Adds `--watch`, which repeats the action every second. */
   readonly watch?: true | 'hidden';
   /** Adds `--output` and `--json`. */
@@ -45,11 +45,11 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   /**
    * Translates a command line with such an option to this command's syntax; undefined delegates it to the Kafka tool.
    */
-  readonly ownForm?: (argv: readonly string[]) => readonly string[] | undefined;
+  readonly translateKafkaArgs?: (argv: readonly string[]) => readonly string[] | undefined;
   /** Sets other features of commander, such as `passThroughOptions`. */
   readonly configure?: (command: Command) => unknown;
   /** Throws CommandError, or an error of a lower layer. `options` includes those before the subcommand. */
-  run?(args: readonly string[], options: Options, io: CommandContext): Promise<Result<Json> | undefined>;
+  run?(args: readonly string[], options: Options, io: CommandContext): Promise<CommandResult<Json> | undefined>;
 }
 
 /** Infers the types of a declaration from its action. */

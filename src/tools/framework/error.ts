@@ -23,7 +23,7 @@ export const ERROR_CODES = {
 export type ErrorCode = keyof typeof ERROR_CODES | ErrorName;
 
 /** The exact output of one of Kafka's tools for an error. */
-export interface KafkaText {
+export interface KafkaToolOutput {
   readonly stdout?: string;
   readonly stderr?: string;
   /** Its first line is the JSON field `error`; by default the output itself. */
@@ -32,7 +32,7 @@ export interface KafkaText {
 
 export interface ErrorDetails {
   /** Printed instead of the message when stderr is not a terminal. */
-  readonly kafka?: KafkaText | undefined;
+  readonly kafka?: KafkaToolOutput | undefined;
   /** The next step, in complete sentences. One that ends with a command has no full stop. */
   readonly hint?: string | undefined;
   /** For a write: `refused` when it was definitely not applied, `unknown` when it may have been. */

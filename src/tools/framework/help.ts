@@ -1,32 +1,32 @@
 /** The layout of help. */
 import { Help, type HelpConfiguration } from 'commander';
-import { wrapped } from '../terminal/table-width.ts';
+import { wrapText } from '../terminal/table-width.ts';
 
 /** The fraction of the terminal width for option names. A longer option has its description on the next line. */
-const TERM_PART = 0.35;
+const TERM_WIDTH_RATIO = 0.35;
 
 /** Formats one option and its description. */
 function formatItem(term: string, termWidth: number, description: string, helper: Help): string {
-  const fitted = (text: string, indent: number) =>
-    wrapped(text, (helper.helpWidth ?? 80) - indent).replaceAll('\n', `\n${' '.repeat(indent)}`);
+  const wrap = (text: string, indent: number) =>
+    wrapText(text, (helper.helpWidth ?? 80) - indent).replaceAll('\n', `\n${' '.repeat(indent)}`);
   const longestWord = Math.max(...description.split(' ').map(({ length }) => length));
   const indent = Math.max(Math.min(termWidth + 4, (helper.helpWidth ?? 80) - longestWord), 4);
-  const text = fitted(description, indent);
+  const text = wrap(description, indent);
   if (term.length <= termWidth && indent === termWidth + 4) return `  ${term.padEnd(termWidth)}  ${text}`;
-  return `  ${fitted(term, 4)}\n${' '.repeat(indent)}${text}`;
+  return `  ${wrap(term, 4)}\n${' '.repeat(indent)}${text}`;
 }
 
-const standard = new Help();
+const defaultHelp = new Help();
 
 /** The layout of a help that fits the window. Commander's own stops wrapping when one option is long. */
-export const FITTED_HELP: HelpConfiguration = {
+export const WRAPPED_HELP_CONFIG: HelpConfiguration = {
   formatItem,
   subcommandTerm: (command) => command.name(),
   // A repeatable option is empty by default; the help need not say so.
   optionDescription: (option) =>
     Array.isArray(option.defaultValue)
       ? option.description
-      : standard.optionDescription(option).replace('preset: ', 'default: '),
-  padWidth: (shown, helper) =>
-    Math.min(standard.padWidth(shown, helper), Math.floor((helper.helpWidth ?? 80) * TERM_PART)),
+      : defaultHelp.optionDescription(option).replace('preset: ', 'default: '),
+  padWidth: (command, helper) =>
+    Math.min(defaultHelp.padWidth(command, helper), Math.floor((helper.helpWidth ?? 80) * TERM_WIDTH_RATIO)),
 };

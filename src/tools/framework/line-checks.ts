@@ -4,11 +4,11 @@ import { NEEDS_NO_TARGET } from '../targeting/words.ts';
 import type { CommandContext } from './context.ts';
 import { usageError } from './error.ts';
 import {
+  findPastedArg,
+  findStrayArg,
   isPastedOption,
   looksLikeAddress,
-  pastedWordIn,
-  strayWordIn,
-  strayWordMessage,
+  strayArgMessage,
 } from './options/stray-words.ts';
 import type { CommandParser } from './parser.ts';
 import { printLine } from './render.ts';
@@ -31,7 +31,7 @@ function checkTargetOptions(command: CommandParser, hasLeadingOptions: boolean, 
  * Rejects a stray argument before a command acts on a default broker or directory. With an explicit one, it only warns
  * at a terminal.
  */
-function checkWords(command: CommandParser, argv: readonly string[], io: CommandContext): void {
+function checkStrayArgs(command: CommandParser, argv: readonly string[], io: CommandContext): void {
   const { registeredArguments: declared, args } = command;
   const options = command.chain.slice(1).flatMap((owner) =>
     owner.options.map((option) => ({
@@ -40,47 +40,53 @@ function checkWords(command: CommandParser, argv: readonly string[], io: Command
     })),
   );
   // `--` ends the options. Commander takes it for the value of the option before it; `--name=--` gives that value.
-  const before = argv[argv.indexOf('--') - 1];
-  const starved = options.find(
-    ({ option }) => option.required && before !== undefined && [option.long, option.short].includes(before),
+  const argBeforeSeparator = argv[argv.indexOf('--') - 1];
+  const optionWithoutValue = options.find(
+    ({ option }) =>
+      option.required && argBeforeSeparator !== undefined && [option.long, option.short].includes(argBeforeSeparator),
   );
-  if (starved !== undefined) throw usageError(`option '${starved.option.flags}' argument missing`);
+  if (optionWithoutValue !== undefined)
+    throw usageError(`option '${optionWithoutValue.option.flags}' argument missing`);
   // A required argument is never stray, whatever it looks like. A group id may have a colon.
-  const firstSpare = declared.findIndex(({ required, variadic }) => variadic || !required);
-  const spare = firstSpare < 0 ? [] : args.slice(firstSpare);
+  const firstOptionalIndex = declared.findIndex(({ required, variadic }) => variadic || !required);
+  const optionalArgs = firstOptionalIndex < 0 ? [] : args.slice(firstOptionalIndex);
   const runsProgram = declared.at(-1)?.name() === 'command';
-  const own = argv.slice(0, argv.length - (runsProgram ? spare.slice(1).length : 0));
-  const words = own.includes('--') ? own.slice(0, own.indexOf('--')) : own;
+  const ownArgs = argv.slice(0, argv.length - (runsProgram ? optionalArgs.slice(1).length : 0));
+  const tokens = ownArgs.includes('--') ? ownArgs.slice(0, ownArgs.indexOf('--')) : ownArgs;
   // The value of a config may look like an address, as `follower.replication.throttled.replicas=0:1` does.
-  const isConfig = (word: string): boolean =>
-    declared.at(-1)?.name() === 'config' && /^(?!bootstrap|brokers=|metadata\.broker)[\w.-]+=/.test(word);
-  const isStray = (word: string): boolean =>
-    isPastedOption(word) || (!runsProgram && !isConfig(word) && looksLikeAddress(word));
-  const given = options.flatMap(({ option, isGiven }) => (isGiven ? option.name() : []));
-  const strayWord = strayWordIn({
-    words,
-    leftOver: spare.filter((word) => words.includes(word) && isStray(word)),
-    absentOptions: options.map(({ option }) => option.name()).filter((name) => !given.includes(name)),
+  const isConfig = (arg: string): boolean =>
+    declared.at(-1)?.name() === 'config' && /^(?!bootstrap|brokers=|metadata\.broker)[\w.-]+=/.test(arg);
+  const isStray = (arg: string): boolean =>
+    isPastedOption(arg) || (!runsProgram && !isConfig(arg) && looksLikeAddress(arg));
+  const presentOptions = options.flatMap(({ option, isGiven }) => (isGiven ? option.name() : []));
+  const strayArgProblem = findStrayArg({
+    args: tokens,
+    unconsumed: optionalArgs.filter((arg) => tokens.includes(arg) && isStray(arg)),
+    absentOptions: options.map(({ option }) => option.name()).filter((name) => !presentOptions.includes(name)),
   });
-  if (strayWord !== undefined && !given.includes('bootstrap-server') && !given.includes('data-dir'))
-    throw usageError(safeLine(strayWordMessage(strayWord)));
-  const doubt = io.terminal.stderr ? (strayWord ?? pastedWordIn(words)) : undefined;
-  if (doubt !== undefined) printLine(io, `ottla: ${doubt}`, 'stderr');
+  if (
+    strayArgProblem !== undefined &&
+    !presentOptions.includes('bootstrap-server') &&
+    !presentOptions.includes('data-dir')
+  )
+    throw usageError(safeLine(strayArgMessage(strayArgProblem)));
+  const warning = io.terminal.stderr ? (strayArgProblem ?? findPastedArg(tokens)) : undefined;
+  if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
 }
 
 /** Checks the options before a command's name. One that has taken another option as its value may hide the address. */
-export function checkLeadingOptions(root: CommandParser, words: readonly string[], io: CommandContext): void {
-  const takesValue = (word: string): boolean =>
-    root.options.some(({ required, long, short }) => required && [long, short].includes(word));
-  const starved = words.find((word, at) => takesValue(word) && words[at + 1]?.startsWith('-'));
-  if (starved !== undefined) throw usageError(`${starved} lacks its value`);
+export function checkLeadingOptions(root: CommandParser, tokens: readonly string[], io: CommandContext): void {
+  const takesValue = (arg: string): boolean =>
+    root.options.some(({ required, long, short }) => required && [long, short].includes(arg));
+  const optionWithoutValue = tokens.find((arg, index) => takesValue(arg) && tokens[index + 1]?.startsWith('-'));
+  if (optionWithoutValue !== undefined) throw usageError(`${optionWithoutValue} lacks its value`);
   if (root.invalidValue !== undefined) throw root.invalidValue;
   if (io.target.repeatedOption !== undefined)
     throw usageError(`${io.target.repeatedOption} is given twice, with different values`);
 }
 
 /** @param argv the arguments after the name of the top-level command */
-export function checkLine(command: CommandParser, argv: readonly string[], io: CommandContext): void {
+export function checkCommandLine(command: CommandParser, argv: readonly string[], io: CommandContext): void {
   const invalid = command.chain.find(({ invalidValue }) => invalidValue !== undefined)?.invalidValue;
   if (invalid !== undefined) throw invalid;
   if (command.outputFormat === 'json' && command.declaration?.json === undefined)
@@ -91,5 +97,5 @@ export function checkLine(command: CommandParser, argv: readonly string[], io: C
     leading.some((name) => name !== 'output' && name !== 'json'),
     io,
   );
-  if (command.declaration?.takesCommandLine !== true) checkWords(command, argv, io);
+  if (command.declaration?.takesCommandLine !== true) checkStrayArgs(command, argv, io);
 }

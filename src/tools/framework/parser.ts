@@ -2,11 +2,11 @@
 import { Command, type CommanderError, InvalidArgumentError, Option, type ParseOptionsResult } from 'commander';
 import { maskSecrets } from '../../base/text/secret-names.ts';
 import { targetOptions } from '../targeting/options.ts';
-import { wrapped } from '../terminal/table-width.ts';
+import { wrapText } from '../terminal/table-width.ts';
 import type { CommandContext, OutputFormat } from './context.ts';
 import type { CommandDeclaration } from './declaration.ts';
 import { type CommandError, usageError } from './error.ts';
-import { FITTED_HELP } from './help.ts';
+import { WRAPPED_HELP_CONFIG } from './help.ts';
 import { examplesText } from './options/examples.ts';
 import { option, optionGroup, withAliases } from './options/option.ts';
 import { hintFor, unknownCommand, unknownOption } from './suggestions.ts';
@@ -18,8 +18,8 @@ export interface GeneralOptions {
   readonly watch?: true;
 }
 
-function generalOptions({ json, watch, subcommands }: CommandDeclaration, own: readonly Option[]): Option[] {
-  const isFree = (flag: string): boolean => !own.some(({ long }) => long === flag);
+function generalOptions({ json, watch, subcommands }: CommandDeclaration, commandOptions: readonly Option[]): Option[] {
+  const isFree = (flag: string): boolean => !commandOptions.some(({ long }) => long === flag);
   const output = option('--output <format>', json && 'Output format').choices(['text', 'json']);
   return optionGroup('General options', [
     // A command with subcommands takes the format before their name, and reports an unknown one in it.
@@ -37,11 +37,11 @@ export class CommandParser extends Command {
   declaration: CommandDeclaration | undefined;
   /** The first invalid value. It is thrown after the whole line is read, so that a later `--output json` applies to it. */
   invalidValue: CommandError | undefined;
-  #unknownWords: readonly string[] = [];
+  #unknownArgs: readonly string[] = [];
 
   override parseOptions(argv: string[]): ParseOptionsResult {
     const parsed = super.parseOptions(argv);
-    this.#unknownWords = parsed.unknown;
+    this.#unknownArgs = parsed.unknown;
     return parsed;
   }
 
@@ -69,23 +69,23 @@ export class CommandParser extends Command {
   async apply(declaration: CommandDeclaration, io: CommandContext): Promise<this> {
     const { summary, description, examples, exitCodes = {}, subcommands = [] } = declaration;
     this.declaration = declaration;
-    const own = (declaration.options?.(io) ?? []).flat();
+    const commandOptions = (declaration.options?.(io) ?? []).flat();
     const connection = declaration.connects === true || this.connects ? targetOptions(io.target) : [];
-    for (const added of [...own, ...connection, ...generalOptions(declaration, own)])
-      this.addOption(this.#deferred(added));
+    for (const commandOption of [...commandOptions, ...connection, ...generalOptions(declaration, commandOptions)])
+      this.addOption(this.#deferValidationErrors(commandOption));
     for (const [usage, help] of Object.entries(declaration.arguments ?? {})) this.argument(usage, help);
     const codes = Object.entries(exitCodes).map(([code, meaning]) => `  ${code}  ${meaning}`);
-    const end = [description ?? [], codes.length === 0 ? [] : ['Exit codes:', ...codes].join('\n')].flat();
+    const epilog = [description ?? [], codes.length === 0 ? [] : ['Exit codes:', ...codes].join('\n')].flat();
     this.description(summary)
       .enablePositionalOptions()
       .helpCommand(subcommands.length > 0 && declaration.run === undefined)
       .addHelpOption(new Option('-h, --help', 'Show this help').helpGroup('General options:'))
       .addHelpText('before', examplesText(examples))
-      .addHelpText('after', end.map((text) => `\n${text}`).join('\n'))
-      .configureHelp(FITTED_HELP)
+      .addHelpText('after', epilog.map((text) => `\n${text}`).join('\n'))
+      .configureHelp(WRAPPED_HELP_CONFIG)
       .configureOutput({
-        writeOut: (text) => io.stdout.write(wrapped(text, Math.max(io.columns, 80))),
-        writeErr: (text) => this.outputFormat === 'text' && io.stderr.write(wrapped(text, Math.max(io.columns, 80))),
+        writeOut: (text) => io.stdout.write(wrapText(text, Math.max(io.columns, 80))),
+        writeErr: (text) => this.outputFormat === 'text' && io.stderr.write(wrapText(text, Math.max(io.columns, 80))),
         outputError: () => {},
         getOutHelpWidth: () => io.columns,
         getErrHelpWidth: () => io.columns,
@@ -94,53 +94,53 @@ export class CommandParser extends Command {
         throw error.exitCode === 0 ? error : this.#usageError(error);
       });
     for (const module of await Promise.all(subcommands.map((load) => load())))
-      for (const inner of Object.values(module)) await this.addDeclared(inner, io);
+      for (const subcommand of Object.values(module)) await this.addSubcommand(subcommand, io);
     declaration.configure?.(this);
     return this;
   }
 
   /** Adds a subcommand, and returns its parser. */
-  addDeclared(declaration: CommandDeclaration, io: CommandContext): Promise<CommandParser> {
+  addSubcommand(declaration: CommandDeclaration, io: CommandContext): Promise<CommandParser> {
     const parser = new CommandParser(declaration.name).aliases(declaration.aliases ?? []);
     this.enablePositionalOptions().addCommand(parser, { hidden: declaration.hidden === true });
     return parser.apply(declaration, io);
   }
 
-  #deferred(added: Option): Option {
-    const { parseArg, long, short } = added;
-    if (parseArg === undefined) return added;
-    return added.argParser((text, previous) => {
+  #deferValidationErrors(commandOption: Option): Option {
+    const { parseArg, long, short } = commandOption;
+    if (parseArg === undefined) return commandOption;
+    return commandOption.argParser((text, previous) => {
       try {
         return parseArg(text, previous);
       } catch (error) {
         if (!(error instanceof InvalidArgumentError)) throw error;
         // A setting without its `=` may be a password.
-        const shown = long === '--command-property' ? '' : ` ${JSON.stringify(maskSecrets(text, '[hidden]'))}`;
-        this.invalidValue ??= usageError(`invalid value${shown} for ${long ?? short}`, error.message);
+        const valueText = long === '--command-property' ? '' : ` ${JSON.stringify(maskSecrets(text, '[hidden]'))}`;
+        this.invalidValue ??= usageError(`invalid value${valueText} for ${long ?? short}`, error.message);
         return previous;
       }
     });
   }
 
-  #hintFor(word: string): string | undefined {
+  #hintFor(arg: string): string | undefined {
     return this.chain
       .slice(this.parent === null ? 0 : 1)
-      .reduce<string | undefined>((outer, { declaration }) => hintFor(declaration?.hints, word) ?? outer, undefined);
+      .reduce<string | undefined>((outer, { declaration }) => hintFor(declaration?.hints, arg) ?? outer, undefined);
   }
 
   #usageError({ code, message }: CommanderError): CommandError {
     const help = this.createHelp();
-    const [word = ''] = this.args;
+    const [arg = ''] = this.args;
     const names = help.visibleCommands(this).map((command) => command.name());
     if (this.invalidValue !== undefined) return this.invalidValue;
     if (code === 'commander.help') return usageError('missing subcommand');
-    if (code === 'commander.unknownCommand') return unknownCommand(word, this.path, names, this.#hintFor(word));
+    if (code === 'commander.unknownCommand') return unknownCommand(arg, this.path, names, this.#hintFor(arg));
     if (code !== 'commander.unknownOption') {
       const hint = code === 'commander.excessArguments' ? this.#hintFor('ARGUMENT') : undefined;
       return usageError(message.replace(/^error: |\.$/g, ''), hint ?? `Run ${this.path} --help for examples.`);
     }
     // The value of a misspelt option may be a password.
-    const [flag = ''] = (this.#unknownWords[0] ?? '').split('=');
+    const [flag = ''] = (this.#unknownArgs[0] ?? '').split('=');
     const flags = help.visibleOptions(this).flatMap(({ long }) => long ?? []);
     return unknownOption(flag, this.path, flags, this.#hintFor(flag) ?? this.#hintFor(flag.slice(0, 2)));
   }

@@ -11,7 +11,7 @@ import { openStdin } from '../../base/system/files/read-stream.ts';
 import { watchHangups } from '../../base/system/processes/hangup.ts';
 import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
-import { EXIT_CODE_OF, type Interrupt, type ProcessIo, type ToolOutput } from './context.ts';
+import { type ProcessIo, type ShutdownSignal, SIGNAL_EXIT_CODES, type ToolOutput } from './context.ts';
 
 const STDIN = 0;
 const STDOUT = 1;
@@ -21,7 +21,7 @@ const CHUNK_BYTES = 64 * 1024;
 const MAX_IN_FLIGHT_BYTES = 1024 * 1024;
 
 /** The errors of a closed pipe, socket or terminal. That is a normal end; Kafka's tools ignore it too. */
-const READER_IS_GONE: ReadonlySet<string> = new Set([
+const CLOSED_PIPE_CODES: ReadonlySet<string> = new Set([
   'EPIPE',
   'EOF',
   'ECONNRESET',
@@ -47,17 +47,17 @@ export class BufferedOutput implements ToolOutput {
   #scheduled = false;
   #inFlightBytes = 0;
   #closed = false;
-  #waiting: (() => void)[] = [];
+  #drainWaiters: (() => void)[] = [];
 
   constructor(stream: NodeJS.WritableStream & { readonly isTTY?: boolean }, clock: Clock) {
     this.#stream = stream;
     this.#isTerminal = stream.isTTY === true;
     this.#clock = clock;
-    stream.on('error', (error: Error) => this.#failed(error));
+    stream.on('error', (error: Error) => this.#onError(error));
   }
 
-  #failed(error: NodeJS.ErrnoException): void {
-    if (!this.#closed && !READER_IS_GONE.has(error.code ?? '')) this.failure = error;
+  #onError(error: NodeJS.ErrnoException): void {
+    if (!this.#closed && !CLOSED_PIPE_CODES.has(error.code ?? '')) this.failure = error;
     this.#closed = true;
     this.#texts = [];
     this.#wake();
@@ -93,7 +93,7 @@ export class BufferedOutput implements ToolOutput {
   drained(): Promise<void> {
     this.#flush();
     if (this.#closed || this.#inFlightBytes === 0) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#drainWaiters.push(resolve));
   }
 
   #flush(): void {
@@ -109,7 +109,7 @@ export class BufferedOutput implements ToolOutput {
     this.beforeSend();
     this.#inFlightBytes += length;
     this.#stream.write(data, (error) => {
-      if (error) this.#failed(error);
+      if (error) this.#onError(error);
       onSent?.();
       this.#inFlightBytes -= length;
       if (this.#inFlightBytes === 0) this.#wake();
@@ -117,9 +117,9 @@ export class BufferedOutput implements ToolOutput {
   }
 
   #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#drainWaiters;
+    this.#drainWaiters = [];
+    for (const resolve of waiters) resolve();
   }
 }
 
@@ -134,25 +134,25 @@ function statusLine(stream: NodeJS.WriteStream, outputs: readonly BufferedOutput
   return show;
 }
 
-const INTERRUPTS: readonly Interrupt[] = ['SIGHUP', 'SIGINT', 'SIGTERM'];
+const SHUTDOWN_SIGNALS: readonly ShutdownSignal[] = ['SIGHUP', 'SIGINT', 'SIGTERM'];
 /** The time that a tool has to end after the first signal. */
 const GRACE_MS = 1900;
 /** The longest time that connections and files which a tool left open may delay the end of the process. */
-const LEFT_OPEN_MS = 300;
+const OPEN_HANDLES_TIMEOUT_MS = 300;
 /** npm forwards a signal that the terminal has already sent to its child process. Both signals are one Ctrl-C. */
-const SAME_SIGNAL_MS = 200;
+const DUPLICATE_SIGNAL_MS = 200;
 
 interface Hook {
-  readonly run: (signal: Interrupt) => void;
+  readonly run: (signal: ShutdownSignal) => void;
   readonly waitsFor: string | undefined;
   /** True when the hook was added after the first signal: it runs on the second one, to end something by force. */
-  readonly isForSecond: boolean;
+  readonly runsOnSecondSignal: boolean;
 }
 
 /** The parts of a process that {@link InterruptGuard} needs. */
 export interface GuardedProcess {
-  on(signal: Interrupt, listener: (signal: Interrupt) => void): unknown;
-  off(signal: Interrupt, listener: (signal: Interrupt) => void): unknown;
+  on(signal: ShutdownSignal, listener: (signal: ShutdownSignal) => void): unknown;
+  off(signal: ShutdownSignal, listener: (signal: ShutdownSignal) => void): unknown;
   /** Ends the process at once. */
   end(exitCode: number): void;
 }
@@ -168,7 +168,7 @@ export class InterruptGuard {
   readonly #progress: ProcessIo['progress'];
   readonly #hooks = new Set<Hook>();
   /** The monotonic time of the first signal. */
-  #firstMs: number | undefined;
+  #firstSignalMs: number | undefined;
   #wasForced = false;
 
   constructor(process: GuardedProcess, clock: Clock, stderr: ToolOutput, progress: ProcessIo['progress'] = {}) {
@@ -180,45 +180,45 @@ export class InterruptGuard {
 
   /** Implements `ProcessIo.onInterrupt`. */
   listen(run: Hook['run'], waitsFor: string | undefined): () => void {
-    const hook = { run, waitsFor, isForSecond: this.#firstMs !== undefined && waitsFor === undefined };
-    if (this.#hooks.size === 0) for (const signal of INTERRUPTS) this.#process.on(signal, this.#receive);
+    const hook = { run, waitsFor, runsOnSecondSignal: this.#firstSignalMs !== undefined && waitsFor === undefined };
+    if (this.#hooks.size === 0) for (const signal of SHUTDOWN_SIGNALS) this.#process.on(signal, this.#onSignal);
     this.#hooks.add(hook);
     return () => {
       if (!this.#hooks.delete(hook) || this.#hooks.size > 0) return;
-      for (const signal of INTERRUPTS) this.#process.off(signal, this.#receive);
+      for (const signal of SHUTDOWN_SIGNALS) this.#process.off(signal, this.#onSignal);
     };
   }
 
-  readonly #receive = (signal: Interrupt): void => {
+  readonly #onSignal = (signal: ShutdownSignal): void => {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#firstMs !== undefined) {
-      if (nowMs - this.#firstMs <= SAME_SIGNAL_MS) return;
-      const forced = this.#wasForced ? [] : [...this.#hooks].filter((hook) => hook.isForSecond);
-      if (forced.length === 0) {
-        this.#process.end(EXIT_CODE_OF[signal]);
+    if (this.#firstSignalMs !== undefined) {
+      if (nowMs - this.#firstSignalMs <= DUPLICATE_SIGNAL_MS) return;
+      const forceHooks = this.#wasForced ? [] : [...this.#hooks].filter((hook) => hook.runsOnSecondSignal);
+      if (forceHooks.length === 0) {
+        this.#process.end(SIGNAL_EXIT_CODES[signal]);
         return;
       }
       this.#wasForced = true;
-      this.#clock.schedule(GRACE_MS, () => this.#endOrReport(signal, undefined), true);
-      for (const hook of forced) hook.run(signal);
+      this.#clock.schedule(GRACE_MS, () => this.#exitOrReport(signal, undefined), true);
+      for (const hook of forceHooks) hook.run(signal);
       return;
     }
-    this.#firstMs = nowMs;
+    this.#firstSignalMs = nowMs;
     const hooks = [...this.#hooks];
     const waitsFor = hooks.findLast((hook) => hook.waitsFor !== undefined)?.waitsFor;
-    this.#clock.schedule(GRACE_MS, () => this.#endOrReport(signal, waitsFor), true);
+    this.#clock.schedule(GRACE_MS, () => this.#exitOrReport(signal, waitsFor), true);
     for (const hook of hooks) hook.run(signal);
   };
 
-  #endOrReport(signal: Interrupt, waitsFor: string | undefined): void {
-    this.#progress.shown?.makeRoom();
+  #exitOrReport(signal: ShutdownSignal, waitsFor: string | undefined): void {
+    this.#progress.current?.clearLine();
     if (waitsFor !== undefined) {
       const again = signal === 'SIGINT' ? 'Ctrl-C again' : `another ${signal}`;
       this.#stderr.write(`waiting for ${waitsFor}; ${again} ends this at once\n`);
       return;
     }
     this.#stderr.write('ended before everything was finished: something did not answer in time\n');
-    this.#process.end(EXIT_CODE_OF[signal]);
+    this.#process.end(SIGNAL_EXIT_CODES[signal]);
   }
 }
 
@@ -241,7 +241,7 @@ function statsOf(descriptor: number): Stats | undefined {
   return attempt(() => fstatSync(descriptor));
 }
 
-function endProcess(exitCode: number, outputs: readonly ToolOutput[]): void {
+function flushAndExit(exitCode: number, outputs: readonly ToolOutput[]): void {
   // This passes all output to the operating system. It does not wait for a reader that has stopped reading.
   for (const output of outputs) void output.drained();
   process.exit(exitCode);
@@ -251,8 +251,8 @@ function endProcess(exitCode: number, outputs: readonly ToolOutput[]): void {
  * Ends this process soon after a tool has ended, even if the tool left something open. A DNS lookup, for example, cannot be
  * cancelled. Node ends without help when nothing is open.
  */
-export function endSoon({ clock, stdout, stderr }: ProcessIo, exitCode: number): void {
-  clock.schedule(LEFT_OPEN_MS, () => endProcess(exitCode, [stdout, stderr]), true);
+export function scheduleExit({ clock, stdout, stderr }: ProcessIo, exitCode: number): void {
+  clock.schedule(OPEN_HANDLES_TIMEOUT_MS, () => flushAndExit(exitCode, [stdout, stderr]), true);
 }
 
 /** The command as it was typed: its file in bin/ and, for `ottla`, also the first argument. */
@@ -267,13 +267,13 @@ export function processIo(): ProcessIo {
   const stderr = new BufferedOutput(process.stderr, systemClock);
   const showStatus = statusLine(process.stderr, [stdout, stderr]);
   const hangups = watchHangups();
-  const sourceOf = (signal: Interrupt): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
+  const sourceOf = (signal: ShutdownSignal): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
   const guarded: GuardedProcess = {
     on: (signal, listener) => sourceOf(signal).on(signal, listener),
     off: (signal, listener) => sourceOf(signal).off(signal, listener),
     end: (exitCode) => {
       showStatus('');
-      endProcess(exitCode, [stdout, stderr]);
+      flushAndExit(exitCode, [stdout, stderr]);
     },
   };
   const progress = {};
@@ -314,7 +314,7 @@ export function processIo(): ProcessIo {
     clock: systemClock,
     random: systemRandom,
     onInterrupt: (run, waitsFor) => guard.listen(run, waitsFor),
-    end: guarded.end,
+    exit: guarded.end,
     showStatus,
     progress,
   };

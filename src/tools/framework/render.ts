@@ -2,13 +2,13 @@
 import { safeColouredText, safeLine, safeText } from '../../base/text/escape.ts';
 import type { CommandContext } from './context.ts';
 import type { CommandError } from './error.ts';
-import { printAdvice } from './warnings.ts';
+import { printDeferredHints } from './warnings.ts';
 
 /** The result of an action. The command reference documents the JSON fields from the type `Json` and its comments. */
-export interface Result<Json = unknown> {
+export interface CommandResult<Json = unknown> {
   readonly json?: Json;
   /** The JSON text in chunks, for a document that is too large for memory. */
-  readonly jsonPieces?: AsyncIterable<string>;
+  readonly jsonChunks?: AsyncIterable<string>;
   /** The lines for stdout without `--output json`. */
   readonly text?: string | readonly string[] | undefined;
   /** Formats a table, or other text with colours and line ends. It follows `text`. */
@@ -39,10 +39,10 @@ function jsonText({ jsonStyle }: CommandContext, value: unknown): string {
   return `${JSON.stringify(value, null, jsonStyle === 'document' ? 2 : undefined)}\n`;
 }
 
-async function printPieces({ stdout }: CommandContext, pieces: AsyncIterable<string>): Promise<void> {
+async function printChunks({ stdout }: CommandContext, chunks: AsyncIterable<string>): Promise<void> {
   try {
-    for await (const piece of pieces) {
-      stdout.write(piece);
+    for await (const chunk of chunks) {
+      stdout.write(chunk);
       await stdout.drained();
       if (stdout.closed) return;
     }
@@ -52,19 +52,19 @@ async function printPieces({ stdout }: CommandContext, pieces: AsyncIterable<str
 }
 
 /** Prints a result, or one event of a long-running command. Returns the exit code. */
-export async function printResult(io: CommandContext, result: Result): Promise<number> {
-  const { json, jsonPieces, text = [], view, notes, errors = [], exitCode = Math.min(errors.length, 1) } = result;
+export async function printResult(io: CommandContext, result: CommandResult): Promise<number> {
+  const { json, jsonChunks, text = [], view, notes, errors = [], exitCode = Math.min(errors.length, 1) } = result;
   if (io.output === 'text') {
     for (const line of [text].flat()) io.stdout.write(`${safeLine(line)}\n`);
     if (view !== undefined) io.stdout.write(Buffer.from(safeColouredText(await view())));
     if (notes !== undefined) io[io.terminal.stdout ? 'stdout' : 'stderr'].write(await notes());
-  } else if (jsonPieces !== undefined) await printPieces(io, jsonPieces);
+  } else if (jsonChunks !== undefined) await printChunks(io, jsonChunks);
   else if (json !== undefined) io.stdout.write(jsonText(io, json));
   for (const error of errors) io.stderr.write(`${errorText(io, error, io.terminal.stderr)}\n`);
   return exitCode;
 }
 
-export function errorSentences({ message, details: { hint } }: CommandError, separator = ' '): string {
+export function messageWithHint({ message, details: { hint } }: CommandError, separator = ' '): string {
   return safeText(
     hint === undefined ? message : `${message}${'.?'.includes(message.at(-1) ?? '') ? '' : '.'}${separator}${hint}`,
   );
@@ -72,7 +72,7 @@ export function errorSentences({ message, details: { hint } }: CommandError, sep
 
 /** A terminal gets the hint on a line of its own. */
 function errorText({ name }: CommandContext, error: CommandError, isTerminal: boolean): string {
-  return `${name}: ${errorSentences(error, isTerminal ? '\n' : ' ')}`;
+  return `${name}: ${messageWithHint(error, isTerminal ? '\n' : ' ')}`;
 }
 
 export function errorJson(io: CommandContext, error: CommandError) {
@@ -86,7 +86,7 @@ export function errorJson(io: CommandContext, error: CommandError) {
 function withTargetHint({ target }: CommandContext, error: CommandError): CommandError {
   const { code, details } = error;
   const rejection = target.resolved?.guard.lastRejection?.message;
-  const reason = code === 'READ_ONLY' ? target.readOnlyRemedy : rejection && `The address ${rejection}.`;
+  const reason = code === 'READ_ONLY' ? target.readOnlyHint : rejection && `The address ${rejection}.`;
   if (!reason || code === 'INVALID_TARGET' || code === 'CANCELLED') return error;
   return error.with({ hint: details.hint === undefined ? reason : `${reason} ${details.hint}` });
 }
@@ -101,7 +101,7 @@ export function printError(io: CommandContext, thrown: CommandError): number {
   if (kafka?.stdout !== undefined && !(io.terminal.stdout && io.terminal.stderr)) io.stdout.write(kafka.stdout);
   if (kafka !== undefined && !io.terminal.stderr) io.stderr.write(kafka.stderr ?? '');
   else if (message !== '' && !isRecordStream) io.stderr.write(`${errorText(io, error, io.terminal.stderr)}\n`);
-  printAdvice(io);
+  printDeferredHints(io);
   if (isJson) io[isRecordStream ? 'stderr' : 'stdout'].write(jsonText(io, errorJson(io, error)));
   return details.exitCode ?? 1;
 }

@@ -1,10 +1,10 @@
 /** Runs the action of a parsed command, and prints its result or its error. */
-import { onWrongSettings } from '../../network/errors.ts';
-import { type CommandContext, EXIT_CODE_OF, ioWith } from './context.ts';
+import { onInvalidSettings } from '../../network/errors.ts';
+import { type CommandContext, ioWith, SIGNAL_EXIT_CODES } from './context.ts';
 import { usageError } from './error.ts';
 import type { CommandParser, GeneralOptions } from './parser.ts';
 import { printError, printResult } from './render.ts';
-import { printAdvice } from './warnings.ts';
+import { printDeferredHints } from './warnings.ts';
 
 const FRAMEWORK_OPTIONS = /^(?:output|json)$/;
 const TARGET_OPTIONS = /^(?:bootstrapServer|profile|commandConfig|commandProperty|connectTo)$/;
@@ -24,13 +24,13 @@ function optionsOf(command: CommandParser): Record<string, unknown> {
 }
 
 export function contextFor(command: CommandParser, io: CommandContext): CommandContext {
-  const { json: jsonStyle = 'lines', writes = false, destroys = false } = command.declaration ?? {};
+  const { json: jsonStyle = 'lines', writes = false, isDestructive = false } = command.declaration ?? {};
   const output = command.outputFormat;
   // A document is all that stdout gets, so nothing may prompt or draw.
   const isPlain = output === 'json' && jsonStyle === 'document';
   const terminal = isPlain ? { ...io.terminal, stdin: false, stdout: false, stderr: false } : io.terminal;
   const name = command.chain[1]?.path ?? command.path;
-  return ioWith(io, { name, output, jsonStyle, writes, destroys, terminal });
+  return ioWith(io, { name, output, jsonStyle, writes, isDestructive, terminal });
 }
 
 /** Prints any thrown value as an error; OTTLA_DEBUG adds its stack. Returns the exit code. */
@@ -43,29 +43,30 @@ export async function reportError(io: CommandContext, error: unknown): Promise<n
  * Runs `action`, then prints its deferred hints, the origins of invalid settings, and a warning about unreachable
  * advertised addresses.
  */
-export async function withDiagnostics(io: CommandContext, work: () => Promise<number>): Promise<number> {
-  const wrong = new Set<string>();
-  const stopListening = onWrongSettings((names) => {
-    for (const name of names) wrong.add(name);
+export async function withDiagnostics(io: CommandContext, action: () => Promise<number>): Promise<number> {
+  const invalidSettings = new Set<string>();
+  const stopListening = onInvalidSettings((names) => {
+    for (const name of names) invalidSettings.add(name);
   });
-  const exitCode = await work().finally(stopListening);
-  printAdvice(io);
-  if (wrong.size > 0) (await import('../targeting/settings/origins.ts')).printOrigins([...wrong], io);
-  if (exitCode < EXIT_CODE_OF.SIGHUP) await io.target.resolved?.guard.addresses?.examineUnused();
+  const exitCode = await action().finally(stopListening);
+  printDeferredHints(io);
+  if (invalidSettings.size > 0)
+    (await import('../targeting/settings/origins.ts')).printOrigins([...invalidSettings], io);
+  if (exitCode < SIGNAL_EXIT_CODES.SIGHUP) await io.target.resolved?.guard.addresses?.probeUnused();
   return exitCode;
 }
 
 /** Resolves to the exit code. */
 export async function runAction(command: CommandParser, io: CommandContext): Promise<number> {
-  const runOnce = (inner: CommandContext): Promise<number> =>
-    withDiagnostics(inner, async () => {
+  const runOnce = (context: CommandContext): Promise<number> =>
+    withDiagnostics(context, async () => {
       try {
         return await printResult(
-          inner,
-          (await command.declaration?.run?.(command.args, optionsOf(command) as never, inner)) ?? {},
+          context,
+          (await command.declaration?.run?.(command.args, optionsOf(command) as never, context)) ?? {},
         );
       } catch (error) {
-        return reportError(inner, error);
+        return reportError(context, error);
       }
     });
   const isWatched = command.chain.some((owner) => owner.declaration?.watch && owner.opts<GeneralOptions>().watch);

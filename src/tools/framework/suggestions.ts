@@ -21,8 +21,8 @@ export function unknownCommand(word: string, path: string, names: readonly strin
   const similar = similarWord(word, names);
   const pasted = pastedCharacterIn(word);
   const list = `Run ${path === 'ottla' ? 'ottla help --all' : `${path} --help`} for a list.`;
-  const guess = hint ?? (similar === undefined ? list : `Did you mean ${path} ${similar}?`);
-  return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? guess : `It has ${pasted}.`);
+  const suggestion = hint ?? (similar === undefined ? list : `Did you mean ${path} ${similar}?`);
+  return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);
 }
 
 /** @param flags the long options of the command */
@@ -31,6 +31,6 @@ export function unknownOption(flag: string, path: string, flags: readonly string
     flag.replace(/^-+/, ''),
     flags.map((long) => long.slice(2)),
   );
-  const guess = similar === undefined ? `Run ${path} --help for a list.` : `Did you mean --${similar}?`;
-  return usageError(`unknown option ${flag}`, hint ?? guess);
+  const suggestion = similar === undefined ? `Run ${path} --help for a list.` : `Did you mean --${similar}?`;
+  return usageError(`unknown option ${flag}`, hint ?? suggestion);
 }

@@ -1,6 +1,6 @@
 import { TextError } from '../../base/text/decode.ts';
 
-const SYSTEM_FAILURES: Readonly<Record<string, string>> = {
+const ERRNO_DESCRIPTIONS: Readonly<Record<string, string>> = {
   EACCES: 'may not be read or written by this user',
   EISDIR: 'is a directory, not a file',
   ENOENT: 'does not exist',
@@ -12,18 +12,18 @@ const SYSTEM_FAILURES: Readonly<Record<string, string>> = {
 };
 
 /** Formats a file system error as the path and its problem. */
-export function systemFailure({ code = '', path, message }: NodeJS.ErrnoException): string {
-  const what = SYSTEM_FAILURES[code];
-  return what === undefined || path === undefined ? message : `${path} ${what}`;
+export function formatErrnoError({ code = '', path, message }: NodeJS.ErrnoException): string {
+  const description = ERRNO_DESCRIPTIONS[code];
+  return description === undefined || path === undefined ? message : `${path} ${description}`;
 }
 
 /** Like {@link formatErrnoError} for any thrown value; undefined when it is not a file error. */
-export function systemFailureOf(error: unknown): string | undefined {
+export function fileErrorMessage(error: unknown): string | undefined {
   if (error instanceof TextError) {
     const code = (error.cause as NodeJS.ErrnoException | undefined)?.code ?? '';
-    return code === 'ENOENT' || code === 'EACCES' ? `${error.source} ${SYSTEM_FAILURES[code]}` : error.message;
+    return code === 'ENOENT' || code === 'EACCES' ? `${error.source} ${ERRNO_DESCRIPTIONS[code]}` : error.message;
   }
   return error instanceof Error && 'code' in error && 'path' in error
-    ? systemFailure(error as NodeJS.ErrnoException)
+    ? formatErrnoError(error as NodeJS.ErrnoException)
     : undefined;
 }

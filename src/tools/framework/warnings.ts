@@ -4,13 +4,13 @@ import type { CommandContext } from './context.ts';
 export interface Warnings {
   readonly printed: Set<string>;
   /** Hints for a terminal, collected while the command runs. The value is true once printed. */
-  readonly advice: Map<string, boolean>;
+  readonly hints: Map<string, boolean>;
 }
 
 type Io = Pick<CommandContext, 'stderr' | 'warnings'>;
 
 /** A request for many topics may be denied for each of them. */
-const MAX_ADVICE = 5;
+const MAX_HINTS = 5;
 
 export function printOnce({ stderr, warnings: { printed } }: Io, line: string): void {
   if (!printed.has(line)) stderr.write(`${line}\n`);
@@ -22,13 +22,13 @@ export function warn(io: Io, message: string): void {
 }
 
 /** Queues a hint to print after the command's own message. */
-export function addAdvice({ warnings: { advice } }: Io, text: string): void {
-  if (!advice.has(text) && advice.size < MAX_ADVICE) advice.set(text, false);
+export function deferHint({ warnings: { hints } }: Io, text: string): void {
+  if (!hints.has(text) && hints.size < MAX_HINTS) hints.set(text, false);
 }
 
-export function printAdvice({ stderr, warnings: { advice } }: Io): void {
-  for (const [text, isPrinted] of advice) {
+export function printDeferredHints({ stderr, warnings: { hints } }: Io): void {
+  for (const [text, isPrinted] of hints) {
     if (!isPrinted) stderr.write(`${text}\n`);
-    advice.set(text, true);
+    hints.set(text, true);
   }
 }

@@ -7,13 +7,13 @@ import type { CommandContext, ToolOutput } from './context.ts';
 import { createContext } from './context.ts';
 import { usageError } from './error.ts';
 
-const PAUSE_MS = 1000;
+const INTERVAL_MS = 1000;
 /** The output is marked as stale when a refresh has taken this long. */
-const PATIENCE_MS = 2000;
+const STALE_AFTER_MS = 2000;
 const ESCAPE = '\u001b[';
 /** Switches to the alternate screen, hides the cursor and disables line wrapping. */
-const OTHER_SCREEN = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
-const NORMAL_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
+const ENTER_ALTERNATE_SCREEN = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
+const LEAVE_ALTERNATE_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
 
 function recordingOutput(texts: string[]): ToolOutput {
   return {
@@ -25,11 +25,11 @@ function recordingOutput(texts: string[]): ToolOutput {
 }
 
 /** Cuts a text to the height of the window. The last line then counts the missing lines. */
-function fitted(text: string, rows: number): string[] {
+function truncateToRows(text: string, rows: number): string[] {
   const lines = text.trimEnd().split('\n');
   if (lines.length < rows) return lines;
-  const shown = Math.max(rows - 2, 1);
-  return [...lines.slice(0, shown), `... and ${lines.length - shown} more lines`];
+  const visibleRows = Math.max(rows - 2, 1);
+  return [...lines.slice(0, visibleRows), `... and ${lines.length - visibleRows} more lines`];
 }
 
 /**
@@ -38,16 +38,16 @@ function fitted(text: string, rows: number): string[] {
  */
 export async function watch(io: CommandContext, run: (io: CommandContext) => Promise<number>): Promise<number> {
   if (!io.terminal.stdout) throw usageError('--watch needs a terminal as its output', 'Leave it out.');
-  let isOver = false;
+  let isInterrupted = false;
   let wake = (): void => {};
   const interrupted = new Promise<undefined>((resolve) => {
     wake = () => resolve(undefined);
   });
   const unhook = io.onInterrupt(() => {
-    isOver = true;
+    isInterrupted = true;
     wake();
   });
-  let last = '';
+  let lastOutput = '';
   const refresh = async (): Promise<void> => {
     const texts: string[] = [];
     const output = recordingOutput(texts);
@@ -58,36 +58,36 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
     await run(
       createContext(io, { name, target, stdout: output, stderr: output, terminal, onInterrupt, isWatching: true }),
     );
-    last = texts.join('');
+    lastOutput = texts.join('');
   };
   let notice = '';
-  const render = async () => `${fitted(notice + last, process.stdout.rows ?? 24).join('\n')}\n`;
+  const render = async () => `${truncateToRows(notice + lastOutput, process.stdout.rows ?? 24).join('\n')}\n`;
   let noticeTimer: Timer | undefined;
-  const noteDelay = (sinceMs: number): void => {
+  const showStaleNotice = (sinceMs: number): void => {
     const seconds = Math.round((io.clock.monotonicMs() - sinceMs) / 1000);
-    notice = `No answer for ${seconds} s${last === '' ? '.' : '; the output below is old.'}\n`;
+    notice = `No answer for ${seconds} s${lastOutput === '' ? '.' : '; the output below is old.'}\n`;
     void view.show(render);
-    noticeTimer = io.clock.schedule(PAUSE_MS, () => noteDelay(sinceMs));
+    noticeTimer = io.clock.schedule(INTERVAL_MS, () => showStaleNotice(sinceMs));
   };
-  io.stdout.write(Buffer.from(OTHER_SCREEN));
+  io.stdout.write(Buffer.from(ENTER_ALTERNATE_SCREEN));
   const view = new LiveView(io);
   try {
-    while (!isOver && !io.stdout.closed) {
+    while (!isInterrupted && !io.stdout.closed) {
       const sinceMs = io.clock.monotonicMs();
-      noticeTimer = io.clock.schedule(PATIENCE_MS, () => noteDelay(sinceMs));
+      noticeTimer = io.clock.schedule(STALE_AFTER_MS, () => showStaleNotice(sinceMs));
       await Promise.race([refresh(), interrupted]);
       noticeTimer.cancel();
-      if (isOver) break;
+      if (isInterrupted) break;
       notice = '';
       await view.show(render);
-      await Promise.race([sleep(io.clock, PAUSE_MS), interrupted]);
+      await Promise.race([sleep(io.clock, INTERVAL_MS), interrupted]);
     }
   } finally {
     noticeTimer?.cancel();
     unhook();
     view.close();
-    io.stdout.write(Buffer.from(NORMAL_SCREEN));
-    draw(io, notice + last);
+    io.stdout.write(Buffer.from(LEAVE_ALTERNATE_SCREEN));
+    draw(io, notice + lastOutput);
   }
   return 0;
 }

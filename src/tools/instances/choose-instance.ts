@@ -2,14 +2,14 @@
 import { closestName } from '../../base/text/closest.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { clustersOf, isGone, KIND_TEXT, titleOf, withMembers } from '../../instances/instance.ts';
+import { clustersOf, instanceLabel, isStaleInstance, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
 import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
-import { printResult, type Result } from '../framework/render.ts';
+import { type CommandResult, printResult } from '../framework/render.ts';
 import { reportError } from '../framework/run-command.ts';
 import { printOnce } from '../framework/warnings.ts';
-import { askChoice, canAsk } from '../terminal/terminal.ts';
+import { canPrompt, promptChoice } from '../terminal/terminal.ts';
 
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
 
@@ -22,17 +22,17 @@ export function noInstanceError(): CommandError {
  * Finds an instance, or a member of one. Throws CommandError for an unknown name.
  * @param customHint replaces the list of all instances in that error
  */
-export function instanceNamed(name: string, all: readonly LocalInstance[], advice?: string): LocalInstance {
-  const known = withMembers(all);
+export function getInstanceByName(name: string, all: readonly LocalInstance[], customHint?: string): LocalInstance {
+  const known = withNamedNodes(all);
   const found = known.find((instance) => instance.name === name);
   if (found !== undefined) return found;
   const names = known.map((instance) => instance.name);
   const nearest = name === '' ? undefined : closestName(name, names);
   const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
-  const others = isNodeId
+  const fallbackHint = isNodeId
     ? `For one node of a cluster, run ottla cluster stop ${name} or ottla cluster start ${name}`
-    : (advice ?? `Instances: ${namesOf(all) || 'none'}`);
-  const hint = nearest === undefined || isNodeId ? others : `Did you mean ${nearest}?`;
+    : (customHint ?? `Instances: ${namesOf(all) || 'none'}`);
+  const hint = nearest === undefined || isNodeId ? fallbackHint : `Did you mean ${nearest}?`;
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
   throw new CommandError('NOT_FOUND', message, { hint, outcome: 'refused' });
 }
@@ -40,17 +40,17 @@ export function instanceNamed(name: string, all: readonly LocalInstance[], advic
 /** The instance of OTTLA_PROFILE or `ottla profile use`; undefined for a remote profile. Throws TextError when that is unreadable. */
 export function selectedInstance(all: readonly LocalInstance[], env: NodeJS.ProcessEnv): LocalInstance | undefined {
   const name = selectedProfile(env);
-  return withMembers(all).find((instance) => instance.name === name);
+  return withNamedNodes(all).find((instance) => instance.name === name);
 }
 
 /** The selected instance, unless it is `target` or one of its members. */
-export function otherSelected(
+export function otherSelectedInstance(
   target: LocalInstance | undefined,
   all: readonly LocalInstance[],
   env: NodeJS.ProcessEnv,
 ): LocalInstance | undefined {
   const selected = selectedInstance(all, env);
-  return withMembers(target ? [target] : []).some(({ name }) => name === selected?.name) ? undefined : selected;
+  return withNamedNodes(target ? [target] : []).some(({ name }) => name === selected?.name) ? undefined : selected;
 }
 
 /** Prints which instance was chosen implicitly, unless it is the only one. */
@@ -64,7 +64,7 @@ export async function announceInstance(
   await io.stderr.drained();
 }
 
-interface Choice {
+interface InstanceSelection {
   /** The names on the command line. */
   readonly names: readonly string[];
   readonly all: readonly LocalInstance[];
@@ -74,33 +74,38 @@ interface Choice {
   /** The default among several candidates in non-interactive use. Without it, a name is required. */
   readonly preferred?: LocalInstance | undefined;
   /** A read-only command uses the selected instance if `accepts` allows it, and otherwise a default. */
-  readonly isReading?: boolean;
+  readonly isReadOnly?: boolean;
   /** True for a command that deletes data. It needs a name while another instance is selected. */
   readonly isDestructive?: boolean;
   /** Tells if the command can act on an instance at all; by default it can on each. */
   readonly accepts?: (instance: LocalInstance) => boolean;
   /** The command line with a name, for a hint; by default the name follows the command. */
-  readonly lineFor?: (name: string) => string;
+  readonly commandFor?: (name: string) => string;
 }
 
 /** The selected instance comes first, so that it is the prompt's default. */
-async function askForInstance(choice: Choice, env: NodeJS.ProcessEnv): Promise<LocalInstance[]> {
-  const isSelected = ({ name }: LocalInstance): boolean => name === selectedInstance(choice.all, env)?.name;
-  const candidates = choice.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
+async function promptForInstance(selection: InstanceSelection, env: NodeJS.ProcessEnv): Promise<LocalInstance[]> {
+  const isSelected = ({ name }: LocalInstance): boolean => name === selectedInstance(selection.all, env)?.name;
+  const candidates = selection.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
   const width = Math.max(...candidates.map(({ name }) => name.length));
   const lines = candidates.map(({ name, kind, isRunning, bootstrapServers = 'no port for clients' }) =>
     safeLine(`${name.padEnd(width)}  ${KIND_TEXT[kind]}, ${isRunning ? `on ${bootstrapServers}` : 'stopped'}`),
   );
   if (candidates.some(isSelected)) lines[0] += ' (selected)';
-  const chosen = await askChoice(choice.question, lines);
+  const chosen = await promptChoice(selection.question, lines);
   return candidates.filter((_, i) => lines[i] === chosen);
 }
 
-function pointedElsewhere(selected: LocalInstance, target: LocalInstance, choice: Choice, io: CommandContext) {
-  const { accepts = () => true, lineFor = (name) => `${io.name} ${name}` } = choice;
+function selectionMismatchError(
+  selected: LocalInstance,
+  target: LocalInstance,
+  selection: InstanceSelection,
+  io: CommandContext,
+) {
+  const { accepts = () => true, commandFor = (name) => `${io.name} ${name}` } = selection;
   const origin = selectionOrigin(io.env);
-  const lines = [selected, target].filter(accepts).map(({ name }) => lineFor(name));
-  const message = `${titleOf(selected)} is selected (${origin}), but this command would act on ${titleOf(target)}`;
+  const lines = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
+  const message = `${instanceLabel(selected)} is selected (${origin}), but this command would act on ${instanceLabel(target)}`;
   return usageError(message, safeLine(`Name the one that you mean: ${lines.join(', or ')}`));
 }
 
@@ -108,29 +113,32 @@ function pointedElsewhere(selected: LocalInstance, target: LocalInstance, choice
  * Without a name it takes the only candidate, or asks. Throws CommandError for a wrong name, when it cannot ask, and when the
  * command would delete one instance while the user has selected another.
  */
-export async function chooseInstances(choice: Choice, io: CommandContext): Promise<readonly LocalInstance[]> {
-  const { names, all, candidates, preferred, isReading = false, accepts = () => true } = choice;
-  if (names.length > 0) return [...new Set(names)].map((name) => instanceNamed(name, all));
-  const selected = isReading ? selectedInstance(all, io.env) : undefined;
-  const toRead = isReading ? (selected !== undefined && accepts(selected) ? selected : preferred) : undefined;
-  if (toRead === undefined && candidates.length > 1 && canAsk(io) && io.output !== 'json')
-    return askForInstance(choice, io.env);
-  const target = toRead ?? (candidates.length > 1 ? preferred : candidates[0]);
+export async function chooseInstances(
+  selection: InstanceSelection,
+  io: CommandContext,
+): Promise<readonly LocalInstance[]> {
+  const { names, all, candidates, preferred, isReadOnly = false, accepts = () => true } = selection;
+  if (names.length > 0) return [...new Set(names)].map((name) => getInstanceByName(name, all));
+  const selected = isReadOnly ? selectedInstance(all, io.env) : undefined;
+  const readOnlyTarget = isReadOnly ? (selected !== undefined && accepts(selected) ? selected : preferred) : undefined;
+  if (readOnlyTarget === undefined && candidates.length > 1 && canPrompt(io) && io.output !== 'json')
+    return promptForInstance(selection, io.env);
+  const target = readOnlyTarget ?? (candidates.length > 1 ? preferred : candidates[0]);
   if (target === undefined && candidates.length === 0) return [];
   if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
-  const other = choice.isDestructive ? otherSelected(target, all, io.env) : undefined;
-  if (other !== undefined) throw pointedElsewhere(other, target, choice, io);
+  const other = selection.isDestructive ? otherSelectedInstance(target, all, io.env) : undefined;
+  if (other !== undefined) throw selectionMismatchError(other, target, selection, io);
   await announceInstance(target, all, io);
   return [target];
 }
 
 /** Excludes instances whose data is gone, unless there are no others. */
 export function existingOrAll(all: readonly LocalInstance[]): readonly LocalInstance[] {
-  return all.every(isGone) ? all : all.filter((instance) => !isGone(instance));
+  return all.every(isStaleInstance) ? all : all.filter((instance) => !isStaleInstance(instance));
 }
 
 /** The instance of a command that changes nothing: the named or the selected one, else the only one that runs. */
-export async function instanceToRead(
+export async function chooseInstanceToInspect(
   names: readonly string[],
   all: readonly LocalInstance[],
   io: CommandContext,
@@ -138,7 +146,7 @@ export async function instanceToRead(
   const running = all.filter(({ isRunning }) => isRunning);
   const candidates = running.length === 1 ? running : existingOrAll(all);
   const [instance] = await chooseInstances(
-    { names, all, candidates, question: 'Select an instance', isReading: true },
+    { names, all, candidates, question: 'Select an instance', isReadOnly: true },
     io,
   );
   if (instance === undefined) throw noInstanceError();
@@ -149,8 +157,8 @@ export async function instanceToRead(
 export async function forEachInstance(
   instances: readonly LocalInstance[],
   io: CommandContext,
-  action: (instance: LocalInstance, io: CommandContext) => Promise<Result>,
-): Promise<Result<never>> {
+  action: (instance: LocalInstance, io: CommandContext) => Promise<CommandResult>,
+): Promise<CommandResult<never>> {
   let exitCode = 0;
   for (const instance of instances) {
     const printed = action(instance, io).then((result) => printResult(io, result));

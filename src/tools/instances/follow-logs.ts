@@ -7,7 +7,7 @@ import type { CommandContext } from '../framework/context.ts';
 const POLL_MS = 100;
 
 /** Tails the log file of one node and formats its lines. */
-export class ShownLog {
+export class LogTail {
   readonly #reader: LogReader;
   readonly #format: (line: string) => string;
 
@@ -26,9 +26,9 @@ export class ShownLog {
 }
 
 /** Logs that are printed together. Each line begins with the label of its log. */
-export function labelledLogs(logs: readonly { readonly path: string; readonly label: string }[]): ShownLog[] {
+export function labelledLogs(logs: readonly { readonly path: string; readonly label: string }[]): LogTail[] {
   const width = Math.max(0, ...logs.map(({ label }) => label.length));
-  return logs.map(({ path, label }) => new ShownLog(path, (line) => `${safeLine(label).padEnd(width)}  | ${line}`));
+  return logs.map(({ path, label }) => new LogTail(path, (line) => `${safeLine(label).padEnd(width)}  | ${line}`));
 }
 
 export interface LogOptions {
@@ -39,7 +39,7 @@ export interface LogOptions {
 
 /** Prints the last lines of each log. With `follow` it then prints new lines until Ctrl-C. */
 export async function printLogs(
-  logs: readonly ShownLog[],
+  logs: readonly LogTail[],
   { lines, tail = lines, follow }: LogOptions,
   io: CommandContext,
 ): Promise<void> {

@@ -1,14 +1,14 @@
 import { safeText } from '../../base/text/escape.ts';
 import type { LifecycleContext } from '../../instances/context.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { addAdvice, warn } from '../framework/warnings.ts';
+import { deferHint, warn } from '../framework/warnings.ts';
 /** Formats a node's log message. Continuation lines are indented, so that none looks like a new entry. */
 export function messageLine(message: string, prefix = 'ottla:'): string {
   return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
 }
 
 /** Adapts a command's context for the code that starts and stops instances. */
-export function lifecycleOf(io: CommandContext, prefix = 'ottla'): LifecycleContext {
+export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): LifecycleContext {
   const { env, cwd, clock, random } = io;
   const report = (message: string): void => io.stderr.write(`${messageLine(message, `${prefix}:`)}\n`);
   return {
@@ -20,7 +20,7 @@ export function lifecycleOf(io: CommandContext, prefix = 'ottla'): LifecycleCont
     warn: (message) => warn(io, message),
     reportWithError(messages) {
       // At a terminal they follow the error, because a person reads that first.
-      for (const message of messages) io.terminal.stderr ? addAdvice(io, messageLine(message)) : report(message);
+      for (const message of messages) io.terminal.stderr ? deferHint(io, messageLine(message)) : report(message);
     },
     readValues: async (flags, directory) =>
       (await import('../ottla/start-options/start-values.ts')).readStartValues(flags, io, directory),

@@ -4,7 +4,7 @@ import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 const HOST = 'localhost';
 const PORT = 9092;
 /** The default of `socket.connection.setup.timeout.ms`. */
-const PATIENCE_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 
@@ -12,7 +12,7 @@ export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 export const LOCAL_BROKER = `${HOST}:${PORT}`;
 
 /** True when an address accepts TCP connections within the timeout, which restarts after the DNS lookup. */
-export async function isListening(host: string, port: number, timeoutMs = PATIENCE_MS): Promise<boolean> {
+export async function isListening(host: string, port: number, timeoutMs = CONNECT_TIMEOUT_MS): Promise<boolean> {
   // Imported here because every tool loads this file but few tools call this function.
   const { connect } = await import('node:net');
   return new Promise((resolve) => {
@@ -46,6 +46,6 @@ export function serveCommand(port: number): string {
 /**
  * A hint for users with a client config: a broker restarted without its security options serves its data to everybody.
  */
-export function protectionReminder(env: NodeJS.ProcessEnv): string | undefined {
+export function securityOptionsHint(env: NodeJS.ProcessEnv): string | undefined {
   return env['OTTLA_COMMAND_CONFIG'] ? 'add the --user, --tls and --acls that it had' : undefined;
 }

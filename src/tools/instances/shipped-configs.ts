@@ -13,8 +13,8 @@ const NAME = /(?:^|[\\/])(kraft[\\/])?([a-z-]+?)[-_.]?\d*\.properties$/;
  */
 export function suggestShippedConfig(argv: readonly string[], io: ProcessIo): void {
   // With JSON output, stderr may have the error as JSON. The paths of `exec` are another program's.
-  if (argv.some((word) => /^(?:exec|compose|(?:--|--output=)?json)$/.test(word))) return;
-  for (const path of argv.map((word) => word.replace(/^--?[\w.-]+=/, ''))) {
+  if (argv.some((arg) => /^(?:exec|compose|(?:--|--output=)?json)$/.test(arg))) return;
+  for (const path of argv.map((arg) => arg.replace(/^--?[\w.-]+=/, ''))) {
     const [, kraft, name] = NAME.exec(path) ?? [];
     const shipped = packagePath('config', kraft ? 'kraft' : '', `${name}.properties`);
     if (name === undefined || existsSync(resolve(io.cwd, path)) || !existsSync(shipped)) continue;

@@ -1,11 +1,11 @@
 import type { LocalInstance } from '../../instances/instance.ts';
-import { titleOf } from '../../instances/instance.ts';
+import { instanceLabel } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../framework/context.ts';
-import type { Result } from '../framework/render.ts';
-import { instanceNamed } from './choose-instance.ts';
+import type { CommandResult } from '../framework/render.ts';
+import { getInstanceByName } from './choose-instance.ts';
 export interface StartedEvent extends InstanceStatus {
   readonly event: 'ready';
   /** True when all its nodes were running before the command. */
@@ -18,12 +18,12 @@ export function startedResult(
   verb: string,
   wasRunning: boolean,
   io: CommandContext,
-): Result<StartedEvent> {
-  const instance = instanceNamed(name, localInstances(io.env));
+): CommandResult<StartedEvent> {
+  const instance = getInstanceByName(name, localInstances(io.env));
   const status = statusOf(instance);
   const { bootstrapServers, url, commandConfig } = status;
   const text = [
-    `${verb} ${titleOf(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
+    `${verb} ${instanceLabel(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
     ...(url ? [`Web UI: ${url}`] : []),
     ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
   ];
@@ -31,7 +31,7 @@ export function startedResult(
 }
 
 /** The brokers of a ZooKeeper-style cluster take the instance name of the controller that they have joined. */
-export function presentName({ name, kind, directory }: LocalInstance, { env }: CommandContext): string {
+export function currentInstanceName({ name, kind, directory }: LocalInstance, { env }: CommandContext): string {
   const isOwner = ({ nodes }: LocalInstance): boolean => nodes.some((node) => node.directory === directory);
   return (kind === 'cluster' && localInstances(env).find(isOwner)?.name) || name;
 }

@@ -7,6 +7,6 @@ export function printNote(io: CommandContext, text: string): void {
 }
 
 /** `classifyError`, loaded only after a failure. */
-export async function classified(error: unknown): Promise<CommandError> {
+export async function toCommandError(error: unknown): Promise<CommandError> {
   return (await import('../framework/classify-error.ts')).classifyError(error);
 }

@@ -4,7 +4,7 @@ import { type KafkaClient, partitionName, type TopicPartition } from '../../clie
 import {
   type OpenTransaction,
   openTransactions,
-  quickly,
+  shortTimeout,
   transactionalIds,
   transactionalProducers,
 } from '../../inspect/transactions.ts';
@@ -16,7 +16,7 @@ import { suggestOnTarget } from '../targeting/suggested-command.ts';
 const CHECK_INTERVAL_MS = 2000;
 
 /** Names the open transaction with the lowest offset, and the command that shows more. */
-export async function holdUpText(
+export async function blockingTransactionText(
   client: KafkaClient,
   open: readonly OpenTransaction[],
   io: CommandContext,
@@ -24,13 +24,13 @@ export async function holdUpText(
   const [first] = open;
   if (first === undefined) return undefined;
   const { topic, partition, producerId, startOffset } = first;
-  const [id] = await transactionalIds(client, { ...quickly(client), producerIds: [producerId] });
+  const [id] = await transactionalIds(client, { ...shortTimeout(client), producerIds: [producerId] });
   const count = new Set(open.map((producer) => partitionName(producer.topic, producer.partition))).size;
   const more = count > 1 ? ` (${count} partitions wait)` : '';
-  const words = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
+  const args = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (
     `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the ` +
-    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${suggestOnTarget(io, siblingTool(io, 'transactions'), words)}`
+    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${suggestOnTarget(io, siblingTool(io, 'transactions'), args)}`
   );
 }
 
@@ -43,7 +43,7 @@ export async function openTransactionsText(
   partitions: readonly TopicPartition[],
   io: CommandContext,
 ): Promise<string | undefined> {
-  return holdUpText(client, openTransactions(await transactionalProducers(client, partitions)), io);
+  return blockingTransactionText(client, openTransactions(await transactionalProducers(client, partitions)), io);
 }
 
 /** Reports, once per producer, an open transaction that blocks the consumer. Ends when the client is closed. */
@@ -52,17 +52,19 @@ export async function watchOpenTransactions(
   partitions: () => readonly TopicPartition[],
   io: CommandContext,
 ): Promise<void> {
-  const placeOf = (open: OpenTransaction) => `${open.topic} ${open.partition} ${open.startOffset}`;
+  const keyOf = (open: OpenTransaction) => `${open.topic} ${open.partition} ${open.startOffset}`;
   const reported = new Set<ExactInt64>();
-  let before = new Set<string>();
+  let previouslyOpen = new Set<string>();
   while (!client.isClosed) {
     try {
       const open = openTransactions(await transactionalProducers(client, partitions()));
-      const lasting = open.filter((producer) => before.has(placeOf(producer)) && !reported.has(producer.producerId));
-      before = new Set(open.map(placeOf));
-      const text = await holdUpText(client, lasting, io);
+      const stillOpen = open.filter(
+        (producer) => previouslyOpen.has(keyOf(producer)) && !reported.has(producer.producerId),
+      );
+      previouslyOpen = new Set(open.map(keyOf));
+      const text = await blockingTransactionText(client, stillOpen, io);
       if (text !== undefined && !client.isClosed) io.stderr.write(`${text}\n`);
-      for (const { producerId } of lasting) reported.add(producerId);
+      for (const { producerId } of stillOpen) reported.add(producerId);
     } catch {
       // The consumer itself reports problems with the cluster.
     }

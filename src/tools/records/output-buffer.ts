@@ -8,9 +8,9 @@ const SMALL_COPY_BYTES = 320;
 const TINY_BYTES = 12;
 const BILLION = 1_000_000_000;
 /** Maps a byte to the letter of its JSON escape. */
-const JSON_LETTERS = new Uint8Array(256);
+const JSON_ESCAPES = new Uint8Array(256);
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
-  JSON_LETTERS[byte?.charCodeAt(0) ?? 0] = letter?.charCodeAt(0) ?? 0;
+  JSON_ESCAPES[byte?.charCodeAt(0) ?? 0] = letter?.charCodeAt(0) ?? 0;
 
 /**
  * Coalesces small writes into large chunks. Each chunk is passed to `sink` once and never changed afterwards, so a
@@ -74,13 +74,13 @@ export class OutputBuffer {
     this.#end = write;
   }
 
-  write(piece: Uint8Array): void {
-    const { length } = piece;
+  write(data: Uint8Array): void {
+    const { length } = data;
     this.#reserve(length);
     const bytes = this.#bytes;
     const end = this.#end;
-    if (length > TINY_BYTES) bytes.set(piece, end);
-    else for (let i = 0; i < length; i++) bytes[end + i] = piece[i] ?? 0;
+    if (length > TINY_BYTES) bytes.set(data, end);
+    else for (let i = 0; i < length; i++) bytes[end + i] = data[i] ?? 0;
     this.#end = end + length;
   }
 
@@ -107,10 +107,10 @@ export class OutputBuffer {
     this.#reserve(count);
     const bytes = this.#bytes;
     const start = this.#end;
-    for (let at = start + count - 1, left = value; at >= start; at--) {
-      const tens = (left / 10) | 0;
-      bytes[at] = ZERO + left - tens * 10;
-      left = tens;
+    for (let at = start + count - 1, remaining = value; at >= start; at--) {
+      const tens = (remaining / 10) | 0;
+      bytes[at] = ZERO + remaining - tens * 10;
+      remaining = tens;
     }
     this.#end = start + count;
   }
@@ -127,7 +127,7 @@ export class OutputBuffer {
         bytes[write++] = byte;
         continue;
       }
-      const letter = JSON_LETTERS[byte] ?? 0;
+      const letter = JSON_ESCAPES[byte] ?? 0;
       if (letter === 0) return false;
       bytes[write++] = BACKSLASH;
       bytes[write++] = letter;

@@ -32,11 +32,11 @@ function unavailableIn(
   { partitions, replicaId }: AvailabilityOptions,
 ): Unavailable[] {
   return partitions().flatMap(({ topic, partition }): Unavailable | [] => {
-    const known = metadata.partition(topic, partition);
-    if (known === undefined) return [];
-    const isLeaderless = !metadata.brokers.has(known.leaderId);
-    if (!isLeaderless && reachableIds.includes(replicaId ?? known.leaderId)) return [];
-    const brokerIds = isLeaderless ? known.replicaNodes : [replicaId ?? known.leaderId];
+    const state = metadata.partition(topic, partition);
+    if (state === undefined) return [];
+    const isLeaderless = !metadata.brokers.has(state.leaderId);
+    if (!isLeaderless && reachableIds.includes(replicaId ?? state.leaderId)) return [];
+    const brokerIds = isLeaderless ? state.replicaNodes : [replicaId ?? state.leaderId];
     return { name: partitionName(topic, partition), isLeaderless, brokerIds };
   });
 }
@@ -67,7 +67,7 @@ export async function watchAvailability(
   io: CommandContext,
 ): Promise<void> {
   let checkCounts = new Map<string, number>();
-  const named = new Set<string>();
+  const reported = new Set<string>();
   for (; !client.isClosed; await client.sleep(CHECK_MS).catch(() => {})) {
     const clients = [client, ...(options.otherClients ?? [])];
     const reachableIds = [...client.metadata.brokers.values()].flatMap((node) =>
@@ -77,18 +77,20 @@ export async function watchAvailability(
     if (reachableIds.length === 0 || options.partitions().length === 0) continue;
     const unavailable = unavailableIn(client, reachableIds, options);
     checkCounts = new Map(unavailable.map(({ name }) => [name, (checkCounts.get(name) ?? 0) + 1]));
-    const due = unavailable.filter(({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING && !named.has(name));
-    for (const { name } of due) named.add(name);
+    const due = unavailable.filter(
+      ({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING && !reported.has(name),
+    );
+    for (const { name } of due) reported.add(name);
     if (due.length > 0) options.warn(await warningFor(client, due, io));
     // Failures also cease when nothing tries to connect, so only a connection proves that a partition is back.
     const isBack = ({ topic, partition }: TopicPartition): boolean => {
       const { metadata } = client;
       const node = metadata.brokers.get(options.replicaId ?? metadata.partition(topic, partition)?.leaderId ?? -1);
       const isConnected = node !== undefined && clients.some(({ network }) => network.ready(node) !== undefined);
-      return isConnected || !named.has(partitionName(topic, partition));
+      return isConnected || !reported.has(partitionName(topic, partition));
     };
-    if (named.size === 0 || unavailable.length > 0 || !options.partitions().every(isBack)) continue;
-    named.clear();
+    if (reported.size === 0 || unavailable.length > 0 || !options.partitions().every(isBack)) continue;
+    reported.clear();
     options.warn('all partitions are available again');
   }
 }

@@ -1,10 +1,10 @@
 import { BufferPool } from '../../base/buffer-pool.ts';
 import { sleep } from '../../base/clock.ts';
-import { counted } from '../../base/text/counts.ts';
-import { within } from '../../base/waiting/deadline.ts';
+import { pluralize } from '../../base/text/counts.ts';
+import { withTimeout } from '../../base/waiting/deadline.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { OutputBuffer } from './output-buffer.ts';
-import { Stop } from './stop.ts';
+import { StopSignal } from './stop.ts';
 
 /**
  * Bounds of the write size when offsets are committed. The minimum plus one record fits in PIPE_BUF, up to which a pipe
@@ -27,12 +27,12 @@ const LAST_RECORD_PAUSE_MS = 10;
 const MAX_LAST_RECORD_PAUSES = 8;
 
 /** The warning for records that were printed, or may have been, and that no committed offset covers. */
-function repeatWarning(recordCount: number, reason: string): string {
-  return `${reason}; up to ${counted(recordCount, 'record', String)} may be consumed again`;
+function redeliveryWarning(recordCount: number, reason: string): string {
+  return `${reason}; up to ${pluralize(recordCount, 'record', String)} may be consumed again`;
 }
 
 export function rebalanceWarning(recordCount: number): string {
-  return repeatWarning(recordCount, 'the group rebalanced before the last offsets were committed');
+  return redeliveryWarning(recordCount, 'the group rebalanced before the last offsets were committed');
 }
 
 /**
@@ -41,7 +41,7 @@ export function rebalanceWarning(recordCount: number): string {
  */
 export class RecordOutput {
   readonly buffer: OutputBuffer;
-  readonly stop = new Stop();
+  readonly stop = new StopSignal();
   /** The number of records so far. */
   count = 0;
   readonly #io: CommandContext;
@@ -52,7 +52,7 @@ export class RecordOutput {
   /** A poll ends at this `count`, at this size of the buffer, or when the reader has fallen behind. */
   #maxCount = Number.POSITIVE_INFINITY;
   #maxBytes: number;
-  #isBehind = false;
+  #isBackpressured = false;
   /** The bounds of the last record in the buffer. */
   #recordStart = 0;
   #recordEnd = 0;
@@ -72,11 +72,11 @@ export class RecordOutput {
     this.count++;
     this.#recordStart = this.#recordEnd;
     this.#recordEnd = this.buffer.sizeBytes;
-    return this.#hasRoom;
+    return this.#hasCapacity;
   }
 
-  get #hasRoom(): boolean {
-    return this.count < this.#maxCount && this.#recordEnd < this.#maxBytes && !this.#isBehind;
+  get #hasCapacity(): boolean {
+    return this.count < this.#maxCount && this.#recordEnd < this.#maxBytes && !this.#isBackpressured;
   }
 
   /**
@@ -89,12 +89,12 @@ export class RecordOutput {
     const isRamp = this.#isPipe && count < RAMP_RECORDS;
     this.#maxCount = this.#isPipe ? count + 1 + (isRamp ? count >> 2 : count) : Number.POSITIVE_INFINITY;
     const startMs = clock.monotonicMs();
-    await stop.unless(poll());
+    await stop.race(poll());
     const pollMs = clock.monotonicMs() - startMs;
     // A poll that is still running skips its records.
     if (stop.isStopped) return pollMs;
     const writing = this.#write().then(() => !stdout.closed);
-    if ((await stop.unless(writing)) ?? (await within(clock, DRAIN_MS, writing))) {
+    if ((await stop.race(writing)) ?? (await withTimeout(clock, DRAIN_MS, writing))) {
       this.#confirmedCount = this.count;
       confirm?.();
       if (isRamp && this.count > count) await sleep(clock, RAMP_PAUSE_MS);
@@ -105,9 +105,9 @@ export class RecordOutput {
   async #write(): Promise<void> {
     const { clock, stdout } = this.#io;
     const lastStart = this.#recordStart;
-    const holdsBack = this.#isPipe && this.#hasRoom && lastStart > 0 && this.#pausesLeft-- > 0;
+    const holdsBack = this.#isPipe && this.#hasCapacity && lastStart > 0 && this.#pausesLeft-- > 0;
     const chunk = this.buffer.take();
-    if (chunk.length === 0 && !this.#isBehind) return;
+    if (chunk.length === 0 && !this.#isBackpressured) return;
     if (holdsBack) {
       stdout.write(chunk.subarray(0, lastStart));
       await stdout.drained();
@@ -115,8 +115,8 @@ export class RecordOutput {
     }
     const startMs = clock.monotonicMs();
     this.#send(holdsBack ? chunk.subarray(lastStart) : chunk);
-    if (this.#isBehind || holdsBack) await stdout.drained();
-    this.#isBehind = false;
+    if (this.#isBackpressured || holdsBack) await stdout.drained();
+    this.#isBackpressured = false;
     if (!this.#commits) return;
     const isSlow = clock.monotonicMs() - startMs > SLOW_WRITE_MS;
     this.#maxBytes = isSlow ? MIN_GROUP_WRITE_BYTES : Math.min(1.25 * this.#maxBytes, MAX_GROUP_WRITE_BYTES);
@@ -124,10 +124,10 @@ export class RecordOutput {
 
   #send(chunk: Buffer): void {
     const { stdout } = this.#io;
-    stdout.write(chunk, () => this.#pool.giveBack(chunk));
+    stdout.write(chunk, () => this.#pool.release(chunk));
     this.#recordStart = 0;
     this.#recordEnd = 0;
-    this.#isBehind = this.#commits || stdout.needsDrain;
+    this.#isBackpressured = this.#commits || stdout.needsDrain;
   }
 
   /**
@@ -137,9 +137,9 @@ export class RecordOutput {
   warningAtEnd(uncommittedCount: number): string | undefined {
     const unconfirmedCount = this.#commits ? this.count - this.#confirmedCount : 0;
     if (uncommittedCount > 0)
-      return repeatWarning(uncommittedCount + unconfirmedCount, 'the last offsets were not committed');
+      return redeliveryWarning(uncommittedCount + unconfirmedCount, 'the last offsets were not committed');
     // The last record of a failed write has not arrived.
     const writtenCount = unconfirmedCount - (this.#io.stdout.closed ? 1 : 0);
-    return writtenCount > 0 ? repeatWarning(writtenCount, 'the last write to stdout did not complete') : undefined;
+    return writtenCount > 0 ? redeliveryWarning(writtenCount, 'the last write to stdout did not complete') : undefined;
   }
 }

@@ -2,7 +2,7 @@
  * Cancels pending waits. Racing against one long-lived promise would also work, but would leak memory for every wait
  * until the stop.
  */
-export class Stop {
+export class StopSignal {
   #isStopped = false;
   readonly #waiting = new Set<(result: undefined) => void>();
 
@@ -16,7 +16,7 @@ export class Stop {
   }
 
   /** Resolves to the result of `work`, or to undefined at the stop. Later errors of the work are ignored. */
-  unless<T>(work: Promise<T>): Promise<T | undefined> {
+  race<T>(work: Promise<T>): Promise<T | undefined> {
     return new Promise((resolve, reject) => {
       this.#waiting.add(resolve);
       work.then(resolve, reject).then(() => this.#waiting.delete(resolve));

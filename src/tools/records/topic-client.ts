@@ -7,13 +7,13 @@ import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../client/index.ts';
 import type { Properties } from '../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../network/errors.ts';
-import { mayMissTopics } from '../connection/security/hidden-topics.ts';
+import { aclsMayHideTopics } from '../connection/security/hidden-topics.ts';
 import { WaitReporter } from '../connection/wait-reporter.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
 import { suggestOnTarget } from '../targeting/suggested-command.ts';
-import { askName, canAsk } from '../terminal/terminal.ts';
-import { classified } from './messages.ts';
+import { canPrompt, promptName } from '../terminal/terminal.ts';
+import { toCommandError } from './messages.ts';
 
 /** The longest time that a broker may take to list the topics. */
 const TOPICS_TIMEOUT_MS = 10_000;
@@ -24,23 +24,24 @@ export const LIST_HINT = 'Run ottla topics for a list.';
 
 /** Timeouts that the user has configured override the default. */
 function topicsTimeoutMs({ config: { values } }: KafkaClient): number {
-  const given = (name: string): number => (values.isSet(name) ? values.number(name) : 0);
-  const requestMs = Math.max(TOPICS_TIMEOUT_MS, given('request.timeout.ms'));
-  return given('default.api.timeout.ms') || requestMs + given('socket.connection.setup.timeout.ms');
+  const configured = (name: string): number => (values.isSet(name) ? values.number(name) : 0);
+  const requestMs = Math.max(TOPICS_TIMEOUT_MS, configured('request.timeout.ms'));
+  return configured('default.api.timeout.ms') || requestMs + configured('socket.connection.setup.timeout.ms');
 }
 
 /** Finds the topic for a command line that names none: the only topic, or the one that the user selects. */
 export async function chooseTopic(properties: Properties, io: CommandContext): Promise<string> {
-  if (!canAsk(io) || io.output === 'json') throw usageError('missing topic', `Usage: ${io.name} TOPIC`);
+  if (!canPrompt(io) || io.output === 'json') throw usageError('missing topic', `Usage: ${io.name} TOPIC`);
   const client = await KafkaClient.create('admin', properties, new WaitReporter(io).environment);
   try {
     const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client) });
     const names = topics.map(({ name }) => name).filter((name) => name !== SCHEMAS_TOPIC);
-    const [only, ...others] = names;
-    if (only === undefined) throw usageError('missing topic', (await mayMissTopics(client)) ? NONE_VISIBLE : NONE_YET);
-    return others.length === 0 ? only : await askName('Select a topic', names);
+    const [only, ...rest] = names;
+    if (only === undefined)
+      throw usageError('missing topic', (await aclsMayHideTopics(client)) ? NONE_VISIBLE : NONE_YET);
+    return rest.length === 0 ? only : await promptName('Select a topic', names);
   } catch (error) {
-    throw await classified(error);
+    throw await toCommandError(error);
   } finally {
     client.close();
   }
@@ -50,15 +51,15 @@ export async function chooseTopic(properties: Properties, io: CommandContext): P
 async function missingTopicError(client: KafkaClient, topic: string): Promise<CommandError | undefined> {
   const topics = await listTopics(client, { timeoutMs: topicsTimeoutMs(client), listInternal: true });
   if (topics.some(({ name }) => name === topic)) return undefined;
-  const mayMiss = await mayMissTopics(client);
+  const mayMiss = await aclsMayHideTopics(client);
   if (mayMiss) {
     const found = (await describeTopics(client, [topic], { timeoutMs: topicsTimeoutMs(client) })).get(topic);
     if (found instanceof KafkaError && found.errorName === 'TOPIC_AUTHORIZATION_FAILED') return undefined;
   }
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const similar = closestName(topic, names);
-  const others = names.length > 0 ? LIST_HINT : mayMiss ? NONE_VISIBLE : NONE_YET;
-  const hint = similar === undefined ? others : `Did you mean ${similar}?`;
+  const fallbackHint = names.length > 0 ? LIST_HINT : mayMiss ? NONE_VISIBLE : NONE_YET;
+  const hint = similar === undefined ? fallbackHint : `Did you mean ${similar}?`;
   return new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `unknown topic ${JSON.stringify(topic)}`, { hint });
 }
 
@@ -135,12 +136,14 @@ export async function partitionCounts(
 /** Resolves to false when the topic exists already. */
 async function createTopic(client: KafkaClient, name: string, partitions: number | true): Promise<boolean> {
   const numPartitions = partitions === true ? undefined : partitions;
-  const { planCreation } = await import('../../operations/create-topics.ts');
+  const { planTopicCreation } = await import('../../operations/create-topics.ts');
   // The broker's metadata may not yet include a topic that another client has just created.
-  const [report] = await (await planCreation({ client }, [{ name, numPartitions }], { ifNotExists: true })).apply();
+  const [report] = await (
+    await planTopicCreation({ client }, [{ name, numPartitions }], { ifNotExists: true })
+  ).apply();
   const { failure, created } = report ?? {};
   if (failure === undefined) return created !== undefined;
   const { cause, outcome } = failure;
   const message = outcome === 'refused' ? `topic ${name} cannot be created: ${cause.message}` : failure.message;
-  throw new CommandError((await classified(cause)).code, message, { outcome });
+  throw new CommandError((await toCommandError(cause)).code, message, { outcome });
 }

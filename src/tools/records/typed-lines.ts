@@ -14,11 +14,11 @@ const EDITING_KEY = /(?![\t\r\n])\p{Cc}/u;
  * A terminal delivers a long paste in several chunks. They are joined first, because each insertion redraws the whole
  * line.
  */
-const LONG_PIECE = 500;
-const NEXT_PIECE_MS = 20;
+const LONG_CHUNK_LENGTH = 500;
+const NEXT_CHUNK_TIMEOUT_MS = 20;
 
 /** Passes keys to readline, which needs a terminal and must get each character separately. */
-class Keys extends Readable {
+class KeyStream extends Readable {
   readonly #terminal: CommandContext['stdin'];
 
   constructor(terminal: CommandContext['stdin']) {
@@ -33,7 +33,7 @@ class Keys extends Readable {
 }
 
 /** Collects pasted text. Readline processes the whole line again for each key, which takes minutes for a long line. */
-class Paste {
+class PasteBuffer {
   readonly #clock: CommandContext['clock'];
   readonly #insert: (text: string) => void;
   #text = '';
@@ -45,13 +45,13 @@ class Paste {
   }
 
   /** Returns false when the chunk is not pasted text: it is a single key, or contains editing keys. */
-  takes(piece: string): boolean {
-    if (piece.length < 2 || EDITING_KEY.test(piece)) return false;
-    this.#text += piece;
+  tryAppend(chunk: string): boolean {
+    if (chunk.length < 2 || EDITING_KEY.test(chunk)) return false;
+    this.#text += chunk;
     this.#timer?.cancel();
     this.#timer = undefined;
-    if (piece.length < LONG_PIECE) this.end();
-    else this.#timer = this.#clock.schedule(NEXT_PIECE_MS, () => this.end());
+    if (chunk.length < LONG_CHUNK_LENGTH) this.end();
+    else this.#timer = this.#clock.schedule(NEXT_CHUNK_TIMEOUT_MS, () => this.end());
     return true;
   }
 
@@ -89,7 +89,7 @@ class Screen extends Writable {
  * Reads lines that a person types or pastes at a terminal. The lines can be edited, the up key brings back earlier lines, and
  * there is no limit on the length. The terminal's own line mode cuts a line at 4095 bytes and treats arrow keys as text.
  */
-export class TypedLines {
+export class InteractiveLines {
   readonly #io: CommandContext;
   readonly #prompt: string;
   readonly #interrupt: () => void;
@@ -109,7 +109,7 @@ export class TypedLines {
   async *read(): AsyncGenerator<readonly string[]> {
     const { createInterface } = await import('node:readline');
     const { stdin } = this.#io;
-    const keys = new Keys(stdin);
+    const keys = new KeyStream(stdin);
     const editor = createInterface({
       input: keys,
       output: new Screen(this.#io),
@@ -132,11 +132,11 @@ export class TypedLines {
       this.#io.stdout.write('\n');
       this.#wake();
     });
-    const paste = new Paste(this.#io.clock, (text) => editor.write(text));
+    const paste = new PasteBuffer(this.#io.clock, (text) => editor.write(text));
     const decoder = new StringDecoder('utf8');
     stdin.on('data', (chunk: Buffer) => {
       const text = decoder.write(chunk);
-      if (paste.takes(text)) return;
+      if (paste.tryAppend(text)) return;
       paste.end();
       // Each character is sent separately: readline treats several characters in one event as pasted text and appends it to the
       // line.

@@ -5,17 +5,17 @@
 
 import { PROBE_ID } from '../../base/own-clients.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { addressIn } from '../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../security/client-settings/layers.ts';
-import { isAmong, placesOf } from './local-default.ts';
-import type { Place, Target } from './target.ts';
+import { canonicalAddresses, sharesAddress } from './local-default.ts';
+import type { Target, TargetContext } from './target.ts';
 
-const PATIENCE_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 /** True when a broker on this machine serves a client without TLS and without authentication. */
-async function isOpenToAll(addresses: string, { clock }: Place): Promise<boolean> {
-  if (!placesOf(addresses).every((place) => place.startsWith('localhost:'))) return false;
+async function isUnsecuredLocalBroker(addresses: string, { clock }: TargetContext): Promise<boolean> {
+  if (!canonicalAddresses(addresses).every((endpoint) => endpoint.startsWith('localhost:'))) return false;
   const settings = new Map([
     ['bootstrap.servers', addresses],
     ['client.id', PROBE_ID],
@@ -23,7 +23,7 @@ async function isOpenToAll(addresses: string, { clock }: Place): Promise<boolean
   let client: KafkaClient | undefined;
   try {
     client = await KafkaClient.create('admin', settings, { clock });
-    await client.fetchMetadata([], clock.nowMs() + PATIENCE_MS);
+    await client.fetchMetadata([], clock.nowMs() + PROBE_TIMEOUT_MS);
     return true;
   } catch {
     return false;
@@ -39,17 +39,17 @@ async function isOpenToAll(addresses: string, { clock }: Place): Promise<boolean
 export async function exportedLayerFor(
   layer: SettingsLayer,
   { bootstrapServers, origin, profile }: Pick<Target, 'bootstrapServers' | 'origin' | 'profile'>,
-  io: Place,
+  io: TargetContext,
 ): Promise<{ layer?: SettingsLayer; warning?: string }> {
   if (profile !== undefined)
     return { warning: `OTTLA_COMMAND_CONFIG has no effect, because ${profile.description} has its own settings` };
-  const own = addressIn(layer.properties);
-  if (!own || origin === 'OTTLA_URL' || isAmong(bootstrapServers, own)) return { layer };
+  const fileAddress = bootstrapServersIn(layer.properties);
+  if (!fileAddress || origin === 'OTTLA_URL' || sharesAddress(bootstrapServers, fileAddress)) return { layer };
   const protocol = kafkaSettings([layer], io.cwd).get('security.protocol') ?? 'PLAINTEXT';
   if (protocol.trim().toUpperCase() === 'PLAINTEXT') return { layer };
-  if (await isOpenToAll(bootstrapServers, io)) return {};
+  if (await isUnsecuredLocalBroker(bootstrapServers, io)) return {};
   return {
     layer,
-    warning: `the credentials in OTTLA_COMMAND_CONFIG are for ${own}, and are now used for ${bootstrapServers}`,
+    warning: `the credentials in OTTLA_COMMAND_CONFIG are for ${fileAddress}, and are now used for ${bootstrapServers}`,
   };
 }

@@ -2,20 +2,20 @@
 import { resolve } from 'node:path';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { AddressWatch } from '../../client/connections/address-watch.ts';
+import { ReachabilityTracker } from '../../client/connections/address-watch.ts';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
 import { ClusterGuard, type GuardOptions } from '../../client/connections/cluster-guard.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { isAlive, withMembers } from '../../instances/instance.ts';
+import { isAlive, withNamedNodes } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { type RunningNode, startedNodes } from '../../instances/running-nodes.ts';
 import { warn } from '../framework/warnings.ts';
-import { isPartOf } from './local-default.ts';
+import { isAddressSubset } from './local-default.ts';
 import { describeInstance } from './named-cluster.ts';
-import { rememberCluster } from './profile-file.ts';
-import type { Place, Target } from './target.ts';
+import { saveClusterId } from './profile-file.ts';
+import type { Target, TargetContext } from './target.ts';
 
-type Env = Place['env'];
+type Env = TargetContext['env'];
 
 function portsIn(addresses: readonly (string | undefined)[]): number[] {
   return addresses.flatMap((list = '') => list.split(',')).flatMap((address) => parseHostPort(address)?.port ?? []);
@@ -49,70 +49,71 @@ export function runningAddresses({ bootstrapServers, guard }: Target, env: Env):
  * Returns a function that finds the unrelated process, if any, that now owns a port.
  * @param allowsUnregistered true when a process outside the instance registry may serve the cluster
  */
-function strangerFinder(
+function unrelatedOwnerFinder(
   clusterId: string,
   addresses: string,
-  allowsForeign: boolean,
+  allowsUnregistered: boolean,
   env: Env,
-): NonNullable<GuardOptions['strangerAt']> {
+): NonNullable<GuardOptions['otherProcessAt']> {
   // A purge removes the instance from the registry, and frees its ports.
-  const ownPorts = new Set(portsIn([addresses]));
+  const clusterPorts = new Set(portsIn([addresses]));
   return ({ port }) => {
     const nodes = startedNodes(env);
-    const own = nodes.filter((node) => node.clusterId === clusterId).flatMap(portsOf);
-    for (const each of own) ownPorts.add(each);
-    if (own.includes(port)) return undefined;
+    const runningPorts = nodes.filter((node) => node.clusterId === clusterId).flatMap(portsOf);
+    for (const each of runningPorts) clusterPorts.add(each);
+    if (runningPorts.includes(port)) return undefined;
     const known = localPortsOf(clusterId, env).filter((each) => each.port === port);
     if (known.some(({ isRunning }) => isRunning)) return undefined;
     const holder = nodes.find((node) => portsOf(node).includes(port));
     // A node may advertise the port of a proxy, about which the registry knows nothing.
-    return holder ?? (!allowsForeign && (known.length > 0 || ownPorts.has(port)) ? {} : undefined);
+    return holder ?? (!allowsUnregistered && (known.length > 0 || clusterPorts.has(port)) ? {} : undefined);
   };
 }
 
 /** The instance whose own client.properties the command uses at that instance's address. */
 function instanceOfFile(
   { commandConfig, bootstrapServers }: Omit<Target, 'guard'>,
-  io: Place,
+  io: TargetContext,
 ): LocalInstance | undefined {
   if (commandConfig === undefined) return undefined;
   const path = realDirectory(resolve(io.cwd, commandConfig));
-  return withMembers(localInstances(io.env)).find(
+  return withNamedNodes(localInstances(io.env)).find(
     (instance) =>
       instance.commandConfig !== undefined &&
       realDirectory(instance.commandConfig) === path &&
-      isPartOf(bootstrapServers, instance.bootstrapServers ?? ''),
+      isAddressSubset(bootstrapServers, instance.bootstrapServers ?? ''),
   );
 }
 
 /** The guard that all clients of a command share. */
-export function guardOf(target: Omit<Target, 'guard'>, io: Place): ClusterGuard {
+export function guardOf(target: Omit<Target, 'guard'>, io: TargetContext): ClusterGuard {
   const { env, stderr, warnings } = io;
   const { profile, bootstrapServers } = target;
   // With an explicit address, the command is pinned to the selected instance only if it uses that instance's
   // credentials.
   const isByName = profile?.clusterId !== undefined && (profile.layer !== undefined || /profile/i.test(target.origin));
-  const ofFile = target.clusterId === undefined && !isByName ? instanceOfFile(target, io) : undefined;
-  const clusterId = target.clusterId ?? (isByName ? profile.clusterId : ofFile?.clusterId);
+  const fileInstance = target.clusterId === undefined && !isByName ? instanceOfFile(target, io) : undefined;
+  const clusterId = target.clusterId ?? (isByName ? profile.clusterId : fileInstance?.clusterId);
   // The user has named the file of a stopped instance. Apache Kafka may have taken over its data, with the same credentials.
-  const allowsForeign = ofFile?.isRunning === false;
-  const ownName = profile?.description ?? (target.instanceName && `the local instance ${target.instanceName}`);
+  const allowsUnregistered = fileInstance?.isRunning === false;
+  const targetName = profile?.description ?? (target.instanceName && `the local instance ${target.instanceName}`);
   const report = (message: string): void => {
     if (stderr !== undefined && warnings !== undefined) warn({ stderr, warnings }, message);
   };
-  const addresses = new AddressWatch(io.clock, ({ text, hint }) => report(`${text}. ${hint}`), io.resolveHost);
+  const addresses = new ReachabilityTracker(io.clock, ({ text, hint }) => report(`${text}. ${hint}`), io.resolveHost);
   const guard: ClusterGuard = new ClusterGuard({
     addresses,
     clusterId,
-    strangerAt: clusterId === undefined ? undefined : strangerFinder(clusterId, bootstrapServers, allowsForeign, env),
+    otherProcessAt:
+      clusterId === undefined ? undefined : unrelatedOwnerFinder(clusterId, bootstrapServers, allowsUnregistered, env),
     nameOf(id) {
-      if (id === guard.clusterId && profile !== undefined) return ownName;
+      if (id === guard.clusterId && profile !== undefined) return targetName;
       const [instance] = instancesOf(id, env);
-      return instance === undefined ? (id === guard.clusterId ? ownName : undefined) : describeInstance(instance);
+      return instance === undefined ? (id === guard.clusterId ? targetName : undefined) : describeInstance(instance);
     },
     onIdentified(id) {
-      if (profile?.isReadOnly === true && isPartOf(bootstrapServers, profile.bootstrapServers))
-        rememberCluster(profile, id, env);
+      if (profile?.isReadOnly === true && isAddressSubset(bootstrapServers, profile.bootstrapServers))
+        saveClusterId(profile, id, env);
     },
     warn: (message) => report(safeLine(message)),
   });

@@ -8,11 +8,11 @@ import { LOCAL_HOST } from '../instances/local-broker.ts';
 /** The running brokers of one cluster, by node id. */
 export type LocalCluster = readonly RunningNode[];
 
-const USUAL_PORT = 9092;
+const DEFAULT_PORT = 9092;
 
 /** A node may advertise a port on which it does not listen. Releases before 0.6.0 report only the advertised one. */
-const hasUsualPort = ({ bootstrapServers, ports }: RunningNode): boolean =>
-  bootstrapServers.endsWith(`:${USUAL_PORT}`) && ports?.includes(USUAL_PORT) !== false;
+const hasDefaultPort = ({ bootstrapServers, ports }: RunningNode): boolean =>
+  bootstrapServers.endsWith(`:${DEFAULT_PORT}`) && ports?.includes(DEFAULT_PORT) !== false;
 
 /** The running brokers by cluster. The one that the user most likely means comes first: that at port 9092, else the newest. */
 export function localClusters(env: CommandContext['env']): LocalCluster[] {
@@ -23,8 +23,8 @@ export function rankClusters(brokers: readonly RunningNode[]): LocalCluster[] {
   const oldestFirst = brokers.toSorted((a, b) => a.startedAtMs - b.startedAtMs);
   const clusters = [...groupBy(oldestFirst, ({ clusterId }) => clusterId).values()];
   const newestFirst = clusters.reverse().map((cluster) => cluster.toSorted((a, b) => a.nodeId - b.nodeId));
-  const isUsual = (cluster: LocalCluster) => cluster.some(hasUsualPort);
-  return [...newestFirst.filter(isUsual), ...newestFirst.filter((cluster) => !isUsual(cluster))];
+  const isOnDefaultPort = (cluster: LocalCluster) => cluster.some(hasDefaultPort);
+  return [...newestFirst.filter(isOnDefaultPort), ...newestFirst.filter((cluster) => !isOnDefaultPort(cluster))];
 }
 
 export function addressesOf(cluster: LocalCluster): string {
@@ -32,7 +32,7 @@ export function addressesOf(cluster: LocalCluster): string {
 }
 
 /** Normalizes a list of addresses for comparison. All loopback names become `localhost`. */
-export function placesOf(addresses: string): string[] {
+export function canonicalAddresses(addresses: string): string[] {
   return normalizeAddresses(addresses)
     .split(',')
     .map((address) => {
@@ -42,22 +42,22 @@ export function placesOf(addresses: string): string[] {
 }
 
 /** True when each address of the first list is in the second one. */
-export function isPartOf(addresses: string, others: string): boolean {
-  const known = placesOf(others);
-  return placesOf(addresses).every((place) => known.includes(place));
+export function isAddressSubset(addresses: string, others: string): boolean {
+  const known = canonicalAddresses(others);
+  return canonicalAddresses(addresses).every((address) => known.includes(address));
 }
 
 /** True when two lists have an address in common. */
-export function isAmong(addresses: string, others: string): boolean {
-  const known = placesOf(others);
-  return placesOf(addresses).some((place) => known.includes(place));
+export function sharesAddress(addresses: string, others: string): boolean {
+  const known = canonicalAddresses(others);
+  return canonicalAddresses(addresses).some((address) => known.includes(address));
 }
 
 /** True when exactly one local broker or cluster is running, and the addresses belong to it. */
-export function isOnlyLocal(addresses: string, env: CommandContext['env']): boolean {
+export function isOnlyLocalCluster(addresses: string, env: CommandContext['env']): boolean {
   const [only, ...others] = localClusters(env);
-  const own = (only ?? []).flatMap((node) =>
+  const clusterAddresses = (only ?? []).flatMap((node) =>
     [node.bootstrapServers, node.internalAddress ?? [], node.addresses ?? []].flat(),
   );
-  return others.length === 0 && isPartOf(addresses, own.join(','));
+  return others.length === 0 && isAddressSubset(addresses, clusterAddresses.join(','));
 }

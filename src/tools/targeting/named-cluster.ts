@@ -1,16 +1,16 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
 import { closestName } from '../../base/text/closest.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { isAlive, withMembers } from '../../instances/instance.ts';
+import { isAlive, withNamedNodes } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { profileNames } from '../../instances/profile-directory.ts';
-import { addressIn } from '../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../security/client-settings/addresses.ts';
 import type { SettingsLayer } from '../../security/client-settings/layers.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { fileLayer } from './command-config.ts';
-import { isAmong, isPartOf } from './local-default.ts';
-import { REGISTRY_SETTING, readProfileFile, withVariables } from './profile-file.ts';
-import { AbsentCluster, TargetError } from './words.ts';
+import { isAddressSubset, sharesAddress } from './local-default.ts';
+import { expandVariables, REGISTRY_SETTING, readProfileFile } from './profile-file.ts';
+import { ClusterNotRunningError, TargetError } from './words.ts';
 
 export interface NamedCluster {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface NamedCluster {
   readonly registryUrl?: (() => string) | undefined;
 }
 
-type Place = Pick<CommandContext, 'env' | 'cwd'>;
+type ProcessContext = Pick<CommandContext, 'env' | 'cwd'>;
 
 const KINDS: Readonly<Record<LocalInstance['kind'], string>> = {
   broker: 'the local broker',
@@ -38,14 +38,17 @@ export function describeInstance({ kind, name }: LocalInstance): string {
   return `${KINDS[kind]} ${name}`;
 }
 
-function localCluster(instance: LocalInstance, io: Place): NamedCluster {
+function localCluster(instance: LocalInstance, io: ProcessContext): NamedCluster {
   const { name, clusterId, isRunning, bootstrapServers, commandConfig, startCommand } = instance;
   const description = describeInstance(instance);
   // Another broker may have the port of a stopped one.
   if (!isRunning || bootstrapServers === undefined)
-    throw new AbsentCluster(`${description} is stopped`, `To start it, run: ${startCommand}`);
+    throw new ClusterNotRunningError(`${description} is stopped`, `To start it, run: ${startCommand}`);
   if (!instance.nodes.some((node) => isAlive(node) && node.address))
-    throw new AbsentCluster(`the brokers of ${description} are stopped`, `To start them, run: ${startCommand}`);
+    throw new ClusterNotRunningError(
+      `the brokers of ${description} are stopped`,
+      `To start them, run: ${startCommand}`,
+    );
   const layer = commandConfig === undefined ? undefined : fileLayer(commandConfig, io);
   return { name, description, bootstrapServers, clusterId, layer, isReadOnly: false };
 }
@@ -67,8 +70,8 @@ export function unknownProfile(name: string, names: readonly string[]): { messag
  * Throws TargetError and TextError.
  * @param origin the option, variable or command that gave the name
  */
-export function namedCluster(name: string, origin: string, io: Place, withCredentials = true): NamedCluster {
-  const instance = withMembers(localInstances(io.env)).find((candidate) => candidate.name === name);
+export function namedCluster(name: string, origin: string, io: ProcessContext, withCredentials = true): NamedCluster {
+  const instance = withNamedNodes(localInstances(io.env)).find((candidate) => candidate.name === name);
   if (!profileNames(io.env).includes(name)) {
     if (instance !== undefined)
       return localCluster(withCredentials ? instance : { ...instance, commandConfig: undefined }, io);
@@ -78,23 +81,25 @@ export function namedCluster(name: string, origin: string, io: Place, withCreden
         'To clear it, run: ottla profile use --none',
       );
     const { message, hint } = unknownProfile(name, clusterNamesOf(io.env));
-    throw new AbsentCluster(origin === '--profile' ? message : `${message} in ${origin}`, hint);
+    throw new ClusterNotRunningError(origin === '--profile' ? message : `${message} in ${origin}`, hint);
   }
   const file = readProfileFile(name, io.env);
   if (instance !== undefined)
     throw new TargetError(`${name} is both a profile and ${KINDS[instance.kind]} of ottla ps`, `Rename ${file.path}`);
   const description = `the profile ${name}`;
-  const needed = [...file.properties].filter((entry) => withCredentials || addressIn(new Map([entry])) !== undefined);
-  const properties = withVariables({ ...file, properties: new Map(needed) }, io.env);
+  const needed = [...file.properties].filter(
+    (entry) => withCredentials || bootstrapServersIn(new Map([entry])) !== undefined,
+  );
+  const properties = expandVariables({ ...file, properties: new Map(needed) }, io.env);
   const layer = withCredentials ? { origin: description, properties, isShared: true } : undefined;
   const { isReadOnly, schemaRegistryUrl: url } = file;
   const registryUrl =
     url === undefined
       ? undefined
       : () =>
-          withVariables({ ...file, properties: new Map([[REGISTRY_SETTING, url]]) }, io.env).get(REGISTRY_SETTING) ??
+          expandVariables({ ...file, properties: new Map([[REGISTRY_SETTING, url]]) }, io.env).get(REGISTRY_SETTING) ??
           '';
-  return { name, description, bootstrapServers: addressIn(properties) ?? '', layer, isReadOnly, registryUrl };
+  return { name, description, bootstrapServers: bootstrapServersIn(properties) ?? '', layer, isReadOnly, registryUrl };
 }
 
 /**
@@ -105,15 +110,17 @@ export function namedClusterAt(
   name: string,
   addresses: string,
   wantsCredentials: boolean,
-  io: Place,
+  io: ProcessContext,
 ): NamedCluster | undefined {
-  let bare: NamedCluster;
+  let withoutCredentials: NamedCluster;
   try {
-    bare = namedCluster(name, '--profile', io, false);
+    withoutCredentials = namedCluster(name, '--profile', io, false);
   } catch {
     // A broken profile must not stop a command that names its own address. `readOnlyProfileOf` keeps its protection.
     return undefined;
   }
-  if (!isAmong(addresses, bare.bootstrapServers)) return undefined;
-  return wantsCredentials && isPartOf(addresses, bare.bootstrapServers) ? namedCluster(name, '--profile', io) : bare;
+  if (!sharesAddress(addresses, withoutCredentials.bootstrapServers)) return undefined;
+  return wantsCredentials && isAddressSubset(addresses, withoutCredentials.bootstrapServers)
+    ? namedCluster(name, '--profile', io)
+    : withoutCredentials;
 }

@@ -20,12 +20,12 @@ export const CONNECT_TO_HELP = 'Tunnel: ADVERTISED_HOST:PORT=LOCAL_HOST:PORT; re
 /** The values go to `target`, so that those before and after a subcommand add up. */
 export function targetOptions(target: TargetState): Option[] {
   const single = (flags: string, field: 'bootstrapServer' | 'profile' | 'commandConfig', help: string): Option => {
-    const made = option(flags, help, (text) => {
+    const cliOption = option(flags, help, (text) => {
       if (field === 'bootstrapServer' && text.startsWith('-')) throw new InvalidArgumentError('It lacks its value.');
-      if ((target.options?.[field] ?? text) !== text) target.repeatedOption = made.long;
+      if ((target.options?.[field] ?? text) !== text) target.repeatedOption = cliOption.long;
       target.options = { ...target.options, [field]: notEmpty(text) };
     });
-    return made;
+    return cliOption;
   };
   return optionGroup('Connection options', [
     withAliases(

@@ -6,11 +6,11 @@ import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
 import { isPrivate } from '../../base/system/files/user-directories.ts';
 import { readTextFile } from '../../base/text/decode.ts';
-import { profileIn, READ_ONLY_SETTING } from '../../client/read-only.ts';
+import { parseReadOnlySetting, READ_ONLY_SETTING } from '../../client/read-only.ts';
 import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
 import { profileDirectory, profileNames, profilePath } from '../../instances/profile-directory.ts';
 import { CONNECT_TO_SETTING } from '../../network/tunnels.ts';
-import { addressIn } from '../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../security/client-settings/addresses.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { TargetError } from './words.ts';
@@ -20,7 +20,7 @@ export const REGISTRY_SETTING = 'schema.registry.url';
 const VARIABLE = /\$\{env:([A-Za-z_]\w*)\}/g;
 
 /** True for the read-only setting and its likely misspellings. */
-function mayBeReadOnlySwitch(name: string): boolean {
+function mayBeReadOnlySetting(name: string): boolean {
   return name !== CONNECT_TO_SETTING && /^ottla\.|read.?only/i.test(name);
 }
 
@@ -37,8 +37,8 @@ export interface ProfileFile {
  * Throws TargetError for an unknown ottla setting, so that a misspelt read-only setting cannot leave a profile
  * writable.
  */
-export function checkOwnSettings(properties: ReadonlyMap<string, string>, origin: string): void {
-  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && mayBeReadOnlySwitch(key));
+export function checkOttlaSettings(properties: ReadonlyMap<string, string>, origin: string): void {
+  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && mayBeReadOnlySetting(key));
   if (unknown !== undefined)
     throw new TargetError(
       `${origin} has the unknown setting ${unknown}`,
@@ -53,9 +53,10 @@ export function readProfileFile(name: string, env: CommandContext['env']): Profi
   // Commands send the user's secrets to the address in the file.
   if (!isPrivate(statSync(path)))
     throw new TargetError(`other users can change ${path}`, 'Make it private with chmod 600.');
-  if (!addressIn(properties)) throw new TargetError(`${path} has no address`, 'Add bootstrap.servers=HOST:PORT.');
-  checkOwnSettings(properties, path);
-  const isReadOnly = profileIn(properties.get(READ_ONLY_SETTING)) !== undefined;
+  if (!bootstrapServersIn(properties))
+    throw new TargetError(`${path} has no address`, 'Add bootstrap.servers=HOST:PORT.');
+  checkOttlaSettings(properties, path);
+  const isReadOnly = parseReadOnlySetting(properties.get(READ_ONLY_SETTING)) !== undefined;
   const schemaRegistryUrl = properties.get(REGISTRY_SETTING);
   properties.delete(READ_ONLY_SETTING);
   properties.delete(REGISTRY_SETTING);
@@ -63,8 +64,8 @@ export function readProfileFile(name: string, env: CommandContext['env']): Profi
 }
 
 /** The settings of a profile with the values of their variables. Throws TargetError for a variable without a value. */
-export function withVariables({ name: profile, properties }: ProfileFile, env: CommandContext['env']): Properties {
-  const filled = (setting: string, text: string): string =>
+export function expandVariables({ name: profile, properties }: ProfileFile, env: CommandContext['env']): Properties {
+  const expand = (setting: string, text: string): string =>
     text.replaceAll(VARIABLE, (_, variable: string) => {
       const value = env[variable];
       if (!value)
@@ -72,7 +73,7 @@ export function withVariables({ name: profile, properties }: ProfileFile, env: C
       // The value stands between quotes in a JAAS line.
       return setting === 'sasl.jaas.config' ? value.replaceAll(/["\\]/g, '\\$&') : value;
     });
-  return new Map([...properties].map(([setting, text]) => [setting, filled(setting, text)]));
+  return new Map([...properties].map(([setting, text]) => [setting, expand(setting, text)]));
 }
 
 /** A profile that is read-only, or may be. */
@@ -92,7 +93,7 @@ function clusterPath(name: string, env: CommandContext['env']): string {
 }
 
 /** Never throws, because the directory may be read-only. */
-export function rememberCluster(
+export function saveClusterId(
   { name, bootstrapServers }: { readonly name: string; readonly bootstrapServers: string },
   clusterId: string,
   env: CommandContext['env'],
@@ -102,7 +103,7 @@ export function rememberCluster(
     attempt(() => nodeFileSystem.writeFileAtomically(path, text, OWNER_ONLY));
 }
 
-export function forgetCluster(name: string, env: CommandContext['env']): void {
+export function clearSavedClusterId(name: string, env: CommandContext['env']): void {
   rmSync(clusterPath(name, env), { force: true });
 }
 
@@ -120,18 +121,25 @@ export function readOnlyProfileOf(name: string, env: CommandContext['env']): Rea
   if (!profileNames(env).includes(name)) return undefined;
   const path = profilePath(profileDirectory(env) ?? '', name);
   const properties = attempt(() => readPropertiesFile(path, '.')) ?? new Map<string, string>();
-  const addresses = new Map([...properties].filter((entry) => addressIn(new Map([entry])) !== undefined));
-  const isMarked = [...properties].some(([key, value]) => mayBeReadOnlySwitch(key) && profileIn(value) !== undefined);
-  if (addressIn(addresses) && !isMarked) return undefined;
+  const addresses = new Map([...properties].filter((entry) => bootstrapServersIn(new Map([entry])) !== undefined));
+  const isMarked = [...properties].some(
+    ([key, value]) => mayBeReadOnlySetting(key) && parseReadOnlySetting(value) !== undefined,
+  );
+  if (bootstrapServersIn(addresses) && !isMarked) return undefined;
   let problem: string | undefined;
   const file = { name, path, properties: addresses, isReadOnly: true, schemaRegistryUrl: undefined };
   try {
     readProfileFile(name, env);
-    withVariables(file, env);
+    expandVariables(file, env);
   } catch (error) {
     problem = `The profile cannot be read: ${problemText(error).replace(/\.$/, '')}`;
   }
-  const bootstrapServers = attempt(() => addressIn(withVariables(file, env))) || undefined;
-  const [known, clusterId] = attempt(() => readTextFile(clusterPath(name, env)).split('\n')) ?? [];
-  return { name, bootstrapServers, clusterId: known === (bootstrapServers ?? known) ? clusterId : undefined, problem };
+  const bootstrapServers = attempt(() => bootstrapServersIn(expandVariables(file, env))) || undefined;
+  const [savedServers, clusterId] = attempt(() => readTextFile(clusterPath(name, env)).split('\n')) ?? [];
+  return {
+    name,
+    bootstrapServers,
+    clusterId: savedServers === (bootstrapServers ?? savedServers) ? clusterId : undefined,
+    problem,
+  };
 }

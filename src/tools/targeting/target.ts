@@ -4,11 +4,11 @@ import { attempt } from '../../base/errors.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
 import { normalizeAddresses } from '../../client/connections/bootstrap.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
-import { profileIn, READ_ONLY_SETTING } from '../../client/read-only.ts';
+import { parseReadOnlySetting, READ_ONLY_SETTING } from '../../client/read-only.ts';
 import type { Properties } from '../../configs/properties.ts';
 import type { GroupObserver } from '../../inspect/status/observer.ts';
-import { rememberedProfile, selectedProfile } from '../../instances/profile-directory.ts';
-import { reportWrongSettings } from '../../network/errors.ts';
+import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
+import { reportInvalidSettings } from '../../network/errors.ts';
 import {
   CONNECT_TO_SETTING,
   parseTunnels,
@@ -17,14 +17,18 @@ import {
   tunnelText,
   tunnelTo,
 } from '../../network/tunnels.ts';
-import { addressIn, doubtfulAddressIn, misspelledAddressIn } from '../../security/client-settings/addresses.ts';
+import {
+  bootstrapServersIn,
+  findMisspelledBootstrapProperty,
+  findSuspectedBootstrapProperty,
+} from '../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../security/client-settings/layers.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { LOCAL_BROKER } from '../instances/local-broker.ts';
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
-import { addressesOf, isAmong, isPartOf, type LocalCluster, localClusters } from './local-default.ts';
+import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
 import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster.ts';
 import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';
 import { mergedOptions, TargetError, type TargetOptions } from './words.ts';
@@ -60,7 +64,7 @@ interface Address {
 
 export interface Target extends Address {
   /** False when the address was auto-discovered on this machine, or is the default. */
-  readonly isNamed: boolean;
+  readonly isExplicit: boolean;
   /** The client settings as the user wrote them. Later layers win. */
   readonly layers: readonly SettingsLayer[];
   /** The tunnels of `--connect-to` and of the layers. */
@@ -70,7 +74,7 @@ export interface Target extends Address {
   /** The file among the layers. */
   readonly commandConfig: string | undefined;
   /** Warnings about address sources that are set but overridden. */
-  readonly overruled: readonly string[];
+  readonly overrideWarnings: readonly string[];
   /** Pins all clients of the command to one cluster. */
   readonly guard: ClusterGuard;
   /** The name of the read-only profile to whose cluster the address belongs. */
@@ -87,7 +91,7 @@ export interface TargetState {
   repeatedOption?: string | undefined;
   resolved?: Target;
   /** The explanation for a rejected change, when the command line has not named the read-only profile. */
-  readOnlyRemedy?: string | undefined;
+  readOnlyHint?: string | undefined;
   /** The settings that came from pipes, which can be read only once. */
   pipedLayers?: ReadonlyMap<string, SettingsLayer>;
   /** The option that repeats the address in a suggested command; by default `--bootstrap-server`. */
@@ -98,23 +102,27 @@ export interface TargetState {
   observation?: { readonly clusterId: unknown; readonly observer: GroupObserver; missingHistory(): string | undefined };
 }
 
-export type Place = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
+export type TargetContext = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
   Partial<Pick<CommandContext, 'stderr' | 'warnings' | 'target' | 'resolveHost'>>;
 
-export interface TargetQuestion extends TargetOptions {
+export interface TargetRequest extends TargetOptions {
   /** True for the test API commands, which use OTTLA_URL. */
   readonly takesUrl?: boolean;
   /** The local cluster to take in place of the likeliest one. */
   readonly localCluster?: LocalCluster | undefined;
 }
 
-export const TYPED_ADDRESS = 'the address in -X';
-const FOUND: readonly Origin[] = ['one of several local brokers', 'the only local broker', 'the usual address'];
+export const PROPERTY_ADDRESS_LABEL = 'the address in -X';
+const DISCOVERED_ORIGINS: readonly Origin[] = [
+  'one of several local brokers',
+  'the only local broker',
+  'the usual address',
+];
 
-async function profileAddress(name: string, origin: Origin, io: Place): Promise<Address> {
+async function profileAddress(name: string, origin: Origin, io: TargetContext): Promise<Address> {
   const profile = namedCluster(name, origin, io);
-  const how = origin === '--profile' ? '' : `, from ${origin}`;
-  const source = `${profile.description}${profile.isReadOnly ? ' (read-only)' : ''}${how}`;
+  const originText = origin === '--profile' ? '' : `, from ${origin}`;
+  const source = `${profile.description}${profile.isReadOnly ? ' (read-only)' : ''}${originText}`;
   return { bootstrapServers: profile.bootstrapServers, origin, source, profile };
 }
 
@@ -126,7 +134,7 @@ function urlAddress(text: string): Address {
   return { bootstrapServers, origin: 'OTTLA_URL', source: 'from OTTLA_URL', url };
 }
 
-function localAddress(env: Place['env'], chosen: LocalCluster | undefined): Address {
+function localAddress(env: TargetContext['env'], chosen: LocalCluster | undefined): Address {
   const [likeliest, ...others] = localClusters(env);
   const cluster = chosen ?? likeliest;
   if (cluster === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
@@ -144,58 +152,67 @@ function localAddress(env: Place['env'], chosen: LocalCluster | undefined): Addr
 function addressOfLayer(
   layer: SettingsLayer | undefined,
   origin: Origin,
-  isNamed: boolean,
-  suspectIn = doubtfulAddressIn,
+  isExplicit: boolean,
+  suspectIn = findSuspectedBootstrapProperty,
 ): Address | undefined {
   if (layer === undefined) return undefined;
-  const bootstrapServers = addressIn(layer.properties);
+  const bootstrapServers = bootstrapServersIn(layer.properties);
   if (bootstrapServers) return { bootstrapServers, origin, source: `from ${layer.origin}` };
   const name = suspectIn(layer.properties);
-  if (isNamed || (name === undefined && bootstrapServers === undefined)) return undefined;
-  const wrong =
+  if (isExplicit || (name === undefined && bootstrapServers === undefined)) return undefined;
+  const message =
     name === undefined
       ? `the address in ${layer.origin} is empty`
       : `${JSON.stringify(name)} in ${layer.origin} may be meant as an address, but that setting is named bootstrap.servers`;
-  throw new TargetError(wrong, 'Nothing was done, because the command might have acted on the wrong broker or data.');
+  throw new TargetError(message, 'Nothing was done, because the command might have acted on the wrong broker or data.');
 }
 
 /**
  * The address of `--profile`. Other options may select a subset of its brokers, but its credentials are never sent
  * elsewhere.
  */
-async function addressOfProfileOption(name: string, others: readonly (Address | undefined)[], io: Place) {
-  const own = await profileAddress(name, '--profile', io);
-  const named = others.filter((other) => other !== undefined);
-  const foreign = named.find(({ bootstrapServers }) => !isPartOf(bootstrapServers, own.bootstrapServers));
-  if (foreign === undefined) return { ...own, bootstrapServers: (named[0] ?? own).bootstrapServers };
-  const both = `--profile names ${own.bootstrapServers}, and ${foreign.origin} names ${foreign.bootstrapServers}`;
-  throw new TargetError(both, 'Leave one out: the credentials of a profile are only for its own address.');
+async function addressOfProfileOption(name: string, others: readonly (Address | undefined)[], io: TargetContext) {
+  const fromProfile = await profileAddress(name, '--profile', io);
+  const explicit = others.filter((other) => other !== undefined);
+  const conflicting = explicit.find(
+    ({ bootstrapServers }) => !isAddressSubset(bootstrapServers, fromProfile.bootstrapServers),
+  );
+  if (conflicting === undefined)
+    return { ...fromProfile, bootstrapServers: (explicit[0] ?? fromProfile).bootstrapServers };
+  const conflictText = `--profile names ${fromProfile.bootstrapServers}, and ${conflicting.origin} names ${conflicting.bootstrapServers}`;
+  throw new TargetError(conflictText, 'Leave one out: the credentials of a profile are only for its own address.');
 }
 
 /** The settings from `-X` and from the config file. OTTLA_COMMAND_CONFIG is not read with `--profile`. */
 interface Layers {
-  readonly given: SettingsLayer | undefined;
+  readonly commandLine: SettingsLayer | undefined;
   readonly file: SettingsLayer | undefined;
 }
 
-async function chooseAddress(question: TargetQuestion, { given, file }: Layers, io: Place): Promise<Address> {
-  const { bootstrapServer, profile, commandConfig, takesUrl } = question;
+async function chooseAddress(
+  request: TargetRequest,
+  { commandLine, file }: Layers,
+  io: TargetContext,
+): Promise<Address> {
+  const { bootstrapServer, profile, commandConfig, takesUrl } = request;
   const { env } = io;
-  const isNamed = (bootstrapServer ?? profile) !== undefined;
+  const isExplicit = (bootstrapServer ?? profile) !== undefined;
   const option: Address | undefined =
     bootstrapServer === undefined
       ? undefined
       : { bootstrapServers: bootstrapServer, origin: '--bootstrap-server', source: 'from --bootstrap-server' };
-  const setting = addressOfLayer(given, '-X', isNamed);
+  const setting = addressOfLayer(commandLine, '-X', isExplicit);
   if (profile !== undefined)
     return addressOfProfileOption(profile, [option, setting, addressOfLayer(file, '--command-config', true)], io);
-  const typed = option ?? setting;
-  if (typed !== undefined) return typed;
+  const explicitAddress = option ?? setting;
+  if (explicitAddress !== undefined) return explicitAddress;
   if (takesUrl === true && commandConfig === undefined && env['OTTLA_URL']) return urlAddress(env['OTTLA_URL']);
   const servers = env['OTTLA_BOOTSTRAP_SERVERS'];
   // An application's file has keys such as `server.port`. They are suspect only when ottla would have to guess the broker.
   const suspectIn = (properties: SettingsLayer['properties']) =>
-    servers || selectedProfile(env) ? misspelledAddressIn(properties) : doubtfulAddressIn(properties);
+    servers || selectedProfile(env)
+      ? findMisspelledBootstrapProperty(properties)
+      : findSuspectedBootstrapProperty(properties);
   const inFile =
     commandConfig === undefined
       ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']), suspectIn)
@@ -205,30 +222,37 @@ async function chooseAddress(question: TargetQuestion, { given, file }: Layers, 
   if (servers)
     return { bootstrapServers: servers, origin: 'OTTLA_BOOTSTRAP_SERVERS', source: 'from OTTLA_BOOTSTRAP_SERVERS' };
   if (env['OTTLA_PROFILE']) return profileAddress(env['OTTLA_PROFILE'], 'OTTLA_PROFILE', io);
-  const remembered = rememberedProfile(env);
-  return remembered === undefined
-    ? localAddress(env, question.localCluster)
-    : profileAddress(remembered, 'ottla profile use', io);
+  const savedName = savedProfile(env);
+  return savedName === undefined
+    ? localAddress(env, request.localCluster)
+    : profileAddress(savedName, 'ottla profile use', io);
 }
 
 /**
  * Warnings about sources that point to another cluster and are overridden unexpectedly. An option overriding a variable
  * is expected.
  */
-function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, env: Place['env']): string[] {
-  const differs = (other: string | undefined): boolean => Boolean(other) && !isAmong(other ?? '', bootstrapServers);
+function overrideWarningsFor(
+  { origin, bootstrapServers }: Address,
+  { commandLine }: Layers,
+  env: TargetContext['env'],
+): string[] {
+  const differs = (other: string | undefined): boolean =>
+    Boolean(other) && !sharesAddress(other ?? '', bootstrapServers);
   const isVariable = ['OTTLA_COMMAND_CONFIG', 'OTTLA_BOOTSTRAP_SERVERS'].includes(origin);
-  const losers = [
-    ...(origin === '--bootstrap-server' && differs(given && addressIn(given.properties)) ? [TYPED_ADDRESS] : []),
+  const overridden = [
+    ...(origin === '--bootstrap-server' && differs(commandLine && bootstrapServersIn(commandLine.properties))
+      ? [PROPERTY_ADDRESS_LABEL]
+      : []),
     ...(origin === 'OTTLA_COMMAND_CONFIG' && differs(env['OTTLA_BOOTSTRAP_SERVERS'])
       ? ['OTTLA_BOOTSTRAP_SERVERS']
       : []),
     ...(isVariable && env['OTTLA_PROFILE'] ? ['OTTLA_PROFILE'] : []),
-    ...(origin === 'OTTLA_COMMAND_CONFIG' && !env['OTTLA_BOOTSTRAP_SERVERS'] && rememberedProfile(env)
+    ...(origin === 'OTTLA_COMMAND_CONFIG' && !env['OTTLA_BOOTSTRAP_SERVERS'] && savedProfile(env)
       ? ['ottla profile use']
       : []),
   ];
-  return losers.map((loser) => `${loser} has no effect, because ${origin} names ${bootstrapServers}`);
+  return overridden.map((source) => `${source} has no effect, because ${origin} names ${bootstrapServers}`);
 }
 
 /**
@@ -238,7 +262,7 @@ function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, e
 async function chosenProfileAt(
   address: Address,
   wantsCredentials: boolean,
-  io: Place,
+  io: TargetContext,
 ): Promise<NamedCluster | undefined> {
   if (io.env['OTTLA_BOOTSTRAP_SERVERS']) return undefined;
   const name = selectedProfile(io.env);
@@ -247,7 +271,7 @@ async function chosenProfileAt(
 }
 
 /** The selected profile, if it is read-only or may be. A profile or an instance that the command names takes its place. */
-function selectedReadOnly({ profile }: Address, { env }: Place): ReadOnlyProfile | undefined {
+function selectedReadOnly({ profile }: Address, { env }: TargetContext): ReadOnlyProfile | undefined {
   const name = profile === undefined ? attempt(() => selectedProfile(env)) : undefined;
   return name === undefined ? undefined : readOnlyProfileOf(name, env);
 }
@@ -264,12 +288,12 @@ export function mergedTunnels(layers: readonly SettingsLayer[], option: string |
   return merged;
 }
 
-function readLayer(path: string, isExported: boolean, io: Place): SettingsLayer {
+function readLayer(path: string, isExported: boolean, io: TargetContext): SettingsLayer {
   try {
     return fileLayer(path, io);
   } catch (error) {
     if (isExported) io.target?.origins.set(path, 'the variable OTTLA_COMMAND_CONFIG');
-    reportWrongSettings([path]);
+    reportInvalidSettings([path]);
     throw error;
   }
 }
@@ -278,55 +302,55 @@ function readLayer(path: string, isExported: boolean, io: Place): SettingsLayer 
  * Turns options, variables, files and the running brokers into a target. Throws TargetError, and TextError for a file of settings
  * that cannot be read.
  */
-export async function findTarget(options: TargetQuestion, io: Place): Promise<Target> {
-  const question = mergedOptions<TargetQuestion>(io.target?.options, options);
-  const properties = new Map(Object.entries(question.commandProperty ?? {}));
-  const given =
-    properties.size === 0
-      ? undefined
-      : { origin: '-X', options: question.propertyOptions, properties, isShared: false };
-  const path = question.profile === undefined ? commandConfigPath(question.commandConfig, io) : question.commandConfig;
+export async function findTarget(options: TargetRequest, io: TargetContext): Promise<Target> {
+  const request = mergedOptions<TargetRequest>(io.target?.options, options);
+  const properties = new Map(Object.entries(request.commandProperty ?? {}));
+  const commandLine =
+    properties.size === 0 ? undefined : { origin: '-X', options: request.propertyOptions, properties, isShared: false };
+  const path = request.profile === undefined ? commandConfigPath(request.commandConfig, io) : request.commandConfig;
   const layers = {
-    given,
-    file: path === undefined ? undefined : readLayer(path, question.commandConfig === undefined, io),
+    commandLine,
+    file: path === undefined ? undefined : readLayer(path, request.commandConfig === undefined, io),
   };
-  const chosen = await chooseAddress(question, layers, io);
+  const chosen = await chooseAddress(request, layers, io);
   const address = { ...chosen, bootstrapServers: normalizeAddresses(chosen.bootstrapServers) };
-  const overruled = overruledBy(address, layers, io.env);
+  const overrideWarnings = overrideWarningsFor(address, layers, io.env);
   let { file } = layers;
-  if (file !== undefined && question.commandConfig === undefined) {
+  if (file !== undefined && request.commandConfig === undefined) {
     const { exportedLayerFor } = await import('./exported-file.ts');
     const { layer, warning } = await exportedLayerFor(file, address, io);
     file = layer;
-    if (warning !== undefined) overruled.push(warning);
+    if (warning !== undefined) overrideWarnings.push(warning);
   }
   const profile = address.profile ?? (await chosenProfileAt(address, file === undefined, io));
   const selected = selectedReadOnly(address, io);
-  const isAtSelected = isAmong(address.bootstrapServers, selected?.bootstrapServers ?? '');
-  if (isAtSelected && io.target !== undefined) io.target.readOnlyRemedy = selected?.problem;
-  const used = [profile?.layer, file, given].filter((layer) => layer !== undefined);
+  const isAtSelected = sharesAddress(address.bootstrapServers, selected?.bootstrapServers ?? '');
+  if (isAtSelected && io.target !== undefined) io.target.readOnlyHint = selected?.problem;
+  const activeLayers = [profile?.layer, file, commandLine].filter((layer) => layer !== undefined);
   const target = {
     ...address,
     ...(profile && { profile }),
     readOnlyProfile: profile?.isReadOnly === true ? profile.name : isAtSelected ? selected?.name : undefined,
     selectedReadOnly: isAtSelected ? undefined : selected,
-    isNamed: !FOUND.includes(address.origin),
-    layers: used,
-    tunnels: mergedTunnels(used, question.connectTo),
-    connectTo: question.connectTo,
+    isExplicit: !DISCOVERED_ORIGINS.includes(address.origin),
+    layers: activeLayers,
+    tunnels: mergedTunnels(activeLayers, request.connectTo),
+    connectTo: request.connectTo,
     commandConfig: file === layers.file ? path : undefined,
-    overruled,
+    overrideWarnings,
   };
   return { ...target, guard: guardOf(target, io) };
 }
 
 /** True when a command without options certainly gets this address. A file of settings or a profile may have another one. */
-export function isDefaultAddress({ bootstrapServers, commandConfig }: Target, { env }: Place): boolean {
+export function isDefaultAddress({ bootstrapServers, commandConfig }: Target, { env }: TargetContext): boolean {
   if (commandConfig !== undefined || env['OTTLA_COMMAND_CONFIG'] || env['OTTLA_URL']) return false;
-  if (env['OTTLA_BOOTSTRAP_SERVERS']) return isPartOf(bootstrapServers, env['OTTLA_BOOTSTRAP_SERVERS']);
+  if (env['OTTLA_BOOTSTRAP_SERVERS']) return isAddressSubset(bootstrapServers, env['OTTLA_BOOTSTRAP_SERVERS']);
   if (selectedProfile(env)) return false;
   const [only, ...others] = localClusters(env);
-  return others.length === 0 && isPartOf(bootstrapServers, only === undefined ? LOCAL_BROKER : addressesOf(only));
+  return (
+    others.length === 0 && isAddressSubset(bootstrapServers, only === undefined ? LOCAL_BROKER : addressesOf(only))
+  );
 }
 
 /** The client settings of a target by Kafka's names, without its address. Throws when they contradict each other. */
@@ -343,8 +367,8 @@ export function settingsOf(
   // No other layer can make a read-only profile writable.
   if (readOnlyProfile !== undefined)
     // A profile name that reads as false would turn the setting off, so it gets a suffix.
-    return settings.set(READ_ONLY_SETTING, profileIn(readOnlyProfile) ?? `${readOnlyProfile}.properties`);
-  if (profileIn(settings.get(READ_ONLY_SETTING)) === undefined) settings.delete(READ_ONLY_SETTING);
+    return settings.set(READ_ONLY_SETTING, parseReadOnlySetting(readOnlyProfile) ?? `${readOnlyProfile}.properties`);
+  if (parseReadOnlySetting(settings.get(READ_ONLY_SETTING)) === undefined) settings.delete(READ_ONLY_SETTING);
   return settings;
 }
 

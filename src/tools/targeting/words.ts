@@ -21,13 +21,13 @@ export class TargetError extends CommandError {
 }
 
 /** The named instance does not exist or is not running. It may start later. */
-export class AbsentCluster extends TargetError {}
+export class ClusterNotRunningError extends TargetError {}
 
 export const NEEDS_NO_TARGET = 'this command connects to no Kafka, so it takes no option before its name';
 
 /** Later options win; the client properties are merged. */
 export function mergedOptions<Options extends TargetOptions>(first: Options | undefined, second: Options): Options {
-  const given = Object.entries(second).filter(([, value]) => value !== undefined);
+  const defined = Object.entries(second).filter(([, value]) => value !== undefined);
   const commandProperty = { ...first?.commandProperty, ...second.commandProperty };
-  return { ...first, ...(Object.fromEntries(given) as Options), commandProperty };
+  return { ...first, ...(Object.fromEntries(defined) as Options), commandProperty };
 }

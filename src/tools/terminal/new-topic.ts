@@ -2,9 +2,9 @@
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { askText, numberProblem } from './terminal.ts';
+import { integerValidator, promptText } from './terminal.ts';
 
-export const MOST_ASKED_PARTITIONS = 10_000;
+export const MAX_PROMPTED_PARTITIONS = 10_000;
 const BROKER_DEFAULT = 'broker default';
 
 interface Layout {
@@ -23,28 +23,28 @@ export function newNameProblem(name: string, names: readonly string[]): string |
  * Asks for the name, and for the numbers that `given` lacks. The result has only the answers. Enter takes the cluster's default; when
  * the broker does not report it, the number stays undefined, so that the broker decides.
  */
-export async function askForNewTopic(
+export async function promptForNewTopic(
   admin: KafkaClient,
   names: readonly string[],
   given: { readonly [Name in keyof Layout]: unknown },
 ): Promise<Layout & { readonly name: string }> {
-  const name = await askText('Name of the topic:', undefined, (answer) => newNameProblem(answer, names));
+  const name = await promptText('Name of the topic:', undefined, (answer) => newNameProblem(answer, names));
   const { nodes } = await describeCluster(admin);
   const brokers = nodes.slice(0, 1).map(({ id }) => ({ type: ConfigResourceType.BROKER, name: String(id) }));
   const options = { names: ['num.partitions', 'default.replication.factor'], timeoutMs: 2000 };
   const [defaults] = await describeConfigs(admin, brokers, options);
-  const askNumber = async (question: string, config: string, max: number): Promise<number | undefined> => {
+  const promptNumber = async (question: string, config: string, max: number): Promise<number | undefined> => {
     const preset = defaults?.entries.find((entry) => entry.name === config)?.value ?? BROKER_DEFAULT;
-    const problemOf = (text: string) => (text === BROKER_DEFAULT ? undefined : numberProblem(1, max)(text));
-    return Number(await askText(question, preset, problemOf)) || undefined;
+    const problemOf = (text: string) => (text === BROKER_DEFAULT ? undefined : integerValidator(1, max)(text));
+    return Number(await promptText(question, preset, problemOf)) || undefined;
   };
   const partitions = given.partitions === undefined && {
-    partitions: await askNumber('Number of partitions:', 'num.partitions', MOST_ASKED_PARTITIONS),
+    partitions: await promptNumber('Number of partitions:', 'num.partitions', MAX_PROMPTED_PARTITIONS),
   };
   // With one broker there is no choice.
   const hasChoice = given.replicationFactor === undefined && nodes.length > 1;
   const replicas = hasChoice && {
-    replicationFactor: await askNumber('Replication factor:', 'default.replication.factor', nodes.length),
+    replicationFactor: await promptNumber('Replication factor:', 'default.replication.factor', nodes.length),
   };
   return { name, ...partitions, ...replicas };
 }

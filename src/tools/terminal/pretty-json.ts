@@ -79,7 +79,7 @@ class Layout {
   #spaceAfter(i: number): string {
     const token = this.#tokens[i];
     const isEmpty = token === '{' && this.#tokens[i + 1] === '}';
-    const isApart = token === ',' || token === ':' || token === '{' || this.#tokens[i + 1] === '}';
-    return isApart && !isEmpty ? ' ' : '';
+    const needsSpace = token === ',' || token === ':' || token === '{' || this.#tokens[i + 1] === '}';
+    return needsSpace && !isEmpty ? ' ' : '';
   }
 }

@@ -1,15 +1,15 @@
 import { Writable } from 'node:stream';
 import type { SingleBar } from 'cli-progress';
-import { count } from '../../base/text/counts.ts';
+import { formatCount } from '../../base/text/counts.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
 
 /** Nothing is shown for work that takes less time than this. */
-const QUIET_MS = 500;
+const SHOW_DELAY_MS = 500;
 /** The highest rate at which the bar is drawn. */
 const FRAMES_PER_SECOND = 8;
 const BAR_COLUMNS = 20;
-const [DONE, LEFT] = ['█', '░'];
+const [COMPLETE_CHAR, INCOMPLETE_CHAR] = ['█', '░'];
 /** The escape sequences that save and restore the cursor. They are wrong after other lines have moved the screen. */
 const CURSOR_ESCAPES = ['\x1b7', '\x1b8'];
 
@@ -18,14 +18,14 @@ export interface Progress {
   /** Sets how much is done, and the total when it has changed. This is cheap and may be called for each step. */
   advanceTo(value: number, total?: number): void;
   /** Clears the line of the bar before other text is printed. */
-  makeRoom(): void;
+  clearLine(): void;
   /** Removes the bar. The caller that started the progress must always call this. */
   stop(): void;
 }
 
 export interface ProgressOptions {
   /** The name of the work, such as `Reading offsets`. */
-  readonly what: string;
+  readonly label: string;
   /** The counted things, such as `groups`; without it only the time is shown. */
   readonly unit?: string;
   /** The amount of work; without it a rate is shown instead of a bar. */
@@ -35,33 +35,33 @@ export interface ProgressOptions {
 }
 
 /** A progress that is not shown. */
-export const NO_PROGRESS: Progress = { advanceTo() {}, makeRoom() {}, stop() {} };
+export const NO_PROGRESS: Progress = { advanceTo() {}, clearLine() {}, stop() {} };
 
 /**
  * Shows the progress of long work on stderr, starting after half a second. It needs a terminal. It is not shown while stdout is a
  * pipe, because the program that reads the pipe may draw on the same screen.
  */
 export function startProgress(io: CommandContext, options: ProgressOptions): Progress {
-  return isSeen(io) ? new TerminalProgress(io, options) : NO_PROGRESS;
+  return isVisible(io) ? new TerminalProgress(io, options) : NO_PROGRESS;
 }
 
-function isSeen({ terminal: { stdout, stderr, isStdoutFile = false } }: CommandContext): boolean {
+function isVisible({ terminal: { stdout, stderr, isStdoutFile = false } }: CommandContext): boolean {
   return stderr && (stdout || isStdoutFile);
 }
 
 /** Prints the progress of work in another process as a line of text. The same conditions as for {@link startProgress} apply. */
-export async function tellProgress(
+export async function printProgress(
   io: CommandContext,
-  { what, unit, total }: { readonly what: string; readonly unit: string; readonly total: number },
+  { label, unit, total }: { readonly label: string; readonly unit: string; readonly total: number },
   value: number,
 ): Promise<void> {
-  if (!isSeen(io)) return;
+  if (!isVisible(io)) return;
   await io.stdout.drained();
   const done = value / total;
   const columns = Math.floor(done * BAR_COLUMNS);
-  const bar = DONE.repeat(columns) + LEFT.repeat(BAR_COLUMNS - columns);
-  const counts = `${count(value)} of ${count(total)} ${unit}`;
-  io.stderr.write(`${what} ${bar} ${Math.floor(done * 100)}%, ${counts}\n`);
+  const bar = COMPLETE_CHAR.repeat(columns) + INCOMPLETE_CHAR.repeat(BAR_COLUMNS - columns);
+  const counts = `${formatCount(value)} of ${formatCount(total)} ${unit}`;
+  io.stderr.write(`${label} ${bar} ${Math.floor(done * 100)}%, ${counts}\n`);
 }
 
 /** Shows progress while `work` runs. */
@@ -78,11 +78,11 @@ export async function withProgress<T>(
   }
 }
 
-function formatOf({ what, unit, total, isEndless }: ProgressOptions): string {
-  if (unit === undefined) return `${what} … {duration_formatted}`;
-  if (total === undefined) return `${what}: {value} ${unit}, {rate}/s, {duration_formatted}`;
+function formatOf({ label, unit, total, isEndless }: ProgressOptions): string {
+  if (unit === undefined) return `${label} … {duration_formatted}`;
+  if (total === undefined) return `${label}: {value} ${unit}, {rate}/s, {duration_formatted}`;
   const time = isEndless ? '{duration_formatted}' : '{eta_formatted} left';
-  return `${what} {bar} {percentage}%, {value} of {total} ${unit}, ${time}`;
+  return `${label} {bar} {percentage}%, {value} of {total} ${unit}, ${time}`;
 }
 
 class TerminalProgress implements Progress {
@@ -100,7 +100,7 @@ class TerminalProgress implements Progress {
     this.#options = options;
     this.#total = options.total ?? 0;
     this.#startMs = io.clock.monotonicMs();
-    this.#timer = io.clock.schedule(QUIET_MS, () => void this.#show(), true);
+    this.#timer = io.clock.schedule(SHOW_DELAY_MS, () => void this.#show(), true);
   }
 
   advanceTo(value: number, total = this.#total): void {
@@ -110,7 +110,7 @@ class TerminalProgress implements Progress {
     this.#bar?.update(value, this.#payload());
   }
 
-  makeRoom(): void {
+  clearLine(): void {
     if (this.#bar === undefined) return;
     this.#io.stderr.write(Buffer.from('\r\x1b[K'));
     // Written at once, so that the text on the other stream does not come first.
@@ -127,16 +127,16 @@ class TerminalProgress implements Progress {
   async #show(): Promise<void> {
     const { SingleBar: Bar, Format } = (await import('cli-progress')).default;
     if (this.#isStopped) return;
-    this.#io.progress.shown = this;
+    this.#io.progress.current = this;
     this.#bar = new Bar({
       format: safeLine(formatOf(this.#options)),
       stream: this.#stream(),
       barsize: BAR_COLUMNS,
-      formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : count(value)),
+      formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : formatCount(value)),
       // Without progress, the library has a word in place of the seconds that are left.
       formatTime: (seconds, ...more) => (Number.isFinite(Number(seconds)) ? Format.TimeFormat(seconds, ...more) : '?'),
-      barCompleteChar: DONE,
-      barIncompleteChar: LEFT,
+      barCompleteChar: COMPLETE_CHAR,
+      barIncompleteChar: INCOMPLETE_CHAR,
       fps: FRAMES_PER_SECOND,
       clearOnComplete: true,
       // Ctrl-C must end the tool as usual and must not leave the terminal changed.
@@ -149,7 +149,7 @@ class TerminalProgress implements Progress {
 
   #payload(): { rate: string } {
     const seconds = (this.#io.clock.monotonicMs() - this.#startMs) / 1000;
-    return { rate: count(Math.round(this.#value / Math.max(seconds, 0.001))) };
+    return { rate: formatCount(Math.round(this.#value / Math.max(seconds, 0.001))) };
   }
 
   /** Stderr in the form that cli-progress needs. */

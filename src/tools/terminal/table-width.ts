@@ -5,7 +5,7 @@ import { groupBy } from '../../base/get-or-insert.ts';
 export interface TableColumn {
   readonly title: string;
   /** If set, the column may be dropped, lowest number first. */
-  readonly leaveOut?: number;
+  readonly dropOrder?: number;
   /**
    * If set, cells may be truncated: in the middle if both ends matter, or at the end. See {@link fitColumns} for the
    * order.
@@ -18,9 +18,9 @@ export const COLUMN_GAP = 2;
 /** Cells are not truncated below this width while there is another way to save space. */
 const SHORTENED_WIDTH = 14;
 /** A column that must be truncated anyway shrinks to this width before other columns are dropped for it. */
-const CLAIMED_WIDTH = 28;
+const RESERVED_WIDTH = 28;
 /** The minimum width in the last step, which truncates names in the middle. */
-const LEAST_WIDTH = 6;
+const MIN_WIDTH = 6;
 
 /** East Asian characters and emoji take two columns. */
 const WIDE =
@@ -30,7 +30,7 @@ const COLOURED = new RegExp(
 );
 
 /** The width of a text at a terminal, in columns. Colour codes have no width. */
-export function shownWidth(text: string): number {
+export function displayWidth(text: string): number {
   const plain = stripVTControlCharacters(text);
   if (/^[ -~]*$/.test(plain)) return plain.length;
   let width = 0;
@@ -41,10 +41,10 @@ export function shownWidth(text: string): number {
 /** The longest start of a text that fits into `width`. */
 function startOf(characters: readonly string[], width: number): string {
   let text = '';
-  let left = width;
+  let remaining = width;
   for (const character of characters) {
-    left -= shownWidth(character);
-    if (left < 0) break;
+    remaining -= displayWidth(character);
+    if (remaining < 0) break;
     text += character;
   }
   return text;
@@ -52,7 +52,7 @@ function startOf(characters: readonly string[], width: number): string {
 
 /** Truncates a text to a width with `…`, keeping its colour. */
 export function shortenTo(text: string, width: number, where: 'middle' | 'end'): string {
-  if (shownWidth(text) <= width) return text;
+  if (displayWidth(text) <= width) return text;
   const [, opening = '', inner = text, closing = ''] = COLOURED.exec(text) ?? [];
   const characters = [...inner];
   const tailWidth = where === 'end' ? 0 : Math.floor((width - 1) / 2);
@@ -61,38 +61,38 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
 }
 
 /** A text, with the positions at which it first differs from each other text. */
-interface Marked {
+interface MarkedText {
   readonly row: number;
   readonly characters: readonly string[];
-  readonly places: number[];
+  readonly positions: number[];
 }
 
-function markDifferences(texts: readonly Marked[]): void {
-  const open = [{ alike: texts, from: 0 }];
-  for (const { alike, from } of open) {
-    const first = alike[0]?.characters ?? [];
+function markDifferences(texts: readonly MarkedText[]): void {
+  const open = [{ group: texts, from: 0 }];
+  for (const { group, from } of open) {
+    const first = group[0]?.characters ?? [];
     let at = from;
-    while (at < first.length && alike.every(({ characters }) => characters[at] === first[at])) at++;
-    const parts = [...groupBy(alike, ({ characters }) => characters[at]).values()];
+    while (at < first.length && group.every(({ characters }) => characters[at] === first[at])) at++;
+    const parts = [...groupBy(group, ({ characters }) => characters[at]).values()];
     if (parts.length === 1) continue;
-    for (const { places } of alike) places.push(at);
-    open.push(...parts.filter((part) => part.length > 1).map((part) => ({ alike: part, from: at + 1 })));
+    for (const { positions } of group) positions.push(at);
+    open.push(...parts.filter((part) => part.length > 1).map((part) => ({ group: part, from: at + 1 })));
   }
 }
 
 /**
  * Keeps the start, the end and the marked positions, with as much context as fits; undefined when not even they fit.
  */
-function aroundPlaces({ characters, places }: Marked, width: number): string | undefined {
+function keepAroundPositions({ characters, positions }: MarkedText, width: number): string | undefined {
   let best: string | undefined;
-  for (let reach = 0; reach < width; reach++) {
+  for (let radius = 0; radius < width; radius++) {
     let [text, end] = ['', 0];
-    for (const place of [0, ...places, characters.length - 1]) {
-      const start = place - reach > end + 1 ? place - reach : end;
-      text += (start > end ? '…' : '') + characters.slice(start, place + reach + 1).join('');
-      end = Math.max(end, place + reach + 1);
+    for (const position of [0, ...positions, characters.length - 1]) {
+      const start = position - radius > end + 1 ? position - radius : end;
+      text += (start > end ? '…' : '') + characters.slice(start, position + radius + 1).join('');
+      end = Math.max(end, position + radius + 1);
     }
-    if (shownWidth(text) > width) break;
+    if (displayWidth(text) > width) break;
     best = text;
   }
   return best;
@@ -102,21 +102,21 @@ function aroundPlaces({ characters, places }: Marked, width: number): string | u
  * Truncates the cells of a column. Different texts that would look the same are truncated so that their differences
  * stay visible.
  */
-export function shortenApart(texts: readonly string[], width: number, where: 'middle' | 'end'): string[] {
-  const shown = texts.map((text) => shortenTo(text, width, where));
-  const confusing = [...groupBy([...shown.keys()], (row) => shown[row]).values()]
+export function shortenDistinctly(texts: readonly string[], width: number, where: 'middle' | 'end'): string[] {
+  const shortened = texts.map((text) => shortenTo(text, width, where));
+  const ambiguousRows = [...groupBy([...shortened.keys()], (row) => shortened[row]).values()]
     .filter((rows) => rows.some((row) => texts[row] !== texts[rows[0] ?? 0]))
     .flat();
-  const marked = confusing.map(
-    (row): Marked => ({ row, characters: [...stripVTControlCharacters(texts[row] ?? '')], places: [] }),
+  const marked = ambiguousRows.map(
+    (row): MarkedText => ({ row, characters: [...stripVTControlCharacters(texts[row] ?? '')], positions: [] }),
   );
   markDifferences(marked);
-  for (const one of marked) {
-    const [, opening = '', , closing = ''] = COLOURED.exec(texts[one.row] ?? '') ?? [];
-    const text = aroundPlaces(one, width);
-    if (text !== undefined) shown[one.row] = opening + text + closing;
+  for (const entry of marked) {
+    const [, opening = '', , closing = ''] = COLOURED.exec(texts[entry.row] ?? '') ?? [];
+    const text = keepAroundPositions(entry, width);
+    if (text !== undefined) shortened[entry.row] = opening + text + closing;
   }
-  return shown;
+  return shortened;
 }
 
 const ESCAPE = String.fromCharCode(27);
@@ -126,7 +126,7 @@ const TAB_WIDTH = 8;
  * Truncates a text to `lineCount` terminal lines; undefined when all of it fits. Its only control characters must be
  * line feeds, tabs and colour codes. A colour left open by the truncation is reset.
  */
-export function startOfLines(text: string, lineCount: number, columns: number): string | undefined {
+export function truncateToLines(text: string, lineCount: number, columns: number): string | undefined {
   let [lines, used, colours] = [1, 0, 0];
   for (let at = 0; at < text.length; ) {
     if (text[at] === ESCAPE) {
@@ -147,7 +147,7 @@ export function startOfLines(text: string, lineCount: number, columns: number): 
 }
 
 /** Wraps lines between words at the width of the window; a longer word stays whole. */
-export function wrapped(text: string, columns: number): string {
+export function wrapText(text: string, columns: number): string {
   return text.replaceAll(new RegExp(`(?=.{${columns + 1}})(.{1,${columns}}) +`, 'g'), '$1\n');
 }
 
@@ -155,9 +155,9 @@ export function wrapped(text: string, columns: number): string {
  * Narrows the widest columns first, until all fit into `availableWidth`. No column gets narrower than its minimum
  * width.
  */
-function narrow(widths: readonly number[], minWidths: readonly number[], room: number): number[] {
+function narrow(widths: readonly number[], minWidths: readonly number[], availableWidth: number): number[] {
   const narrowed = [...widths];
-  let excess = narrowed.reduce((sum, width) => sum + width, 0) - room;
+  let excess = narrowed.reduce((sum, width) => sum + width, 0) - availableWidth;
   while (excess > 0) {
     const widest = Math.max(...narrowed.filter((width, i) => width > (minWidths[i] ?? 0)));
     if (widest === Number.NEGATIVE_INFINITY) break;
@@ -188,34 +188,34 @@ export function fitColumns<Column extends MeasuredColumn>(
   columns: readonly Column[],
   windowWidth: number,
 ): readonly Column[] {
-  let shown = columns;
-  const room = () => windowWidth - COLUMN_GAP * (shown.length - 1);
-  const leastWidth = ({ width, title }: Column, least: number) => Math.min(width, Math.max(least, title.length));
+  let visible = columns;
+  const availableWidth = () => windowWidth - COLUMN_GAP * (visible.length - 1);
+  const clampedWidth = ({ width, title }: Column, minimum: number) => Math.min(width, Math.max(minimum, title.length));
   const narrowed = (minWidthOf: (column: Column) => number) => {
     const widths = narrow(
-      shown.map(({ width }) => width),
-      shown.map(minWidthOf),
-      room(),
+      visible.map(({ width }) => width),
+      visible.map(minWidthOf),
+      availableWidth(),
     );
-    return shown.map((column, i) => ({ ...column, width: widths[i] ?? column.width }));
+    return visible.map((column, i) => ({ ...column, width: widths[i] ?? column.width }));
   };
-  const rankOf = ({ leaveOut }: Column) => leaveOut ?? Number.MAX_SAFE_INTEGER;
-  const isCutAnyway = (column: Column) => {
+  const rankOf = ({ dropOrder }: Column) => dropOrder ?? Number.MAX_SAFE_INTEGER;
+  const mustTruncate = (column: Column) => {
     const kept = columns.filter((other) => other.index === column.index || rankOf(other) >= rankOf(column));
     return total(kept) + COLUMN_GAP * (kept.length - 1) > windowWidth;
   };
-  const optional = columns.filter(({ leaveOut }) => leaveOut !== undefined).sort((a, b) => rankOf(a) - rankOf(b));
+  const optional = columns.filter(({ dropOrder }) => dropOrder !== undefined).sort((a, b) => rankOf(a) - rankOf(b));
   for (const next of optional) {
-    const tried = narrowed((column) => {
+    const candidate = narrowed((column) => {
       if (column.shorten === undefined) return column.width;
-      if (column.index === next.index) return leastWidth(column, SHORTENED_WIDTH);
-      return isCutAnyway(column) ? leastWidth(column, CLAIMED_WIDTH) : column.width;
+      if (column.index === next.index) return clampedWidth(column, SHORTENED_WIDTH);
+      return mustTruncate(column) ? clampedWidth(column, RESERVED_WIDTH) : column.width;
     });
-    if (total(tried) <= room()) return tried;
-    shown = shown.filter(({ index }) => index !== next.index);
+    if (total(candidate) <= availableWidth()) return candidate;
+    visible = visible.filter(({ index }) => index !== next.index);
   }
-  shown = narrowed((column) => (column.shorten === undefined ? column.width : leastWidth(column, SHORTENED_WIDTH)));
-  return narrowed((column) => (column.isNumeric ? column.width : leastWidth(column, LEAST_WIDTH)));
+  visible = narrowed((column) => (column.shorten === undefined ? column.width : clampedWidth(column, SHORTENED_WIDTH)));
+  return narrowed((column) => (column.isNumeric ? column.width : clampedWidth(column, MIN_WIDTH)));
 }
 
 /** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */

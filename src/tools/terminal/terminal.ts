@@ -2,15 +2,15 @@ import type { ChalkInstance } from 'chalk';
 import { safeColouredText, safeLine, safeText } from '../../base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
-import { COLUMN_GAP, fitColumns, shortenApart, shownWidth, type TableColumn } from './table-width.ts';
+import { COLUMN_GAP, displayWidth, fitColumns, shortenDistinctly, type TableColumn } from './table-width.ts';
 
 /** True when prompts are possible: stdin and stdout are a terminal. */
-export function canAsk(io: CommandContext): boolean {
+export function canPrompt(io: CommandContext): boolean {
   return io.terminal.stdin && io.terminal.stdout;
 }
 
 /** True when both stdout and stderr are a terminal. */
-export function isWatched(io: CommandContext): boolean {
+export function isTerminalOutput(io: CommandContext): boolean {
   return io.terminal.stdout && io.terminal.stderr;
 }
 
@@ -25,7 +25,7 @@ interface Key {
 }
 
 /** Returns an error text for an answer, or undefined when the answer is valid. */
-export type ProblemOf = (answer: string) => string | undefined;
+export type AnswerValidator = (answer: string) => string | undefined;
 
 /** The number of names that are shown at once. A name in a longer list is found by typing a part of it. */
 const PAGE_SIZE = 10;
@@ -54,35 +54,35 @@ async function prompt<T>(question: Record<string, unknown> & { readonly message:
 }
 
 /** Asks for a text until it is valid. The answer is trimmed. It may only be empty if there is a default. */
-export async function askText(message: string, defaultValue?: string, problemOf?: ProblemOf): Promise<string> {
+export async function promptText(message: string, defaultValue?: string, validator?: AnswerValidator): Promise<string> {
   const answer = await prompt<string>({
     type: 'input',
     message,
     ...(defaultValue === undefined ? {} : { default: defaultValue }),
     validate: (text: string) => {
       if (text.trim() === '') return defaultValue !== undefined || 'An answer is needed; Esc leaves.';
-      return problemOf?.(text.trim()) ?? true;
+      return validator?.(text.trim()) ?? true;
     },
   });
   return answer.trim();
 }
 
 /** Asks for a password without showing it. */
-export function askPassword(message: string): Promise<string> {
+export function promptPassword(message: string): Promise<string> {
   const validate = (text: string) => text !== '' || 'A password is needed; Esc leaves.';
   return prompt<string>({ type: 'password', message, mask: '*', validate });
 }
 
 /** Returns a validator for an integer within inclusive bounds. */
-export function numberProblem(min: number, max = Number.MAX_SAFE_INTEGER): ProblemOf {
+export function integerValidator(min: number, max = Number.MAX_SAFE_INTEGER): AnswerValidator {
   const bounds = max === Number.MAX_SAFE_INTEGER ? `from ${min} up` : `from ${min} to ${max}`;
   return (answer) => {
-    const isRight = /^-?\d+$/.test(answer) && Number(answer) >= min && Number(answer) <= max;
-    return isRight ? undefined : `It must be a whole number ${bounds}.`;
+    const isValid = /^-?\d+$/.test(answer) && Number(answer) >= min && Number(answer) <= max;
+    return isValid ? undefined : `It must be a whole number ${bounds}.`;
   };
 }
 
-export async function askChoice(message: string, choices: readonly string[]): Promise<string> {
+export async function promptChoice(message: string, choices: readonly string[]): Promise<string> {
   return prompt<string>({
     type: 'select',
     message,
@@ -96,58 +96,58 @@ export async function askChoice(message: string, choices: readonly string[]): Pr
  * Asks the user to choose one of the existing names; typing a part of a name finds it.
  * @param acceptsOthers true when a name that does not exist is a valid answer too
  */
-export async function askName(message: string, names: readonly string[], acceptsOthers = false): Promise<string> {
-  const matching = (typed: string) => {
-    const part = typed.trim().toLowerCase();
+export async function promptName(message: string, names: readonly string[], acceptsOthers = false): Promise<string> {
+  const matching = (input: string) => {
+    const part = input.trim().toLowerCase();
     const found = names
       .filter((name) => name.toLowerCase().includes(part))
       .sort((a, b) => Number(b.toLowerCase().startsWith(part)) - Number(a.toLowerCase().startsWith(part)))
       .map((name) => ({ name: safeLine(name), value: name }));
-    const isOther = acceptsOthers && part !== '' && !names.includes(typed.trim());
-    return isOther ? [...found, { name: `${typed.trim()} (another one)`, value: typed.trim() }] : found;
+    const isOther = acceptsOthers && part !== '' && !names.includes(input.trim());
+    return isOther ? [...found, { name: `${input.trim()} (another one)`, value: input.trim() }] : found;
   };
   let found = matching('');
-  let isShown = false;
-  let isEarly = false;
-  const source = async (typed = '') => {
-    found = matching(typed);
-    isShown = false;
+  let isRendered = false;
+  let isStaleChoice = false;
+  const source = async (input = '') => {
+    found = matching(input);
+    isRendered = false;
     queueMicrotask(() => {
-      isShown = true;
+      isRendered = true;
     });
     return found;
   };
   // When letters and Enter arrive together (typed ahead or pasted), inquirer chooses from the previous list. That choice is
   // wrong.
   const validate = () => {
-    isEarly = !isShown;
+    isStaleChoice = !isRendered;
     return true;
   };
   const chosen = await prompt<string>({ type: 'search', message, source, validate, pageSize: PAGE_SIZE });
-  return isEarly ? (found[0]?.value ?? askName(message, names, acceptsOthers)) : chosen;
+  return isStaleChoice ? (found[0]?.value ?? promptName(message, names, acceptsOthers)) : chosen;
 }
 
 /** Asks a yes-or-no question after all earlier output was printed. Enter alone means no. */
-export async function askYesNo(io: CommandContext, message: string): Promise<boolean> {
+export async function promptYesNo(io: CommandContext, message: string): Promise<boolean> {
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
   return prompt<boolean>({ type: 'confirm', message, default: false });
 }
 
 /** Asks before something is deleted that the command line did not name. The answer no ends the tool with exit code 1. */
-export async function askBeforeDeletion(io: CommandContext, message: string): Promise<void> {
-  if (!(await askYesNo(io, message)))
+export async function confirmDeletion(io: CommandContext, message: string): Promise<void> {
+  if (!(await promptYesNo(io, message)))
     throw new CommandError('CANCELLED', 'nothing was deleted', { outcome: 'refused' });
 }
 
 /** The table has no borders, so that its text is easy to copy and each row takes one line. */
-const NO_LINES = Object.fromEntries(
+const NO_BORDERS = Object.fromEntries(
   ['top', 'bottom', 'mid', 'left', 'right'].flatMap((side) =>
     ['', '-mid', '-left', '-right'].map((corner) => [`${side}${corner}`, '']),
   ),
 );
 
 /** cli-table3 takes quadratic time in the number of rows, so a long table is rendered in chunks. */
-const ROWS_A_PART = 40;
+const ROWS_PER_CHUNK = 40;
 
 /** A table cell. Its text is untrusted and gets escaped, so the colour is given separately. */
 export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
@@ -171,30 +171,30 @@ export async function terminalTable(
   const measured = head.map((column, index) => {
     const declared = typeof column === 'string' ? { title: column } : column;
     const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text));
-    const width = texts.reduce((widest, text) => Math.max(widest, shownWidth(text)), shownWidth(declared.title));
+    const width = texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), displayWidth(declared.title));
     return { ...declared, index, width, texts, isNumeric: isNumeric(texts) };
   });
   const fitted = fitColumns(measured, columns).map(({ title, index, width, texts, isNumeric, shorten = 'middle' }) => {
-    const cells = shortenApart(texts, width, shorten).map((text, row) => {
+    const cells = shortenDistinctly(texts, width, shorten).map((text, row) => {
       const cell = rows[row]?.[index];
       return typeof cell === 'object' ? chalk[cell.colour](text) : text;
     });
     // Every chunk gets the heading, padded to the column width, so that all chunks align.
-    const padding = ' '.repeat(Math.max(0, width - shownWidth(title)));
+    const padding = ' '.repeat(Math.max(0, width - displayWidth(title)));
     return { cells, isNumeric, heading: isNumeric ? padding + chalk.bold(title) : chalk.bold(title) + padding };
   });
   // The last column needs no padding, which could be far longer than the rest of the table.
   const last = fitted.length > 1 && fitted.at(-1)?.isNumeric === false ? fitted.pop() : undefined;
   const gap = ' '.repeat(COLUMN_GAP);
   let text = '';
-  for (let from = 0; from === 0 || from < rows.length; from += ROWS_A_PART) {
+  for (let from = 0; from === 0 || from < rows.length; from += ROWS_PER_CHUNK) {
     const table = new Table({
       head: fitted.map(({ heading }) => heading),
       colAligns: fitted.map((column) => (column.isNumeric ? 'right' : 'left')),
-      chars: { ...NO_LINES, middle: gap },
+      chars: { ...NO_BORDERS, middle: gap },
       style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
     });
-    for (let row = from; row < Math.min(rows.length, from + ROWS_A_PART); row++)
+    for (let row = from; row < Math.min(rows.length, from + ROWS_PER_CHUNK); row++)
       table.push(fitted.map(({ cells }) => cells[row]));
     for (const [i, line] of table.toString().split('\n').entries()) {
       const end = i === 0 ? last?.heading : last?.cells[from + i - 1];
@@ -222,12 +222,12 @@ export async function writeTable(
 /** Loads the colours for a terminal when they are first needed. NO_COLOR turns them off. */
 export async function loadChalk(): Promise<ChalkInstance> {
   const { default: chalk } = await import('chalk');
-  foundLevel ??= chalk.level;
+  detectedLevel ??= chalk.level;
   // chalk itself respects FORCE_COLOR and TERM=dumb, but not NO_COLOR (https://no-color.org).
   const { NO_COLOR, FORCE_COLOR } = process.env;
-  chalk.level = (NO_COLOR ?? '') !== '' && FORCE_COLOR === undefined ? 0 : foundLevel;
+  chalk.level = (NO_COLOR ?? '') !== '' && FORCE_COLOR === undefined ? 0 : detectedLevel;
   return chalk;
 }
 
 /** The colour level that chalk has detected for the terminal. */
-let foundLevel: ChalkInstance['level'] | undefined;
+let detectedLevel: ChalkInstance['level'] | undefined;

@@ -16,7 +16,7 @@ import {
 } from '../../../src/broker/listeners/listener.ts';
 import { NetworkMemory } from '../../../src/broker/listeners/network-memory.ts';
 import { tcpListen } from '../../../src/broker/listeners/tcp-server.ts';
-import { Turns } from '../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../src/broker/listeners/turns.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { untilTrue } from '../../support/wait.ts';
 
@@ -47,7 +47,7 @@ async function listen(
     port: 0,
     quotas: new ConnectionQuotas({ ...LIMITS, ...limits }),
     memory,
-    turns: new Turns(systemClock),
+    scheduler: new RequestScheduler(systemClock),
     handleFrame,
     httpAcceptor: () => undefined,
     problems: new ClientProblems(systemClock),
@@ -106,7 +106,7 @@ function mockConnection(handleFrame: FrameHandler, memory: NetworkMemory, clock:
     info: { id: 'a' } as ConnectionInfo,
     maxRequestBytes: 100_000_000,
     memory,
-    turns: new Turns(clock),
+    scheduler: new RequestScheduler(clock),
     handleFrame,
     httpAcceptor: () => undefined,
     problems: new ClientProblems(clock),
@@ -167,7 +167,7 @@ describe('requests of one connection', () => {
     const { listener } = await listen((request, _connection, sink) => {
       const text = request.toString();
       if (text === 'chunks') sink.send([Buffer.from('1'), Buffer.alloc(70_000, 'x'), Buffer.from('2')]);
-      else if (text === 'nothing') sink.nothing();
+      else if (text === 'nothing') sink.noResponse();
       else sink.disconnect('asked to');
     });
     const peer = new Peer(listener.port);
@@ -214,7 +214,7 @@ describe('a broken peer', () => {
     await untilTrue(() => isHttp || thief.isClosed);
     victim.socket.write(frame('secret'));
     await untilTrue(() => seen.length === 2);
-    sinks[0]?.nothing();
+    sinks[0]?.noResponse();
     expect(seen).toEqual([`${thiefPort} wait`, `${victim.socket.localPort} secret`]);
     expect(isHttp).toBe(false);
   });
@@ -275,13 +275,13 @@ describe('limits', () => {
   });
 
   test('when memory is short, a peer that has not logged in gets no turn that users would wait for', async () => {
-    const logins = { mechanisms: new Map(), maxRequestBytes: 524_288, failureDelayMs: 0, close: () => {} };
-    const { listener, memory } = await listen(echo, {}, 1_000_000, { logins });
-    memory.open({ lastActiveMs: 0, unreadBytes: 0, mayReceiveAgain: () => {}, close: () => {} }).add(500_000);
+    const sasl = { mechanisms: new Map(), maxRequestBytes: 524_288, failureDelayMs: 0, close: () => {} };
+    const { listener, memory } = await listen(echo, {}, 1_000_000, { sasl });
+    memory.open({ lastActiveMs: 0, unreadBytes: 0, resumeReceiving: () => {}, close: () => {} }).add(500_000);
     const stranger = new Peer(listener.port);
     stranger.socket.write(frame('x'.repeat(500_000)).subarray(0, 100_000));
     await untilTrue(() => stranger.isClosed || memory.usedBytes === 600_000 - 4);
-    const user = memory.open({ lastActiveMs: 0, unreadBytes: 0, mayReceiveAgain: () => {}, close: () => {} });
+    const user = memory.open({ lastActiveMs: 0, unreadBytes: 0, resumeReceiving: () => {}, close: () => {} });
     user.add(200_000);
     expect(user.mayReceive()).toBe(true);
   });
@@ -297,7 +297,7 @@ describe('limits', () => {
 
   test('while many large requests arrive, each is read in parts, and others get a turn in between', async () => {
     const memory = new NetworkMemory(1e9, systemClock);
-    const owner = { lastActiveMs: 0, unreadBytes: 0, mayReceiveAgain: () => {}, close: () => {} };
+    const owner = { lastActiveMs: 0, unreadBytes: 0, resumeReceiving: () => {}, close: () => {} };
     const { stream, connection } = mockConnection(echo, memory, systemClock);
     const readUntilPaused = (): number => {
       let sizeBytes = 0;
@@ -383,7 +383,7 @@ describe('limits', () => {
       port: listener.port,
       quotas: new ConnectionQuotas(LIMITS),
       memory: new NetworkMemory(1e9, systemClock),
-      turns: new Turns(systemClock),
+      scheduler: new RequestScheduler(systemClock),
       handleFrame: echo,
       httpAcceptor: () => undefined,
       problems: new ClientProblems(systemClock),
@@ -400,7 +400,7 @@ describe('limits', () => {
       port: 0,
       quotas: new ConnectionQuotas(LIMITS),
       memory: new NetworkMemory(1e9, systemClock),
-      turns: new Turns(systemClock),
+      scheduler: new RequestScheduler(systemClock),
       handleFrame: echo,
       httpAcceptor: () => undefined,
       problems: new ClientProblems(systemClock),

@@ -10,7 +10,7 @@ import { ClientProblems } from '../../../src/broker/listeners/client-problems.ts
 import { Connection } from '../../../src/broker/listeners/connection.ts';
 import type { ConnectionInfo } from '../../../src/broker/listeners/connection-info.ts';
 import { NetworkMemory } from '../../../src/broker/listeners/network-memory.ts';
-import { Turns } from '../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../src/broker/listeners/turns.ts';
 import { ManualClock } from '../../support/clock.ts';
 
 const MIB = 1024 * 1024;
@@ -25,7 +25,7 @@ function network(costMs: number, responseBytes = 0) {
     monotonicMs: () => manual.monotonicMs() + counts.workedMs,
     schedule: (delayMs, run) => manual.schedule(delayMs, run),
   };
-  const shared = { memory: new NetworkMemory(LIMIT_BYTES, clock), turns: new Turns(clock), clock };
+  const shared = { memory: new NetworkMemory(LIMIT_BYTES, clock), scheduler: new RequestScheduler(clock), clock };
   const response = Buffer.alloc(responseBytes);
 
   function peer() {
@@ -39,7 +39,7 @@ function network(costMs: number, responseBytes = 0) {
       handleFrame(_frame, _info, sink) {
         counts.workedMs += costMs;
         counts.handled++;
-        if (responseBytes === 0) sink.nothing();
+        if (responseBytes === 0) sink.noResponse();
         else sink.send([response]);
       },
       httpAcceptor: () => undefined,

@@ -48,7 +48,7 @@ describe('frames that are received into shared memory', () => {
       const frames: Buffer[] = [];
       const reader = new FrameReader(200_000, pool, (frame) => {
         frames.push(Buffer.from(frame));
-        if (!isBorrowed(frame)) pool.giveBack(frame);
+        if (!isBorrowed(frame)) pool.release(frame);
       });
       receive(reader, stream, () => 1 + random.int(longest));
       expect(frames.length).toBe(bodies.length);
@@ -110,30 +110,30 @@ describe('frames that are received into shared memory', () => {
 describe('reused buffers', () => {
   test('a buffer is lent again only after it was given back', () => {
     const pool = new BufferPool();
-    const first = pool.take(100_000);
-    const second = pool.take(100_000);
+    const first = pool.allocate(100_000);
+    const second = pool.allocate(100_000);
     expect(second.buffer).not.toBe(first.buffer);
-    pool.giveBack(first.subarray(10, 20));
-    pool.giveBack(first);
+    pool.release(first.subarray(10, 20));
+    pool.release(first);
     expect(pool.freeBytes).toBe(131_072);
-    expect(pool.take(70_000).buffer).toBe(first.buffer);
-    expect(pool.take(70_000).buffer).not.toBe(first.buffer);
+    expect(pool.allocate(70_000).buffer).toBe(first.buffer);
+    expect(pool.allocate(70_000).buffer).not.toBe(first.buffer);
   });
 
   test('foreign and small buffers are left to the garbage collector', () => {
     const pool = new BufferPool();
     const foreign = Buffer.alloc(100_000);
-    const small = pool.take(100);
-    pool.giveBack(foreign);
-    pool.giveBack(small);
+    const small = pool.allocate(100);
+    pool.release(foreign);
+    pool.release(small);
     expect(pool.freeBytes).toBe(0);
     expect([foreign.length, small.length]).toEqual([100_000, 100]);
   });
 
   test('buffers above the limit and very large buffers are released to the system at once', () => {
     const pool = new BufferPool(200_000);
-    const lent = [pool.take(100_000), pool.take(100_000), pool.take(5_000_000)];
-    for (const buffer of lent) pool.giveBack(buffer);
+    const lent = [pool.allocate(100_000), pool.allocate(100_000), pool.allocate(5_000_000)];
+    for (const buffer of lent) pool.release(buffer);
     expect(pool.freeBytes).toBe(131_072);
     // A buffer whose memory was released has length 0.
     expect(lent.map((buffer) => buffer.length)).toEqual([100_000, 0, 0]);

@@ -30,7 +30,7 @@ class Peer implements AccountOwner {
 
   /** The request is whole and was handled. */
   finish(): void {
-    this.account.hasReceived();
+    this.account.onRequestComplete();
     this.account.add(-this.account.heldBytes);
   }
 
@@ -41,7 +41,7 @@ class Peer implements AccountOwner {
     this.account.add(bytes);
   }
 
-  mayReceiveAgain(): void {
+  resumeReceiving(): void {
     this.isPaused = !this.account.mayReceive();
   }
 

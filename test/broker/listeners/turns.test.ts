@@ -1,14 +1,14 @@
 /** Goal: many slow requests leave time for fast ones in every turn of the event loop. */
 
 import { expect, test } from 'vitest';
-import { Turns } from '../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../src/broker/listeners/turns.ts';
 import { ManualClock } from '../../support/clock.ts';
 
 /** Creates turns with a clock that also advances while work runs. */
 function scene() {
   const clock = new ManualClock();
   let workedMs = 0;
-  const turns = new Turns({
+  const turns = new RequestScheduler({
     nowMs: () => clock.nowMs(),
     monotonicMs: () => clock.monotonicMs() + workedMs,
     schedule: (delayMs, run) => clock.schedule(delayMs, run),
@@ -23,17 +23,17 @@ function scene() {
 
 test('a turn is over after five milliseconds of slow work; the next turn starts at zero', () => {
   const { turns, nextTurn } = scene();
-  turns.spend(4);
-  expect(turns.isOver).toBe(false);
-  turns.spend(1);
-  expect(turns.isOver).toBe(true);
+  turns.recordTime(4);
+  expect(turns.isBudgetExhausted).toBe(false);
+  turns.recordTime(1);
+  expect(turns.isBudgetExhausted).toBe(true);
   nextTurn();
-  expect(turns.isOver).toBe(false);
+  expect(turns.isBudgetExhausted).toBe(false);
 });
 
 test('waiting work runs in order, at least one piece per turn, and more while there is time', () => {
   const { turns, done, work, nextTurn, clock } = scene();
-  for (const [name, ms] of [100, 3, 3, 3].entries()) turns.later(work(name, ms));
+  for (const [name, ms] of [100, 3, 3, 3].entries()) turns.enqueue(work(name, ms));
   nextTurn();
   expect(done).toEqual([0]);
   nextTurn();
@@ -46,15 +46,15 @@ test('waiting work runs in order, at least one piece per turn, and more while th
 
 test('waiting work lets new connections go first, but only for a limited number of turns', () => {
   const { turns, done, work, nextTurn } = scene();
-  turns.later(work(1, 5));
-  turns.later(work(2, 5));
+  turns.enqueue(work(1, 5));
+  turns.enqueue(work(2, 5));
   for (let i = 0; i < 63; i++) {
-    turns.newcomer();
-    expect(turns.isOver).toBe(true);
+    turns.onNewConnection();
+    expect(turns.isBudgetExhausted).toBe(true);
     nextTurn();
   }
   expect(done).toEqual([]);
-  turns.newcomer();
+  turns.onNewConnection();
   nextTurn();
   expect(done).toEqual([1]);
   nextTurn();
@@ -63,19 +63,19 @@ test('waiting work lets new connections go first, but only for a limited number 
 
 test('slow and fast work alternate, so that fast work does not wait for all the slow work', () => {
   const { turns, done, work, nextTurn } = scene();
-  for (const name of [10, 11, 12]) turns.later(work(name, 10), 10);
-  for (const name of [1, 2, 3]) turns.later(work(name, 5), 3);
+  for (const name of [10, 11, 12]) turns.enqueue(work(name, 10), 10);
+  for (const name of [1, 2, 3]) turns.enqueue(work(name, 5), 3);
   for (let i = 0; i < 6; i++) nextTurn();
   expect(done).toEqual([10, 1, 2, 11, 3, 12]);
 });
 
 test('after very slow work the next slow work waits for the same time, while fast work continues', () => {
   const { turns, done, work, nextTurn, clock } = scene();
-  turns.spend(200);
+  turns.recordTime(200);
   nextTurn();
   expect([turns.mustWait(200), turns.mustWait(1)]).toEqual([true, false]);
-  turns.later(work(200, 200), 200);
-  turns.later(work(1, 1), 1);
+  turns.enqueue(work(200, 200), 200);
+  turns.enqueue(work(1, 1), 1);
   clock.advance(198);
   expect(done).toEqual([1]);
   clock.advance(2);

@@ -21,7 +21,7 @@ async function filled(configs: Record<string, string> = {}) {
   const connect = async () => (await client('peer')).connection;
   const producer = await connect();
   for (let i = 0; i < RECORDS; i++) await produceBatch(producer, 't', 0, ['x'.repeat(RECORD_BYTES)]);
-  return { broker, connect, producer, turns: broker.internals.listeners.turns };
+  return { broker, connect, producer, turns: broker.internals.listeners.scheduler };
 }
 
 /** Asks for all of `t`, and returns the number of batches in the response. */
@@ -46,7 +46,7 @@ test('a fetch gets one MiB while other work waits for a turn, and else everythin
   const { connect, turns } = await filled();
   const consumer = await connect();
   expect(await fetchAll(consumer)).toBe(RECORDS);
-  vi.spyOn(turns, 'areWanted', 'get').mockReturnValue(true);
+  vi.spyOn(turns, 'hasQueuedTasks', 'get').mockReturnValue(true);
   expect(await fetchAll(consumer)).toBe(2);
 });
 
@@ -57,10 +57,10 @@ test.each([
   const { broker, connect, producer, turns } = await filled();
   const peer = await connect();
   vi.spyOn(broker.internals.loader.image, 'partitionCount', 'get').mockReturnValue(2500);
-  const isOver = vi.spyOn(turns, 'isOver', 'get').mockReturnValue(true);
+  const isOver = vi.spyOn(turns, 'isBudgetExhausted', 'get').mockReturnValue(true);
   const answered: string[] = [];
   const large = ask(peer).then(() => answered.push('large'));
-  await until('the broker has the request', () => turns.areWanted || answered.length > 0);
+  await until('the broker has the request', () => turns.hasQueuedTasks || answered.length > 0);
   await produceBatch(producer, 't', 0, ['small']);
   answered.push('small');
   isOver.mockRestore();
@@ -86,7 +86,7 @@ test('a fetch that waits for more bytes than there are reads no records until it
 
 test('each new connection is announced to the turns, which let it go first', async () => {
   const { broker, client } = await start();
-  const newcomer = vi.spyOn(broker.internals.listeners.turns, 'newcomer');
+  const newcomer = vi.spyOn(broker.internals.listeners.scheduler, 'onNewConnection');
   for (let i = 0; i < 3; i++) await (await client('new')).metadata();
   expect(newcomer.mock.calls.length).toBeGreaterThanOrEqual(3);
 });

@@ -6,14 +6,14 @@ import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/m
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../src/protocol/messages/20-delete-topics.ts';
 import { batchOf } from '../../support/batches.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
 import { brokers } from '../harness.ts';
 
 const { start, connect } = brokers();
-const dataDir = temporaryFolder();
-afterAll(() => removeFolder(dataDir));
+const dataDir = createTempDir();
+afterAll(() => removeTempDir(dataDir));
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 

@@ -44,7 +44,7 @@ function idleController(): ControllerApi {
     },
     logEndOffset: () => 0,
     quorumNodeIds: () => [],
-    kraftVersion: { level: () => 1, raise: () => {} },
+    kraftVersion: { level: () => 1, upgrade: () => {} },
   });
 }
 
@@ -205,14 +205,14 @@ describe('a node that is cut off from others', () => {
     leader = far.address;
     await heartbeat();
     expect(far.fake.connections).toBe(1);
-    network.cutOffFrom([2]);
+    network.isolateFrom([2]);
     await until('the connection is gone', () => far.fake.sockets.size === 0);
     await expect(heartbeat(100)).rejects.toMatchObject({ errorName: 'REQUEST_TIMED_OUT' });
     expect(far.fake.connections).toBe(1);
     leader = near.address;
     await heartbeat(5000);
     leader = far.address;
-    network.cutOffFrom([]);
+    network.isolateFrom([]);
     await heartbeat(5000);
     expect(far.fake.connections).toBe(2);
   });

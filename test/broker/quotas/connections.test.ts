@@ -19,7 +19,7 @@ test.each(['127.0.0.1', 'localhost', null])(
     const { broker, setQuotas, isWaiting, advance } = await start(WINDOWS);
     await setQuotas({ ip }, { connection_creation_rate: 1 });
     const { clientQuotas, problems } = broker.internals.listeners;
-    await until('the name has an address', () => clientQuotas.tables.connection_creation_rate.allowanceOf('127.0.0.1'));
+    await until('the name has an address', () => clientQuotas.tables.connection_creation_rate.sensorFor('127.0.0.1'));
     const ask = async () => {
       const client = new QuotaClient(await connectTo(`127.0.0.1:${broker.port()}`), 'app');
       await client.metadata().finally(() => client.connection.close());

@@ -164,11 +164,11 @@ describe('controller_mutation_rate', () => {
       topics: [ErrorCode.TOPIC_ALREADY_EXISTS, 0, THROTTLING_QUOTA_EXCEEDED].map((errorCode) => ({ errorCode })),
     });
     const refused = [{ errorCode: THROTTLING_QUOTA_EXCEEDED }];
-    expect(await (await app()).extend(3, 'a', 7)).toMatchObject({ throttleTimeMs: 2000, results: refused });
+    expect(await (await app()).createPartitions(3, 'a', 7)).toMatchObject({ throttleTimeMs: 2000, results: refused });
     expect(await (await app()).delete(5, 'a')).toMatchObject({ throttleTimeMs: 2000, responses: refused });
     const done = [{ errorCode: 0 }];
     expect(await (await app()).create(5, { b: 1 })).toMatchObject({ throttleTimeMs: 3000, topics: done });
-    expect(await (await app()).extend(2, 'a', 8)).toMatchObject({ throttleTimeMs: 5000, results: done });
+    expect(await (await app()).createPartitions(2, 'a', 8)).toMatchObject({ throttleTimeMs: 5000, results: done });
     expect(await (await app()).delete(4, 'a')).toMatchObject({ throttleTimeMs: 13_000, responses: done });
     // Only the client is muted, not the broker's connection to the controller.
     expect(await admin.create(7, { c: 1 })).toMatchObject({ throttleTimeMs: 0, topics: done });

@@ -5,7 +5,7 @@ import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
-import { Slices } from '../../../src/base/waiting/slices.ts';
+import { TimeSlicer } from '../../../src/base/waiting/slices.ts';
 import { ClientTelemetry } from '../../../src/broker/requests/telemetry/client-telemetry.ts';
 import { BrokerConfig } from '../../../src/metadata/configs/broker-config.ts';
 import { MetadataImage, RESOURCE_CLIENT_METRICS } from '../../../src/metadata/metadata-image.ts';
@@ -22,7 +22,7 @@ function field(id: number, ...parts: readonly (Buffer | string)[]): Buffer {
   const head = new Writer();
   head.uvarint(id * 8 + 2);
   head.uvarint(content.length);
-  return Buffer.concat([head.finishWhole(), content]);
+  return Buffer.concat([head.toBuffer(), content]);
 }
 
 function metric(name: string, value: number, kind: 'gauge' | 'delta' = 'gauge'): Buffer {
@@ -83,7 +83,7 @@ test('Prometheus gets the newest gauges and the sums of deltas, until the client
   clock.advance(1000);
   push(compress('gzip', metrics(3)), 1);
   const exposition = new Exposition();
-  await writeClients(exposition, telemetry.clients(), new Slices(clock));
+  await writeClients(exposition, telemetry.clients(), new TimeSlicer(clock));
   const labels = `{node_id="1",client_id="shop",client_instance_id="${clientInstanceId}"}`;
   expect(String(exposition.content).match(/^\w.*/gm)).toEqual([
     `kafka_client_lag${labels} 3`,

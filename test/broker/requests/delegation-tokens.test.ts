@@ -12,7 +12,7 @@ import {
 } from '../../../src/protocol/messages/40-expire-delegation-token.ts';
 import { mayManageTokens } from '../../../src/security/delegation-tokens.ts';
 import { ANONYMOUS } from '../../../src/security/principal.ts';
-import { GUARDED, logIn } from '../../support/guarded-broker.ts';
+import { connectAs, SECURED_CONFIGS } from '../../support/guarded-broker.ts';
 import type { KafkaConnection } from '../../support/raw-client.ts';
 import { clusters } from '../cluster-harness.ts';
 
@@ -32,7 +32,7 @@ test.each([
 });
 
 test('a broker forwards the requests of a user, and refuses those from a plaintext listener itself', async () => {
-  const calm = { ...GUARDED, 'broker.session.timeout.ms': '30000' };
+  const calm = { ...SECURED_CONFIGS, 'broker.session.timeout.ms': '30000' };
   const nodes = await startAll([
     { id: 1, roles: 'controller', properties: calm },
     { id: 2, roles: 'broker', properties: { ...calm, listeners: 'PLAINTEXT://localhost:0,LOGIN://localhost:0' } },
@@ -44,7 +44,7 @@ test('a broker forwards the requests of a user, and refuses those from a plainte
   for (const node of [broker, controller]) {
     expect((await create(await connect(node), 1)).errorCode).toBe(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   }
-  const alice = await logIn(`localhost:${broker.port('LOGIN')}`, 'alice');
+  const alice = await connectAs(`localhost:${broker.port('LOGIN')}`, 'alice');
   const token = await create(alice);
   expect(token).toMatchObject({ errorCode: 0, principalName: 'alice', tokenRequesterPrincipalName: 'alice' });
   expect(await create(alice, 2)).toMatchObject({ errorCode: 0, principalName: 'alice' });

@@ -5,7 +5,7 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
 import {
   type FetchContext,
-  type FetchPartitionAnswer,
+  type FetchPartitionResult,
   FetchSessionCache,
 } from '../../../src/broker/requests/fetch-session.ts';
 import { type FetchRequestInput, fetchRequest } from '../../../src/protocol/messages/01-fetch.ts';
@@ -18,7 +18,7 @@ const VERSION = 12;
 function decoded(body: FetchRequestInput) {
   const writer = new Writer();
   fetchRequest.encode(writer, VERSION, body);
-  return fetchRequest.decode(new Reader(writer.finishWhole()), VERSION);
+  return fetchRequest.decode(new Reader(writer.toBuffer()), VERSION);
 }
 
 function asking(sessionId: number, sessionEpoch: number, topic: string, partitions: readonly number[]) {
@@ -38,7 +38,7 @@ function setUp(slots = 10) {
   const context = (request: ReturnType<typeof decoded>, isFollower = false) =>
     cache.newContext(
       request,
-      { apiVersion: VERSION, isFollower, viewpoint: [], restingPlace: () => undefined },
+      { apiVersion: VERSION, isFollower, fingerprint: [], idleSetFor: () => undefined },
       () => undefined,
     );
   return { clock, cache, context };
@@ -46,9 +46,9 @@ function setUp(slots = 10) {
 
 function answers(
   context: FetchContext,
-  overrides: Partial<Record<keyof Omit<FetchPartitionAnswer, 'request'>, number>> = {},
-): FetchPartitionAnswer[] {
-  return context.awake.map((request) => ({
+  overrides: Partial<Record<keyof Omit<FetchPartitionResult, 'request'>, number>> = {},
+): FetchPartitionResult[] {
+  return context.active.map((request) => ({
     request,
     errorCode: 0,
     highWatermark: 5,
@@ -57,11 +57,11 @@ function answers(
     preferredReadReplica: -1,
     hasDivergingEpoch: false,
     ...overrides,
-  })) as FetchPartitionAnswer[];
+  })) as FetchPartitionResult[];
 }
 
-function respond(context: FetchContext, list: FetchPartitionAnswer[]) {
-  const { error, sessionId, answers: sent } = context.respond(list);
+function respond(context: FetchContext, list: FetchPartitionResult[]) {
+  const { error, sessionId, results: sent } = context.respond(list);
   return { error, sessionId, sent: sent.map(({ request }) => request.partition) };
 }
 
@@ -81,7 +81,7 @@ describe('a session', () => {
       answer.request.partition === 0 ? { ...answer, recordsSizeBytes: 10 } : answer,
     );
     expect(respond(withData, list).sent).toEqual([0]);
-    expect(context(asking(sessionId, 3, 't', [])).awake.map(({ partition }) => partition)).toEqual([1, 2, 0]);
+    expect(context(asking(sessionId, 3, 't', [])).active.map(({ partition }) => partition)).toEqual([1, 2, 0]);
   });
 
   test('answers a partition again after an error, even when nothing has changed', () => {
@@ -102,7 +102,7 @@ describe('a session', () => {
     expect(context(asking(sessionId, 5, 't', [])).error).toBe('INVALID_FETCH_SESSION_EPOCH');
     const byId = cache.newContext(
       asking(sessionId, 1, 't', []),
-      { apiVersion: 13, isFollower: false, viewpoint: [], restingPlace: () => undefined },
+      { apiVersion: 13, isFollower: false, fingerprint: [], idleSetFor: () => undefined },
       () => undefined,
     );
     expect(byId.error).toBe('FETCH_SESSION_TOPIC_ID_ERROR');

@@ -5,13 +5,13 @@ import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { RejectedWritesFile } from '../../../src/broker/requests/rejections/rejected-writes-file.ts';
 import { DiskReserves } from '../../../src/log/directories/disk-reserve.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 const NAME = 'ottla-rejected-writes.json';
 
 function setUp() {
-  const directory = temporaryFolder();
-  onTestFinished(() => removeFolder(directory));
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
   const clock = new ManualClock();
   const warnings: string[] = [];
   const logger = { info: () => {}, warn: (line: string) => void warnings.push(line), error: () => {} };

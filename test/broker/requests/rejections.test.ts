@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ALL_HANDLERS } from '../../../src/broker/handlers/all-handlers.ts';
 import { ClientProblems } from '../../../src/broker/listeners/client-problems.ts';
 import type { ConnectionInfo } from '../../../src/broker/listeners/connection-info.ts';
-import { ownConnection } from '../../../src/broker/peers/broker-channel.ts';
+import { inProcessConnection } from '../../../src/broker/peers/broker-channel.ts';
 import { type Rejection, RejectionCounter } from '../../../src/broker/requests/rejections/rejection-counter.ts';
 import { unexpectedRejections } from '../../../src/inspect/rejections/unexpected.ts';
 import { describeRejection } from '../../../src/inspect/rejections/words.ts';
@@ -21,7 +21,7 @@ function ledger() {
   const clock = new ManualClock();
   const counter = new RejectionCounter(clock);
   let connectionCount = 0;
-  const connect = (): ConnectionInfo => ownConnection(`connection-${connectionCount++}`, clock, 'PLAINTEXT');
+  const connect = (): ConnectionInfo => inProcessConnection(`connection-${connectionCount++}`, clock, 'PLAINTEXT');
   const first = connect();
   const refuse = (api: string, error: ErrorName, more: Partial<Rejection> = {}, connection = first): void => {
     const nothing = { group: null, transactionalId: null, instanceId: null, reason: null, circumstance: null };
@@ -31,7 +31,7 @@ function ledger() {
     );
   };
   const succeed = (api: string, connection = first, partition = 0) =>
-    counter.succeeded(api, 'billing', { ...ORDERS, partition }, connection);
+    counter.recordSuccess(api, 'billing', { ...ORDERS, partition }, connection);
   const open = () => unexpectedRejections(counter.all(), clock.nowMs());
   const repeat = (seconds: number, step: () => void): void => {
     for (let second = 0; second < seconds; second++) {
@@ -102,7 +102,7 @@ test('a passing error is normal between successes, but not while only another pa
   repeat(20, refuseAndSucceed(1));
   expect(open()).toEqual([]);
   repeat(20, refuseAndSucceed(1));
-  expect(open()).toMatchObject([{ ground: 'lasts' }]);
+  expect(open()).toMatchObject([{ category: 'lasts' }]);
   // The client has found the leader on another broker.
   clock.advance(11_000);
   expect(open()).toEqual([]);
@@ -133,7 +133,7 @@ test.each(MOVE_ERRORS)('%s with %s is expected while leaders keep moving', (api,
   }
   expect(open()).toEqual([]);
   repeat(30, () => refuse(api, error));
-  expect(open()).toMatchObject([{ ground: 'lasts' }]);
+  expect(open()).toMatchObject([{ category: 'lasts' }]);
 });
 
 test('a client that backs off exponentially at the wrong broker is a finding', () => {
@@ -142,7 +142,7 @@ test('a client that backs off exponentially at the wrong broker is a finding', (
     clock.advance(backoffMs);
     refuse('EndTxn', 'NOT_COORDINATOR');
   }
-  expect(open()).toMatchObject([{ ground: 'lasts' }]);
+  expect(open()).toMatchObject([{ category: 'lasts' }]);
 });
 
 test('a rejection ends with the success of its client or of a successor, and a lost record stays', () => {
@@ -169,7 +169,7 @@ test("a person's wrong command is normal, and that of a program is not", () => {
   refuse('CreateTopics', 'INVALID_CONFIG', { circumstance: 'dry-run' });
   clock.advance(6000);
   expect(open()).toMatchObject(
-    ['dead-admin', 'adminclient-2'].map((clientId) => ({ clientId, ground: 'failed-change' })),
+    ['dead-admin', 'adminclient-2'].map((clientId) => ({ clientId, category: 'failed-change' })),
   );
 });
 
@@ -180,7 +180,7 @@ test('one fenced producer is a restart on any number of brokers, and a second on
   left.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null });
   expect(open()).toEqual([]);
   right.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null, clientId: 'other' }, right.connect());
-  expect(open()).toMatchObject([{ ground: 'repeated-fencing', count: 4 }]);
+  expect(open()).toMatchObject([{ category: 'repeated-fencing', count: 4 }]);
 });
 
 test('rejections that find no room are counted, and normal work takes no room from findings', () => {
@@ -201,7 +201,7 @@ test('rejections that find no room are counted, and normal work takes no room fr
 test('problems of clients that find no room are counted', () => {
   const { clock, first } = ledger();
   const problems = new ClientProblems(clock);
-  for (let n = 0; n < 250; n++) problems.note('old-client', first, `client-${n}`, () => 'is old');
+  for (let n = 0; n < 250; n++) problems.record('old-client', first, `client-${n}`, () => 'is old');
   expect(problems.all().reduce((sum, { count }) => sum + count, 0)).toBe(250);
 });
 

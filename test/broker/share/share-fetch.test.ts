@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
 import { acquiredText, ShareQueue } from '../../support/share-queue.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import { clusters } from '../cluster-harness.ts';
 
@@ -37,7 +37,7 @@ async function start(group: Configs = {}, broker: Configs = {}, replicas = [1]) 
 }
 
 const setShareVersion = ({ bootstrap }: ShareQueue, maxVersionLevel: number) =>
-  untilAnswered(bootstrap, [
+  sendUntilSuccess(bootstrap, [
     57,
     1,
     { timeoutMs: 5000, featureUpdates: [{ feature: 'share.version', maxVersionLevel, upgradeType: 2 }] },
@@ -107,7 +107,7 @@ describe('waiting', () => {
     const { queue, a, untilWaiting } = await start();
     const waiting = a.fetch({ maxWaitMs: 600_000 });
     await untilWaiting(1);
-    await answer(queue.bootstrap, [20, 4, { topicNames: ['jobs'], timeoutMs: 5000 }]);
+    await sendRawRequest(queue.bootstrap, [20, 4, { topicNames: ['jobs'], timeoutMs: 5000 }]);
     expect((await waiting).responses[0]?.partitions[0]?.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     expect((await a.fetch()).responses[0]?.partitions[0]?.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   });
@@ -163,7 +163,7 @@ test('a deleted group cannot acknowledge, and a new one with its name starts afr
   const { queue, a } = await start();
   await queue.produce([3]);
   await a.fetch();
-  await queue.askCoordinator(86);
+  await queue.sendStateRequest(86);
   expect((await a.acknowledge({}, [0, 2, accept])).responses[0]?.partitions[0]?.errorCode).toBe(
     ErrorCode.UNKNOWN_SERVER_ERROR,
   );
@@ -232,7 +232,7 @@ describe('on three brokers', () => {
     await queue.produce([2]);
     expect(await a.acquire()).toBe('2-3#1');
     await until('the start is stored', async () =>
-      JSON.stringify(await queue.askCoordinator(84)).includes('"startOffset":2'),
+      JSON.stringify(await queue.sendStateRequest(84)).includes('"startOffset":2'),
     );
     await node(2).close();
     queue.bootstrap = node(3).bootstrapServers;

@@ -13,7 +13,7 @@ import { batchPositions, DamagedBroker } from '../../support/damaged-broker.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { stableOffset } from '../../support/raw-transactions.ts';
 import { seedsOf } from '../../support/seeds.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 /** Seed 1012 deletes a segment whose former files from a compaction still exist. */
@@ -211,7 +211,7 @@ test.each(SEEDS)('seed %i', async (seed) => {
   await scenario.writeRecords(14);
   for (const topic of TOPICS.slice(2)) await it.broker.compact(topic);
   const configs = [{ name: 'cleanup.policy', configOperation: 0, value: 'delete' }];
-  await untilAnswered(it.address, [
+  await sendUntilSuccess(it.address, [
     44,
     1,
     { resources: [{ resourceType: 2, resourceName: 'formerly-compacted', configs }] },

@@ -8,18 +8,18 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import {
   type CertificateOptions,
   type CertifiedKey,
-  makeAuthority,
-  makeCertificate,
+  createCa,
+  issueCertificate,
 } from '../../../src/security/certificates/certificates.ts';
 import { KafkaConnection } from '../../support/raw-client.ts';
 import { clusters, type TestNode } from '../cluster-harness.ts';
 
 const common = { nowMs: Date.now(), random: systemRandom };
-export const authority = makeAuthority({ ...common, subject: 'CN=Test CA' });
-export const otherAuthority = makeAuthority({ ...common, subject: 'CN=Other CA' });
+export const authority = createCa({ ...common, subject: 'CN=Test CA' });
+export const otherAuthority = createCa({ ...common, subject: 'CN=Other CA' });
 
 export function certified(subject: string, options: Partial<CertificateOptions> = {}, by = authority): CertifiedKey {
-  return makeCertificate(by, { ...common, subject, hosts: ['localhost'], ...options });
+  return issueCertificate(by, { ...common, subject, hosts: ['localhost'], ...options });
 }
 
 export const serverKey = certified('CN=server');

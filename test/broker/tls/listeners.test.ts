@@ -168,10 +168,10 @@ test('a client without TLS is told so in the log, once for many attempts', async
     connection.socket.removeAllListeners('data').resume();
     await expect(connection.send(metadataRequest, metadataResponse, 9, { topics: [] })).rejects.toThrow('closed');
   }
-  const sentence =
+  const message =
     'a client at 127.0.0.1 does not use TLS, but this listener is SSL; set security.protocol=SSL (ssl: true) in the client';
-  expect(broker.internals.listeners.problems.all()).toMatchObject([{ kind: 'tls-client', sentence, count: 3 }]);
-  expect(log.with(sentence)).toHaveLength(1);
+  expect(broker.internals.listeners.problems.all()).toMatchObject([{ kind: 'tls-client', message, count: 3 }]);
+  expect(log.with(message)).toHaveLength(1);
 });
 
 test('HTTPS reaches the HTTP acceptor, and HTTP is told to use https://', async () => {

@@ -11,15 +11,15 @@ import {
   incrementalAlterConfigsResponse,
 } from '../../../src/protocol/messages/44-incremental-alter-configs.ts';
 import type { CertifiedKey } from '../../../src/security/certificates/certificates.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { type KafkaConnection, produceBatch } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
 import type { TestNode } from '../cluster-harness.ts';
 import { authority, certified, Log, otherAuthority, serverKey, showing, stores, tlsBrokers } from './harness.ts';
 
 const { plan, start, connectTls } = tlsBrokers();
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 /** A node that speaks only TLS. Its client listener has the name PLAINTEXT, which the harness of clusters gives it. */
 function secured(id: number, roles: string, properties: Record<string, string>, logger = new Log()): TestNode {

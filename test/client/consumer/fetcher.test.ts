@@ -1,6 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { Fetcher } from '../../../src/client/consumer/fetcher.ts';
-import { type FetcherOptions, type Jump, parseOffsetReset } from '../../../src/client/consumer/fetcher-config.ts';
+import {
+  type FetcherOptions,
+  type OffsetResetEvent,
+  parseOffsetReset,
+} from '../../../src/client/consumer/fetcher-config.ts';
 import { type FetchRequest, fetchRequest, fetchResponse } from '../../../src/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/messages/02-list-offsets.ts';
 import { BatchBuilder } from '../../../src/records/batch-builder.ts';
@@ -353,13 +357,17 @@ describe('positions', () => {
     const { cluster, put, logs } = await fetchCluster();
     put(0, { baseOffset: 10, values: ['a', 'b'] });
     if (logs[0] !== undefined) logs[0].startOffset = 10;
-    const jumps: Jump[] = [];
-    const { fetcher } = await fetcherOf(cluster, {}, { staysNear: true, onJump: (jump) => jumps.push(jump) });
+    const jumps: OffsetResetEvent[] = [];
+    const { fetcher } = await fetcherOf(
+      cluster,
+      {},
+      { resetsToNearest: true, onOffsetReset: (jump) => jumps.push(jump) },
+    );
     fetcher.assign([{ topic: 't', partition: 0, offset: 3 }]);
-    expect([await take(fetcher, 2), fetcher.wasCutBack('t', 0)]).toEqual([['0@10=a', '0@11=b'], false]);
+    expect([await take(fetcher, 2), fetcher.wasTruncated('t', 0)]).toEqual([['0@10=a', '0@11=b'], false]);
     fetcher.seek('t', 0, 20);
     const taken = take(fetcher, 1);
-    await until('it has gone back', () => fetcher.wasCutBack('t', 0));
+    await until('it has gone back', () => fetcher.wasTruncated('t', 0));
     put(0, { baseOffset: 12, values: ['c'] });
     expect(await taken).toEqual(['0@12=c']);
     expect(jumps.map(({ from, to }) => `${from} to ${to}`)).toEqual(['3 to 10', '20 to 12']);
@@ -369,8 +377,8 @@ describe('positions', () => {
     const { cluster, put, logs } = await fetchCluster();
     put(0, { baseOffset: 0, values: ['a'] });
     put(0, { baseOffset: 1, values: ['lost', 'lost'] });
-    const jumps: Jump[] = [];
-    const { fetcher } = await fetcherOf(cluster, {}, { onJump: (jump) => jumps.push(jump) });
+    const jumps: OffsetResetEvent[] = [];
+    const { fetcher } = await fetcherOf(cluster, {}, { onOffsetReset: (jump) => jumps.push(jump) });
     fetcher.assign([{ topic: 't', partition: 0, offset: 0 }]);
     await take(fetcher, 3);
     cluster.leaderEpoch = 1;
@@ -385,7 +393,7 @@ describe('positions', () => {
     const { cluster, put, topic } = await fetchCluster();
     put(0, { baseOffset: 0, values: ['a', 'b'] });
     const names: string[] = [];
-    const { fetcher } = await fetcherOf(cluster, {}, { onNewTopic: (partition) => names.push(partition.topic) });
+    const { fetcher } = await fetcherOf(cluster, {}, { onTopicRecreated: (partition) => names.push(partition.topic) });
     fetcher.assign([{ topic: 't', partition: 0, offset: 1 }]);
     await take(fetcher, 1);
     topic.topicId = 'AAAAAAAAAAAAAAAAAAAAAw';

@@ -74,7 +74,7 @@ async function producerOf(cluster: FakeCluster, settings: Record<string, string>
   const results: BatchResult[] = [];
   const producer = await Producer.create(quickSettings(cluster.bootstrap, { 'linger.ms': '0', ...settings }), {
     onBatch: (result) => results.push(result),
-    environment: { logger, hasKafkaTexts: true },
+    environment: { logger, usesKafkaMessages: true },
   });
   opened.push({ close: () => producer.client.close() });
   return { producer, results };
@@ -185,7 +185,7 @@ describe('batches', () => {
     topic.leaders[2] = -1;
     const className = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
     const { producer } = await producerOf(cluster, isPartitioner ? { 'partitioner.class': className } : {});
-    producer.takesTurns = true;
+    producer.isRoundRobin = true;
     await producer.connectTopic('t');
     const key = isPartitioner ? { key: 'foobar' } : {};
     for (let i = 0; i < 9; i++) producer.send('t', record(`${i}`, key));

@@ -106,7 +106,9 @@ describe.each([0, 2])('transaction.version %d', (level) => {
 
 test('without a broker, init ends after max.block.ms', async () => {
   const settings = { 'bootstrap.servers': '127.0.0.1:1', 'transactional.id': 'alone', 'max.block.ms': '50' };
-  const producer = await Producer.create(new Map(Object.entries(settings)), { environment: { hasKafkaTexts: true } });
+  const producer = await Producer.create(new Map(Object.entries(settings)), {
+    environment: { usesKafkaMessages: true },
+  });
   await expect(producer.transactions?.init()).rejects.toThrow(
     'Timeout expired after 50ms while awaiting InitProducerId',
   );

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { type ComposeFile, readComposeFile } from '../../../src/cluster/compose/project/file.ts';
 import type { ComposeService } from '../../../src/cluster/compose/project/service.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { withSlashes } from '../../support/system.ts';
 
 /** Writes the YAML texts and the `others` (text by file name) into one folder and reads them as one compose file. */
@@ -16,7 +16,7 @@ function read(
   env: Record<string, string> = {},
   others: Record<string, string> = {},
 ): ComposeFile {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   try {
     const paths = yamls.map((yaml, i) => {
       const path = join(folder, `compose-${i}.yml`);
@@ -29,7 +29,7 @@ function read(
     }
     return readComposeFile(paths, nodeFileSystem, env);
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }
 
@@ -144,7 +144,7 @@ services:
   });
 
   test('env files and the project name come from the folder of the first file; later files win', () => {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     try {
       mkdirSync(join(folder, 'Shop'));
       mkdirSync(join(folder, 'other'));
@@ -158,7 +158,7 @@ services:
       expect(project).toBe('shop');
       expect(services).toMatchObject([{ image: 'from-env', environment: { A: '1', B: '2' } }]);
     } finally {
-      removeFolder(folder);
+      removeTempDir(folder);
     }
   });
 });

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
-import { type FormerCluster, planCompose } from '../../../src/cluster/compose/planning/plan.ts';
+import { type ExistingCluster, planCompose } from '../../../src/cluster/compose/planning/plan.ts';
 import { readComposeFile } from '../../../src/cluster/compose/project/file.ts';
 import { selectServices } from '../../../src/cluster/compose/project/selection.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 const JAAS = 'listener.name.sasl_plaintext.plain.sasl.jaas.config';
@@ -19,9 +19,9 @@ const SASL = besideOpen('SASL_PLAINTEXT');
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 function write(files: Readonly<Record<string, string | Buffer>>): void {
   for (const [name, text] of Object.entries(files)) {
@@ -30,13 +30,13 @@ function write(files: Readonly<Record<string, string | Buffer>>): void {
   }
 }
 
-function planOf(document: object, former: readonly FormerCluster[] = [], names: string[] = []) {
+function planOf(document: object, existing: readonly ExistingCluster[] = [], names: string[] = []) {
   write({ 'compose.yml': JSON.stringify(document) });
   return planCompose(selectServices(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), names), {
     random: seededRandom(1),
-    former,
+    existing,
     heldPorts: new Set(),
-    isThisMachine: async () => false,
+    resolvesToLoopback: async () => false,
     fileSystem: nodeFileSystem,
   });
 }
@@ -171,7 +171,7 @@ describe('mounted files', () => {
       });
       return { image: 'apache/kafka', volumes };
     };
-    const idsOf = async (former: FormerCluster[]) => {
+    const idsOf = async (former: ExistingCluster[]) => {
       const { clusters } = await planOf({ services: { a: broker(7), b: broker(8) } }, former);
       return clusters.map(({ spec }) =>
         spec.nodes.map(({ id, overrides }) => [id, overrides?.['num.partitions']].join()),
@@ -179,7 +179,7 @@ describe('mounted files', () => {
     };
     expect(await idsOf([])).toEqual([['7,2', '8,2']]);
     const { clusters } = await planOf({ services: { a: broker(7, []), b: broker(8, []) } });
-    const former = clusters.map((cluster) => ({ ...cluster, openQuorum: [], hasQuorumOfVariables: true }));
+    const former = clusters.map((cluster) => ({ ...cluster, joinableQuorumKeys: [], ignoresMountedQuorum: true }));
     expect(await idsOf(former)).toEqual([['1,2'], ['1,2']]);
   });
 });
@@ -191,9 +191,9 @@ test('a broker takes the port that a proxy publishes for it, also when only the 
     kafka: { image: 'apache/kafka', environment },
     proxy: { image: 'toxiproxy', ports: [`${port}:1`] },
   };
-  const { clusters, remarks } = await planOf({ services }, [], ['kafka']);
+  const { clusters, notices } = await planOf({ services }, [], ['kafka']);
   expect(clusters[0]?.spec.nodes[0]).toMatchObject({ port, extraPorts: [expect.any(Number)] });
-  expect(remarks).toEqual([`kafka listens on the port ${port} of proxy itself`]);
+  expect(notices).toEqual([`kafka listens on the port ${port} of proxy itself`]);
 });
 
 test("a service with ottla's own image is a broker, also without variables", async () => {

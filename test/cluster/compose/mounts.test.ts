@@ -2,13 +2,13 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
-import { mountOf, pathHere } from '../../../src/cluster/compose/document/mounts.ts';
+import { hostPathOf, mountOf } from '../../../src/cluster/compose/document/mounts.ts';
 import { readComposeFile } from '../../../src/cluster/compose/project/file.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { PROJECT_FOLDERS, writeMountCases } from './mount-cases.ts';
 
-const root = temporaryFolder();
-afterAll(() => removeFolder(root));
+const root = createTempDir();
+afterAll(() => removeTempDir(root));
 
 test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s', (name) => {
   const home = join(root, 'home');
@@ -28,7 +28,7 @@ test('a path in a container is found through the innermost mount, and not in a v
   const [outer, inner] = [join(root, 'outer'), join(root, 'inner')];
   const mounts = [`${outer}:/etc`, `${inner}:/etc/kafka/`, 'data:/etc/data'].map((volume) => mountOf(volume));
   const paths = ['/etc/kafka/a/b.jks', '/etc/kafka', '/etc/kafka2', '/etc/data/x', '/opt'];
-  expect(paths.map((path) => pathHere({ mounts }, path))).toEqual([
+  expect(paths.map((path) => hostPathOf({ mounts }, path))).toEqual([
     ...[join(inner, 'a', 'b.jks'), inner, join(outer, 'kafka2')],
     ...[undefined, undefined],
   ]);

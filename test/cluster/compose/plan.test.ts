@@ -7,18 +7,18 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import {
   type ComposePlan,
-  type FormerCluster,
+  type ExistingCluster,
   type PlannedCluster,
   planCompose,
 } from '../../../src/cluster/compose/planning/plan.ts';
 import { readComposeFile } from '../../../src/cluster/compose/project/file.ts';
 import { selectServices } from '../../../src/cluster/compose/project/selection.ts';
 import { nodeProperties } from '../../../src/cluster/spec/server-properties.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 
 interface Surroundings {
   readonly env?: Record<string, string>;
-  readonly former?: readonly FormerCluster[];
+  readonly former?: readonly ExistingCluster[];
   readonly select?: readonly string[];
   /** The schema registries that are served already. */
   readonly served?: readonly string[];
@@ -27,23 +27,23 @@ interface Surroundings {
 
 async function plan(
   yaml: string,
-  { env = {}, former = [], select = [], served = [], profiles = [] }: Surroundings = {},
+  { env = {}, former: existing = [], select = [], served = [], profiles = [] }: Surroundings = {},
 ) {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   try {
     writeFileSync(join(folder, 'docker-compose.yml'), yaml);
     mkdirSync(join(folder, 'scripts'));
     writeFileSync(join(folder, 'scripts', 'create.sh'), 'kafka-topics --create --topic of-script');
     const file = readComposeFile([join(folder, 'docker-compose.yml')], nodeFileSystem, env, { profiles });
     return await planCompose(selectServices(file, select, served), {
-      random: seededRandom(former.length + 1),
-      former,
+      random: seededRandom(existing.length + 1),
+      existing,
       heldPorts: new Set(),
-      isThisMachine: async () => false,
+      resolvesToLoopback: async () => false,
       fileSystem: nodeFileSystem,
     });
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }
 
@@ -52,11 +52,11 @@ const only = ({ clusters }: ComposePlan): PlannedCluster => {
   if (cluster === undefined || others.length > 0) throw new Error(`${clusters.length} clusters`);
   return cluster;
 };
-const afterwards = ({ spec, serviceNames, quorum }: PlannedCluster, isRunning = false): FormerCluster => ({
+const afterwards = ({ spec, serviceNames, quorum }: PlannedCluster, isRunning = false): ExistingCluster => ({
   spec,
   serviceNames,
   keepsData: false,
-  openQuorum: isRunning ? quorum : [],
+  joinableQuorumKeys: isRunning ? quorum : [],
 });
 /** The service names of each cluster, joined by commas. */
 const groups = ({ clusters }: ComposePlan) => clusters.map(({ serviceNames }) => [...serviceNames.values()].join());
@@ -83,7 +83,7 @@ services:
     const node = spec.nodes[0];
     expect(spec.clusterId).toBe('4L6g3nShT-eMCtK--X86sw');
     expect(node).toMatchObject({ id: 7, port, roles: ['broker', 'controller'] });
-    expect(planned.remarks).toEqual([]);
+    expect(planned.notices).toEqual([]);
     if (node === undefined) throw new Error('no node');
     const properties = nodeProperties(spec, node, '/data');
     expect(properties['num.partitions']).toBe('5');
@@ -119,7 +119,7 @@ services:
       { ...from, name: 'second', partitions: 1, replicationFactor: 1, configs: { 'cleanup.policy': 'compact' } },
       { ...from, name: 'third', partitions: undefined, replicationFactor: undefined, configs: {} },
     ]);
-    expect(planned.remarks).toEqual(['not run, because ottla runs only Kafka brokers: web']);
+    expect(planned.notices).toEqual(['not run, because ottla runs only Kafka brokers: web']);
   });
 
   test('bitnami and cp-kafka, three brokers: each has its own rack, id and roles', async () => {
@@ -213,7 +213,7 @@ services:
     { 'schema-registry': registryPort, karapace: second },
   ]);
   expect(planned.notRun).toEqual(['rest']);
-  expect(planned.remarks).toContain(
+  expect(planned.notices).toContain(
     'schema-registry: the schemas are in the topic _schemas; SCHEMA_REGISTRY_KAFKASTORE_TOPIC=own has no effect',
   );
 });
@@ -226,7 +226,7 @@ test('two schema registries of a cluster are served by different brokers; one wi
   );
   const served = only(planned).spec.nodes.map(({ registryPorts = {} }) => Object.keys(registryPorts));
   expect(served).toEqual([['r1'], ['r2']]);
-  expect((await plan('services: { r: { image: cp-schema-registry } }')).remarks).toEqual([
+  expect((await plan('services: { r: { image: cp-schema-registry } }')).notices).toEqual([
     'not run, because the file has no Kafka broker that could serve it: r',
   ]);
 });
@@ -322,7 +322,7 @@ services:
   perf: { image: apache/kafka, command: kafka-producer-perf-test.sh --topic a }
 `);
   expect(planned.topics.map(({ name }) => name)).toEqual(['of-script']);
-  expect(planned.remarks).toEqual(['not run, because ottla runs only Kafka brokers: perf']);
+  expect(planned.notices).toEqual(['not run, because ottla runs only Kafka brokers: perf']);
 });
 
 describe('profiles and services', () => {
@@ -345,7 +345,7 @@ services:
     const { spec, keepsData } = only(await plan(yaml));
     expect(spec.nodes.map((node) => node.port)).toEqual([port]);
     expect(keepsData).toBe(true);
-    expect((await plan(yaml)).remarks).toEqual([
+    expect((await plan(yaml)).notices).toEqual([
       'not run, because their profiles are not active: second (--profile more)',
     ]);
     expect(groups(await plan(yaml, { env: { COMPOSE_PROFILES: 'less,more' } }))).toEqual(['kafka', 'second']);
@@ -365,7 +365,7 @@ services:
 `;
     const planned = await plan(yaml, { select: ['app'] });
     expect(groups(planned)).toEqual(['a,b']);
-    expect(planned.remarks).toEqual(['not run, because ottla runs only Kafka brokers: app']);
+    expect(planned.notices).toEqual(['not run, because ottla runs only Kafka brokers: app']);
     await expect(plan(yaml, { select: ['kafka'] })).rejects.toThrow('the file has no service kafka; it has zoo, a, b');
   });
 });
@@ -415,7 +415,7 @@ services:
   test('another file neither changes nor takes over services that it does not name', async () => {
     const before = only(await plan(yaml('')));
     const other = await plan('services: { broker: { image: apache/kafka } }', { former: [afterwards(before, true)] });
-    expect(only(other)).toMatchObject({ former: undefined });
+    expect(only(other)).toMatchObject({ existing: undefined });
   });
 
   test('brokers of another file join the running cluster that uses the same ZooKeeper', async () => {
@@ -426,7 +426,7 @@ services:
     expect([...joined.serviceNames.values()]).toEqual(['a', 'b']);
     expect(joined.spec.nodes[0]).toEqual(before.spec.nodes[0]);
     expect(joined.spec.nodes[1]?.roles).toEqual(['broker']);
-    expect(only(await plan(file('b'), { former: [afterwards(before)] })).former).toBeUndefined();
+    expect(only(await plan(file('b'), { former: [afterwards(before)] })).existing).toBeUndefined();
   });
 });
 
@@ -452,7 +452,7 @@ describe('volumes that keep the data', () => {
 test('a file without a broker, broken YAML and a wrong port each give a clear message', async () => {
   expect(await plan('services: { db: { image: postgres } }')).toMatchObject({
     clusters: [],
-    remarks: ['not run, because ottla runs only Kafka brokers: db'],
+    notices: ['not run, because ottla runs only Kafka brokers: db'],
   });
   await expect(plan('services: [')).rejects.toThrow('is not valid YAML');
   await expect(plan('services: { kafka: *nothing }')).rejects.toThrow('is not valid YAML');

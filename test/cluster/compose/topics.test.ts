@@ -2,7 +2,7 @@
 /** Goal: the topics that the commands of compose services create are found without running the commands. */
 
 import { expect, test } from 'vitest';
-import { resultsOfCommand } from '../../../src/cluster/compose/planning/topics.ts';
+import { effectsOfCommand } from '../../../src/cluster/compose/planning/topics.ts';
 import type { ComposeService } from '../../../src/cluster/compose/project/service.ts';
 import { splitWords } from '../../../src/cluster/compose/shell/shell.ts';
 
@@ -11,7 +11,7 @@ function results(
   environment: Record<string, string> = {},
   scripts: Record<string, string> = {},
 ) {
-  return resultsOfCommand({ environment, command } as unknown as ComposeService, (path) => scripts[path]);
+  return effectsOfCommand({ environment, command } as unknown as ComposeService, (path) => scripts[path]);
 }
 const names = (...args: Parameters<typeof results>) => results(...args).topics.map(({ name }) => name);
 
@@ -99,10 +99,10 @@ test('numbered topics are found', () => {
 });
 
 test('a topic whose name depends on another program is not created, and this is known', () => {
-  const { topics, isUnclear } = results(['bash', '-c', `${CREATE} a; ${CREATE} "b-$(hostname)"; ${CREATE} c`]);
-  expect([topics.map(({ name }) => name), isUnclear]).toEqual([['a', 'c'], true]);
+  const { topics, hasDynamicValues } = results(['bash', '-c', `${CREATE} a; ${CREATE} "b-$(hostname)"; ${CREATE} c`]);
+  expect([topics.map(({ name }) => name), hasDynamicValues]).toEqual([['a', 'c'], true]);
   const fromProgram = `curl http://x | while read t; do ${CREATE} $t; done`;
-  expect(results(['sh', '-c', fromProgram])).toMatchObject({ topics: [], configs: [], isUnclear: true });
+  expect(results(['sh', '-c', fromProgram])).toMatchObject({ topics: [], configs: [], hasDynamicValues: true });
 });
 
 test('kafka-configs --alter sets configs of topics', () => {

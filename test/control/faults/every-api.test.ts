@@ -4,7 +4,12 @@ import { ALL_HANDLERS } from '../../../src/broker/handlers/all-handlers.ts';
 import type { FaultRule } from '../../../src/index.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
-import { API_PARTS, isAbout, NODE_APIS, type PartLists } from '../../../src/protocol/request-parts.ts';
+import {
+  apiHasResource,
+  INTER_NODE_APIS,
+  RESOURCE_FIELDS_BY_API,
+  type ResourceFields,
+} from '../../../src/protocol/request-parts.ts';
 import type { Fields } from '../../../src/protocol/schema.ts';
 import { includesVersion } from '../../../src/protocol/versions.ts';
 import { sharedBroker } from './harness.ts';
@@ -12,7 +17,9 @@ import { sharedBroker } from './harness.ts';
 /** No handler answers with it for these requests. */
 const error = 'SNAPSHOT_NOT_FOUND';
 const shared = sharedBroker({});
-const HANDLERS = ALL_HANDLERS.filter(({ name, listeners }) => listeners.includes('broker') && !NODE_APIS.has(name));
+const HANDLERS = ALL_HANDLERS.filter(
+  ({ name, listeners }) => listeners.includes('broker') && !INTER_NODE_APIS.has(name),
+);
 const topicIds = new Map<string, string>();
 const ANY_ACL = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
 const COMMON = { acks: 1, groupId: 'g', memberId: 'm', timeoutMs: 60_000, ...ANY_ACL };
@@ -69,7 +76,7 @@ function placesOf(value: unknown, place: readonly unknown[] = []): string[] {
 }
 
 /** The rules that aim at a part, with the places at which their error must be. */
-function aimsAt(api: string, { groups, topics, partitions }: PartLists): [FaultRule, string[]][] {
+function aimsAt(api: string, { groups, topics, partitions }: ResourceFields): [FaultRule, string[]][] {
   const group = groups === undefined ? {} : { group: 'hit' };
   const at = (...places: string[]) => places.map((place) => (groups === undefined ? place : `hit/${place}`));
   const hasTopicErrors = partitions === undefined || api === 'Metadata' || api === 'DescribeTopicPartitions';
@@ -84,13 +91,13 @@ test.each(HANDLERS.map((handler) => [handler.name, handler] as const))(
   async (api, { request, response, versions }) => {
     const { broker } = shared;
     const connection = await shared.connect();
-    if (isAbout(api, 'topics')) {
+    if (apiHasResource(api, 'topics')) {
       for (const name of ['hit', 'spared']) await broker.createTopic({ name, partitions: 2 });
       const { topics } = await connection.send(metadataRequest, metadataResponse, 12, { topics: null });
       for (const { name, topicId } of topics) topicIds.set(name ?? '', topicId);
     }
-    expect(isAbout(api, 'groups') || !('groupId' in request.fields)).toBe(true);
-    const parts = API_PARTS.get(api);
+    expect(apiHasResource(api, 'groups') || !('groupId' in request.fields)).toBe(true);
+    const parts = RESOURCE_FIELDS_BY_API.get(api);
     // The later versions of AddPartitionsToTxn are for brokers.
     for (let version = versions.min; version <= (api === 'AddPartitionsToTxn' ? 3 : versions.max); version++) {
       const lists = (parts?.request ?? []).map((it) => filled(request.fields, version, Object.entries(it)));
@@ -127,7 +134,7 @@ test.each(OF_TRANSACTIONS.map((handler) => [handler.name, handler] as const))(
     for (const name of ['hit', 'spared']) await broker.createTopic({ name, partitions: 2 });
     const { topics } = await connection.send(metadataRequest, metadataResponse, 12, { topics: null });
     for (const { name, topicId } of topics) topicIds.set(name ?? '', topicId);
-    const [lists = {}] = API_PARTS.get(api)?.request ?? [];
+    const [lists = {}] = RESOURCE_FIELDS_BY_API.get(api)?.request ?? [];
     const aim = lists.partitions === undefined ? {} : { topic: 'hit', partition: 1 };
     const fault = await broker.fault({ api, transactionalId: 'hit', ...aim, error });
     const first = { Produce: 3, FindCoordinator: 1 }[api] ?? versions.min;

@@ -7,7 +7,7 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/messages/19-create-topics.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { acquiredText, ShareQueue } from '../../support/share-queue.ts';
-import { PATIENT, until } from '../../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 import { beat, sharedBroker, write } from './harness.ts';
 
 const FOR_EVER_MS = 0x7fffffff;
@@ -120,7 +120,7 @@ describe('connections', () => {
     const answered: string[] = [];
     const sent = [write(slow, ['audit-0'], 'a'), beat(slow), write(slow, ['audit-0'], 'b'.repeat(200_000))];
     const all = Promise.all(sent.map((answer, i) => answer.then(() => answered.push(`${i}`))));
-    await delay.waitForHits(1, PATIENT);
+    await delay.waitForHits(1, LONG_TIMEOUT);
     await write(await connect(), ['audit-0'], 'other');
     expect([answered, await values('audit')]).toEqual([[], ['other']]);
     await delay.remove();
@@ -148,7 +148,7 @@ describe('connections', () => {
     const silence = await fault({ api: 'Produce', silence: true, when: 'after', times: 1 });
     const connection = await connect();
     const answers = Promise.allSettled([write(connection, ['orders-0']), write(connection, ['orders-1'])]);
-    await silence.waitForHits(1, PATIENT);
+    await silence.waitForHits(1, LONG_TIMEOUT);
     expect([await values('orders'), connection.isClosed]).toEqual([['orders-0'], false]);
     await silence.remove();
     expect((await answers).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
@@ -159,7 +159,7 @@ describe('connections', () => {
     const silence = await fault({ api: 'Heartbeat', silence: true });
     const connection = await connect();
     const answers = [beat(connection)];
-    await silence.waitForHits(1, PATIENT);
+    await silence.waitForHits(1, LONG_TIMEOUT);
     answers.push(beat(connection));
     connection.socket.end();
     expect((await Promise.allSettled(answers)).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
@@ -169,8 +169,8 @@ describe('connections', () => {
     const broker = await startBroker();
     const silence = await broker.fault({ silence: true });
     const answer = beat(await connectTo(broker.bootstrapServers)).catch(() => 'closed');
-    await silence.waitForHits(1, PATIENT);
-    const wait = silence.waitForHits(2, PATIENT).catch(({ errorName }) => errorName);
+    await silence.waitForHits(1, LONG_TIMEOUT);
+    const wait = silence.waitForHits(2, LONG_TIMEOUT).catch(({ errorName }) => errorName);
     await broker.close();
     expect([await answer, await wait]).toEqual(['closed', 'BROKER_NOT_AVAILABLE']);
   });

@@ -11,10 +11,10 @@ import { joinAlone } from '../../support/joined-group.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { stableOffset } from '../../support/raw-transactions.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
-import { answer, type Body } from '../../support/side-by-side.ts';
+import { type Body, sendRawRequest } from '../../support/side-by-side.ts';
 import { StreamThread, taskNames, topologyOf } from '../../support/streams.ts';
 import { runTool } from '../../support/tool-io.ts';
-import { PATIENT, until } from '../../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 
 /** The members of this file send a heartbeat only when a test tells them to. */
 const LONG_SESSIONS = Object.fromEntries(
@@ -45,7 +45,7 @@ function consumer(groupId: string, memberId: string, fields: Body = {}, at = bro
   let owned: readonly { readonly partitions: readonly number[] }[] = [];
   const send = async (): Promise<ConsumerGroupHeartbeatResponse> => {
     const body = { groupId, memberId, memberEpoch, topicPartitions: owned, ...(memberEpoch === 0 && join) };
-    return (await answer(at.bootstrapServers, [68, 1, body])) as ConsumerGroupHeartbeatResponse;
+    return (await sendRawRequest(at.bootstrapServers, [68, 1, body])) as ConsumerGroupHeartbeatResponse;
   };
   /** Returns the partitions of the member afterwards, or the error. */
   const beat = async (): Promise<string> => {
@@ -64,7 +64,7 @@ function consumer(groupId: string, memberId: string, fields: Body = {}, at = bro
 async function stablePair(groupId: string) {
   const [a, b] = [consumer(groupId, 'a'), consumer(groupId, 'b', { instanceId: 'second' })];
   for (const member of [a, b, a, a, b]) await member.beat();
-  await broker.waitForGroup(groupId, { members: 2, ...PATIENT });
+  await broker.waitForGroup(groupId, { members: 2, ...LONG_TIMEOUT });
   return [a, b] as const;
 }
 
@@ -78,11 +78,11 @@ describe('a consumer group', () => {
       { memberId: 'b', clientId: 'raw', groupInstanceId: 'second' },
     ]);
     expect([await a.beat(), await a.beat(), await a.beat(), await b.beat()]).toEqual(['', before[0], before[0], '']);
-    expect(await answer(broker.bootstrapServers, [69, 0, { groupIds: ['moving'] }])).toMatchObject({
+    expect(await sendRawRequest(broker.bootstrapServers, [69, 0, { groupIds: ['moving'] }])).toMatchObject({
       groups: [{ groupState: 'Reconciling' }],
     });
     expect([await b.beat(), await b.beat()]).toEqual([before[1], before[1]]);
-    await broker.waitForGroup('moving', { members: 2, ...PATIENT });
+    await broker.waitForGroup('moving', { members: 2, ...LONG_TIMEOUT });
   });
 
   test('the choice must fit exactly one member, and the others get its partitions', async () => {
@@ -104,7 +104,7 @@ describe('a consumer group', () => {
 test('a thread of a streams group gives up its tasks and gets them back, and can expire', async () => {
   const thread = new StreamThread('app', 'a', topologyOf({ sourceTopics: ['t'] }));
   const beat = async (): Promise<string> => {
-    const response = await answer(broker.bootstrapServers, [88, 0, thread.request()]);
+    const response = await sendRawRequest(broker.bootstrapServers, [88, 0, thread.request()]);
     const { errorCode } = thread.accept(response as StreamsGroupHeartbeatResponse);
     return errorCode === 0 ? taskNames(thread.owned.activeTasks).join() : errorNameOf(errorCode);
   };
@@ -112,7 +112,7 @@ test('a thread of a streams group gives up its tasks and gets them back, and can
   await broker.rebalance('app');
   expect(await beat()).toBe('');
   expect(await until('the thread has tasks again', async () => (await beat()) || undefined)).toBe('0_0,0_1');
-  await broker.waitForGroup('app', PATIENT);
+  await broker.waitForGroup('app', LONG_TIMEOUT);
   await broker.expireMember('app');
   expect(await beat()).toBe('UNKNOWN_MEMBER_ID');
 });
@@ -123,7 +123,7 @@ test('a share group gets a new epoch, loses a member, and gets locked records ag
   await queue.produce([3]);
   const beat = async (memberEpoch: number) => {
     const body = { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] };
-    return (await answer(broker.bootstrapServers, [76, 1, body])) as ShareGroupHeartbeatResponse;
+    return (await sendRawRequest(broker.bootstrapServers, [76, 1, body])) as ShareGroupHeartbeatResponse;
   };
   const { memberEpoch } = await until('the member has the topic', async () => {
     const response = await beat(0);
@@ -152,8 +152,8 @@ test('the command rebalances a classic group, and expires its static member', as
   connection.close();
   const force = (...words: string[]) => runTool(tool, [...words, '--bootstrap-server', broker.bootstrapServers]);
   const state = async () =>
-    ((await answer(broker.bootstrapServers, [15, 5, { groups: [groupId] }])) as DescribeGroupsResponse).groups[0]
-      ?.groupState;
+    ((await sendRawRequest(broker.bootstrapServers, [15, 5, { groups: [groupId] }])) as DescribeGroupsResponse)
+      .groups[0]?.groupState;
   for (const _ of ['stable', 'rebalancing']) {
     expect(await force('rebalance', groupId)).toMatchObject({ stdout: 'started a rebalance of 1 member\n' });
     expect(await state()).toBe('PreparingRebalance');

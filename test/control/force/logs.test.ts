@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, type RecordToWrite, startBroker } from '../../../src/index.ts';
 import { errorNameOf } from '../../../src/protocol/error-codes.ts';
 import { batchOf, keyedBatchOf } from '../../support/batches.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { RawProducer, readCommitted } from '../../support/raw-transactions.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 
 const DAY_MS = 86_400_000;
 const COMPACTED = { 'cleanup.policy': 'compact' };
@@ -30,7 +30,11 @@ const refusal = (errorName: string, text: string) => ({ errorName, message: expe
 
 function append(name: string, records: Buffer, transactionalId: string | null = null): Promise<void> {
   const topicData = [{ name, partitionData: [{ index: 0, records }] }];
-  return untilAnswered(broker.bootstrapServers, [0, 12, { transactionalId, acks: -1, timeoutMs: 30_000, topicData }]);
+  return sendUntilSuccess(broker.bootstrapServers, [
+    0,
+    12,
+    { transactionalId, acks: -1, timeoutMs: 30_000, topicData },
+  ]);
 }
 
 async function openTransaction(name: string, value: string): Promise<RawProducer> {
@@ -85,7 +89,7 @@ describe('compact', () => {
   });
 
   test('finishes a log whose keys do not fit into the buffer, and the result lasts through a restart', async () => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTempDir();
     const options = { dataDir, config: { 'log.cleaner.dedupe.buffer.size': 2 << 20 } };
     const round = (value: number) =>
       Array.from({ length: 300 }, (_, i) => `${String(i).padEnd(10_000, 'k')}=${value}`).join(' ');
@@ -96,7 +100,7 @@ describe('compact', () => {
     await using second = await startBroker(options);
     expect((await second.records('t')).map(({ value }) => value).join('')).toBe('3'.repeat(300));
     await second.close();
-    removeFolder(dataDir);
+    removeTempDir(dataDir);
   });
 });
 
@@ -142,7 +146,7 @@ test('expireTransaction aborts, frees readers, and fences the producer', async (
   expect(await broker.expireTransaction('pay')).toEqual({ partitions: [{ topic: 'pay', partition: 0 }] });
   expect((await readCommitted(broker.bootstrapServers, 'pay')).values).toEqual(['behind']);
   await expect(broker.expireTransaction('pay')).rejects.toMatchObject(refusal('INVALID_TXN_STATE', 'CompleteAbort'));
-  expect(errorNameOf((await producer.startToEnd(true)).errorCode)).toBe('INVALID_TXN_STATE');
+  expect(errorNameOf((await producer.sendEndTxn(true)).errorCode)).toBe('INVALID_TXN_STATE');
 });
 
 test('a call that cannot have its effect names the cause, and changes nothing', async () => {

@@ -1,7 +1,7 @@
 /** Goal: a start finishes a broken-off reseed or restore only when that undoes nothing that came after the break. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Traces } from '../../../src/control/seeds/writing/traces.ts';
+import { SeedUndoLog } from '../../../src/control/seeds/writing/traces.ts';
 import { type Broker, KafkaError, startBroker } from '../../../src/index.ts';
 import { setOffsets } from '../../../src/operations/reset-group.ts';
 import { committed, folderWith, valuesOf, withAdmin } from './harness.ts';
@@ -22,7 +22,7 @@ async function restarted(
   const first = await startBroker({ config, dataDir, seed });
   onTestFinished(() => first.close());
   onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(Traces.prototype, 'noteOffsets').mockImplementationOnce(async () => {
+  vi.spyOn(SeedUndoLog.prototype, 'saveOffsets').mockImplementationOnce(async () => {
     void atBreak?.(first);
     throw new KafkaError('KAFKA_STORAGE_ERROR', 'the disk is full');
   });

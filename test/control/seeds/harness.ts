@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { listConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
-import { allSucceeded } from '../../../src/client/results.ts';
+import { unwrapResults } from '../../../src/client/results.ts';
 import type { SuiteHelpers } from '../../../src/index.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 interface Reachable {
   readonly bootstrapServers: string;
@@ -14,8 +14,8 @@ interface Reachable {
 
 /** A folder that ends with the test. */
 export function folderWith(files: Readonly<Record<string, string | Buffer>> = {}): string {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content);
@@ -43,7 +43,7 @@ export async function valuesOf(broker: SuiteHelpers, topic: string): Promise<(st
 /** The committed offsets of a group by `topic-partition`. */
 export function committed(broker: Reachable, group: string): Promise<Record<string, number | undefined>> {
   return withAdmin(broker, async (client) => {
-    const offsets = allSucceeded(await listConsumerGroupOffsets(client, new Map([[group, undefined]]))).get(group);
+    const offsets = unwrapResults(await listConsumerGroupOffsets(client, new Map([[group, undefined]]))).get(group);
     return Object.fromEntries(Array.from(offsets ?? [], ([name, found]) => [name, found.committed?.offset]));
   });
 }

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
-import { alterEverywhere, deleteEverywhere } from '../../../src/control/changes.ts';
+import { alterConfigsAndWait, deleteTopicsAndWait } from '../../../src/control/changes.ts';
 import { findTopics } from '../../../src/control/seeds/writing/topics.ts';
 import { type Broker, KafkaError, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { joinAlone } from '../../support/joined-group.ts';
@@ -164,9 +164,9 @@ test('a reseed brings back records, configs, partitions, topics and offsets', as
   const before = await shapes();
   await broker.produce('orders', ['more']);
   await withAdmin(broker, async (client) => {
-    await deleteEverywhere(client, ['later', 'empty']);
+    await deleteTopicsAndWait(client, ['later', 'empty']);
     await createPartitions(client, new Map([['first', { totalCount: 3 }]]));
-    await alterEverywhere(
+    await alterConfigsAndWait(
       client,
       new Map([
         ['orders', [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }]],

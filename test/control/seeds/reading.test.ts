@@ -3,8 +3,8 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Composer, Parser } from 'yaml';
 import { JsonReader } from '../../../src/base/text/json-reader.ts';
-import { changedParts } from '../../../src/control/seeds/changes.ts';
-import { Field } from '../../../src/control/seeds/reading/field.ts';
+import { changedResources } from '../../../src/control/seeds/changes.ts';
+import { SeedField } from '../../../src/control/seeds/reading/field.ts';
 import { parseSource } from '../../../src/control/seeds/reading/load.ts';
 
 const parse = (name: string, text: string, files = {}) => parseSource({ name, text, files });
@@ -178,7 +178,7 @@ describe('a large seed lets others run', () => {
     const spies = [
       vi.spyOn(Parser.prototype, 'next'),
       vi.spyOn(JsonReader.prototype, 'scalar'),
-      vi.spyOn(Field.prototype, 'fields'),
+      vi.spyOn(SeedField.prototype, 'fields'),
     ];
     // The composer does a whole document in one call, so the size of each counts.
     let composed = 0;
@@ -198,7 +198,7 @@ describe('a large seed lets others run', () => {
     const seed = await parse('seed.json', withRecords(many((i) => `"v${i}"`, ',')));
     onTestFinished(() => void vi.restoreAllMocks());
     const { mock } = vi.spyOn(JSON, 'stringify');
-    const [share] = await largestShares([() => mock.calls.length], () => changedParts(seed, seed));
+    const [share] = await largestShares([() => mock.calls.length], () => changedResources(seed, seed));
     expect(share).toBeGreaterThan(0);
     expect(share).toBeLessThan(0.35);
   });

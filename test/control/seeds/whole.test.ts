@@ -5,12 +5,12 @@ import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { alterEverywhere } from '../../../src/control/changes.ts';
+import { alterConfigsAndWait } from '../../../src/control/changes.ts';
 import { type Broker, type Seed, startBroker } from '../../../src/index.ts';
 import { command as produceTool } from '../../../src/tools/ottla/produce/command.ts';
 import { command as seedTool } from '../../../src/tools/ottla/seed/command.ts';
 import { joinAlone } from '../../support/joined-group.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { committed, seedFile, valuesOf, withAdmin } from './harness.ts';
@@ -19,7 +19,7 @@ let broker: Broker;
 let dataDir: string;
 let empty: string;
 beforeAll(async () => {
-  dataDir = temporaryFolder();
+  dataDir = createTempDir();
   const config = { 'offsets.topic.num.partitions': 1 };
   broker = await startBroker({ dataDir, config, schemaRegistry: true, allowControl: true });
   empty = await broker.remember();
@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterEach(() => broker.restore(empty));
 afterAll(async () => {
   await broker.close();
-  removeFolder(dataDir);
+  removeTempDir(dataDir);
 });
 
 const server = (): string[] => ['--bootstrap-server', broker.bootstrapServers];
@@ -217,7 +217,7 @@ describe('a seed that fails', () => {
 
   const lowerLimit = () =>
     withAdmin(broker, (client) =>
-      alterEverywhere(
+      alterConfigsAndWait(
         client,
         new Map([['new', [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }]]]),
       ),

@@ -7,13 +7,13 @@ import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/grou
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
 import { BROKER_HANDLE } from '../../../src/control/remote.ts';
-import { Visit } from '../../../src/control/states/visit.ts';
+import { SnapshotContext } from '../../../src/control/states/visit.ts';
 import type { BrokerHandle } from '../../../src/control/target.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { scramLogin } from '../../support/raw-login.ts';
+import { scramAuthenticate } from '../../support/raw-login.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { clientOf } from '../../support/secured-http.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { committed, valuesOf, withAdmin } from '../seeds/harness.ts';
 import { brokerWith, kafkaOf, producerOf } from './harness.ts';
 
@@ -130,10 +130,10 @@ test.each([0, 100])(
     const state = await broker.remember();
     const fault = await broker.fault({ api: 'Produce', delayMs: 3_600_000 });
     const sent = producer.send({ topic: 'orders', messages: [{ value: 'late' }] });
-    await fault.waitForHits(1, PATIENT);
+    await fault.waitForHits(1, LONG_TIMEOUT);
     // On a busy machine, the client of `restore` needs longer to start than `restore` waits for late writes.
-    const { client } = Visit.prototype;
-    vi.spyOn(Visit.prototype, 'client').mockImplementation(async function (this: Visit) {
+    const { client } = SnapshotContext.prototype;
+    vi.spyOn(SnapshotContext.prototype, 'client').mockImplementation(async function (this: SnapshotContext) {
       if (startMs > 0) await delay(startMs);
       return client.call(this);
     });
@@ -153,7 +153,7 @@ test('a user logs in with the remembered password', async () => {
     Promise.all(
       Object.entries({ anna: 'first', ben: 'second', carl: 'other' }).map(async ([user, password]) => {
         const connection = await connectTo(broker.bootstrapServers);
-        const { errorCode } = await scramLogin(connection, 'SCRAM-SHA-512', user, password).finally(() =>
+        const { errorCode } = await scramAuthenticate(connection, 'SCRAM-SHA-512', user, password).finally(() =>
           connection.close(),
         );
         return errorCode === 0;

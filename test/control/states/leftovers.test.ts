@@ -2,7 +2,7 @@
 import { describe, type TestContext, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../../src/protocol/messages/10-find-coordinator.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { type Protocol, ScriptedMember } from './scripted-member.ts';
 
 /** Long enough for a probe, and for the time after which a polled member counts. */
@@ -24,7 +24,7 @@ async function scene({ onTestFinished }: TestContext, protocol: Protocol) {
   const join = async (member?: ScriptedMember): Promise<ScriptedMember> => {
     const joining = member ?? (await connect());
     joining.start();
-    await broker.waitForGroup('readers', PATIENT);
+    await broker.waitForGroup('readers', LONG_TIMEOUT);
     return joining;
   };
   return { broker, connect, join };
@@ -50,7 +50,7 @@ describe.concurrent.each<Protocol>(['classic', 'consumer'])('with the %s protoco
     const application = await join();
     for (let round = 0; round < 3; round++) {
       await broker.restore(state, { keepMembers: true });
-      await broker.waitForGroup('readers', { members: 1, ...PATIENT });
+      await broker.waitForGroup('readers', { members: 1, ...LONG_TIMEOUT });
     }
     context.expect(application.assignmentCount).toBe(2);
   });
@@ -61,7 +61,7 @@ describe.concurrent.each<Protocol>(['classic', 'consumer'])('with the %s protoco
     const state = await broker.remember();
     (await join(consumer)).isPolled = false;
     await broker.restore(state, { keepMembers: true });
-    await broker.waitForGroup('readers', PATIENT);
+    await broker.waitForGroup('readers', LONG_TIMEOUT);
     context.expect(consumer.assignmentCount).toBe(1);
   });
 });

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { describeConsumerGroups } from '../../../src/client/admin/groups/describe-groups.ts';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
-import { succeeded } from '../../../src/client/results.ts';
+import { successfulResults } from '../../../src/client/results.ts';
 import type { Broker } from '../../../src/index.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../../src/protocol/messages/10-find-coordinator.ts';
@@ -12,12 +12,12 @@ import {
 } from '../../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { PATIENT, until } from '../../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 import { valuesOf, withAdmin } from '../seeds/harness.ts';
 import { brokerWith, consumerOf, kafkaOf, producerOf } from './harness.ts';
 
 async function memberIds(broker: Broker, groupId: string): Promise<string[]> {
-  const described = succeeded(await withAdmin(broker, (client) => describeConsumerGroups(client, [groupId])));
+  const described = successfulResults(await withAdmin(broker, (client) => describeConsumerGroups(client, [groupId])));
   return described.get(groupId)?.members.map(({ memberId }) => memberId) ?? [];
 }
 
@@ -68,7 +68,7 @@ test('a member that has joined late and works stays when another one joins', asy
   await broker.produce('orders', ['tea']);
   await until('it has committed', async () => (await broker.requests({ api: 'OffsetCommit' })).length > 0);
   await consumerOf(kafkaOf(broker, 'second'), 'billing', 'orders');
-  await broker.waitForGroup('billing', { members: 2, ...PATIENT });
+  await broker.waitForGroup('billing', { members: 2, ...LONG_TIMEOUT });
   expect(await memberIds(broker, 'billing')).toContain(late);
 });
 
@@ -77,7 +77,7 @@ test('a member of the state stays under a new id, and the member of a test besid
   await consumerOf(kafkaOf(broker), 'billing', 'orders');
   const state = await broker.remember();
   await broker.expireMember('billing');
-  await broker.waitForGroup('billing', PATIENT);
+  await broker.waitForGroup('billing', LONG_TIMEOUT);
   const members = await memberIds(broker, 'billing');
   expect(await broker.restore(state)).toEqual({ notes: [] });
   expect(await memberIds(broker, 'billing')).toEqual(members);
@@ -93,11 +93,13 @@ test('work in flight ends before the records go, or its group is named', async (
   const state = await broker.remember();
   for (const order of ['tea', 'pears']) {
     await broker.produce('orders', Array(20).fill(order));
-    expect((await broker.waitForRecords('invoices', 1, PATIENT)).map(({ value }) => value)).toContain(`for ${order}`);
+    expect((await broker.waitForRecords('invoices', 1, LONG_TIMEOUT)).map(({ value }) => value)).toContain(
+      `for ${order}`,
+    );
     // A machine that stands still for a second makes the group look stuck.
-    await until('the group is at rest', async () => (await broker.restore(state, PATIENT)).notes.length === 0);
+    await until('the group is at rest', async () => (await broker.restore(state, LONG_TIMEOUT)).notes.length === 0);
     await broker.produce('orders', ['last']);
-    await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('billing', { lag: 0, ...LONG_TIMEOUT });
     expect(await valuesOf(broker, 'invoices')).toEqual(['for last']);
   }
   let open = (): void => {};
@@ -115,7 +117,7 @@ test('an application gets the seeds again after each return, whatever the test h
   await startBilling(broker);
   const state = await broker.remember();
   for (let round = 0; round < 3; round++) {
-    await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('billing', { lag: 0, ...LONG_TIMEOUT });
     expect(await valuesOf(broker, 'invoices')).toEqual(['for tea']);
     expect(await broker.restore(state)).toEqual({ notes: [] });
   }
@@ -135,7 +137,7 @@ test('the results of seeded records that an application has read long ago do not
   });
   expect(notes).toEqual([expect.stringContaining('billing does not get the offsets of its seed')]);
   await broker.produce('orders', ['new']);
-  await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+  await broker.waitForGroup('billing', { lag: 0, ...LONG_TIMEOUT });
   expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'invoices')]).toEqual([['old', 'new'], ['for new']]);
 });
 
@@ -176,14 +178,14 @@ test.each([false, true])(
     await consumerOf(kafkaOf(broker, 'forgotten'), 'billing', 'orders');
     await broker.restore(state, { keepMembers });
     // A member that a wait has accepted counts as an application.
-    if (!keepMembers) await broker.waitForGroup('billing', PATIENT);
+    if (!keepMembers) await broker.waitForGroup('billing', LONG_TIMEOUT);
     await consumerOf(kafkaOf(broker, 'next'), 'billing', 'orders');
     const joins = await broker.fault({ api: 'JoinGroup', clientId: 'forgotten' });
     // kafkajs learns of its expiry at the latest when it commits.
     await until('it tries to come back', () =>
       broker.produce('orders', ['tea']).then(async () => (await joins.hits()) > 1),
     );
-    await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('billing', { lag: 0, ...LONG_TIMEOUT });
     expect(await memberIds(broker, 'billing')).toEqual([expect.stringMatching(/^next-/)]);
   },
 );

@@ -5,7 +5,7 @@ import { type Random, seededRandom } from '../../../src/base/random.ts';
 import type { Broker } from '../../../src/index.ts';
 import { setOffsets } from '../../../src/operations/reset-group.ts';
 import { seedsOf } from '../../support/seeds.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { withAdmin } from '../seeds/harness.ts';
 import { brokerWith, consumerOf, kafkaOf } from './harness.ts';
 
@@ -73,7 +73,7 @@ function actionsOf(
     tooLarge: () => refusedWrite(topic(), 'x'.repeat(2_000_000)),
     missingTopic: () => refusedWrite('odrers', 'a'),
     rebalance: () => broker.rebalance('billing'),
-    expire: () => broker.waitForGroup('billing', PATIENT).then(() => broker.expireMember('billing')),
+    expire: () => broker.waitForGroup('billing', LONG_TIMEOUT).then(() => broker.expireMember('billing')),
     fault: () =>
       broker.fault({ api: 'OffsetCommit', clientId: 'billing', error: 'COORDINATOR_LOAD_IN_PROGRESS', times: 2 }),
   };
@@ -89,7 +89,7 @@ test.each(SEEDS)('seed %i', async (seed) => {
   await cache.subscribe({ topic: 'audit', fromBeginning: true });
   if (seed % 2 === 0) await cache.run({ autoCommit: false, eachMessage: async () => {} });
   await setOffset(broker, 'resting', 0);
-  await broker.waitForGroup('billing', PATIENT);
+  await broker.waitForGroup('billing', LONG_TIMEOUT);
   const state = await broker.remember();
   const done: string[] = [];
   const expectQuiet = async (): Promise<void> => {
@@ -106,7 +106,7 @@ test.each(SEEDS)('seed %i', async (seed) => {
       const [name = '', run] = actions[random.int(actions.length)] ?? [];
       done.push(name);
       await run?.();
-      if (name === 'expire' || name === 'rebalance') await broker.waitForGroup('billing', PATIENT);
+      if (name === 'expire' || name === 'rebalance') await broker.waitForGroup('billing', LONG_TIMEOUT);
     }
     await Promise.all(close.map((one) => one()));
     // With no time for it, the application's work is cut off.
@@ -120,7 +120,7 @@ test.each(SEEDS)('seed %i', async (seed) => {
       'orders',
       [0, 1].map((partition) => ({ partition, value: 'next' })),
     );
-    await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+    await broker.waitForGroup('billing', { lag: 0, ...LONG_TIMEOUT });
     await expectQuiet();
   }
 });

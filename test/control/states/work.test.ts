@@ -1,12 +1,12 @@
 /** Goal: `restore` waits for an application that works on a record, and not for a consumer that will never finish. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Polling } from '../../../src/base/waiting/deadline.ts';
-import type { Visit } from '../../../src/control/states/visit.ts';
-import { awaitRest, type Work } from '../../../src/control/states/work.ts';
+import type { PollOptions } from '../../../src/base/waiting/deadline.ts';
+import type { SnapshotContext } from '../../../src/control/states/visit.ts';
+import { awaitIdle, type ClientActivity } from '../../../src/control/states/work.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { NEVER_MS, PATIENT, until } from '../../support/wait.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { LONG_TIMEOUT, NEVER_MS, until } from '../../support/wait.ts';
 import { valuesOf } from '../seeds/harness.ts';
 import { brokerWith, consumerOf, kafkaOf, producerOf } from './harness.ts';
 
@@ -23,10 +23,10 @@ test('the result of a slow handler does not reach the next test', async () => {
     await producer.send({ topic: 'thumbnails', messages: [{ value: 'small' }] });
     doneCount++;
   });
-  await broker.waitForGroup('resizer', PATIENT);
+  await broker.waitForGroup('resizer', LONG_TIMEOUT);
   const state = await broker.remember();
   await broker.produce('photos', ['large']);
-  expect(await broker.restore(state, PATIENT)).toEqual({ notes: [] });
+  expect(await broker.restore(state, LONG_TIMEOUT)).toEqual({ notes: [] });
   expect([doneCount, await valuesOf(broker, 'thumbnails')]).toEqual([1, []]);
 });
 
@@ -51,9 +51,9 @@ test('a paused consumer, and one that a test has left, do not use up the timeout
 
 test('a long-lived group for which a return has waited in vain is not waited for again, and a commit by a timer is named', async () => {
   const clock = new ManualClock();
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
-  const polling = (timeoutMs: number, pauseMs: Polling['pauseMs']): Polling => ({
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
+  const polling = (timeoutMs: number, pauseMs: PollOptions['pauseMs']): PollOptions => ({
     ...{ clock, timeoutMs, pauseMs },
     sleep: async (delayMs) => void clock.advance(delayMs),
   });
@@ -66,19 +66,19 @@ test('a long-lived group for which a return has waited in vain is not waited for
     commitMs = NEVER_MS,
   ): Promise<number> => {
     const startMs = clock.monotonicMs();
-    const work: Work = {
+    const work: ClientActivity = {
       ...{
         lags: new Map([['cache', 1]]),
         isRebalancing: false,
         hasTransactions: false,
-        isStirred: false,
+        isSettling: false,
         progress: '',
       },
-      findHolders: async () => [{ groupId: 'cache', members, commits }],
+      findProcessingGroups: async () => [{ groupId: 'cache', members, commits }],
     };
-    const done: Work = { ...work, lags: new Map(), progress: 'committed' };
-    const read = async (): Promise<Work> => (clock.monotonicMs() - startMs < commitMs ? work : done);
-    await awaitRest(visit as unknown as Visit, read, timeoutMs);
+    const done: ClientActivity = { ...work, lags: new Map(), progress: 'committed' };
+    const read = async (): Promise<ClientActivity> => (clock.monotonicMs() - startMs < commitMs ? work : done);
+    await awaitIdle(visit as unknown as SnapshotContext, read, timeoutMs);
     return Math.floor((clock.monotonicMs() - startMs) / 1000);
   };
   // Without a timeout, a return ends before jest ends its hook.
@@ -105,7 +105,7 @@ test('a transaction that a test has left open is named, and the application behi
   await producer.connect();
   await (await producer.transaction()).send({ topic: 'orders', messages: [{ value: 'never' }] });
   await broker.produce('orders', ['behind']);
-  const { notes } = await broker.restore(state, PATIENT);
+  const { notes } = await broker.restore(state, LONG_TIMEOUT);
   expect(notes).toEqual([expect.stringContaining('the transaction open was still open')]);
   expect(seen).toEqual(['behind']);
 });

@@ -9,7 +9,7 @@ import { linesOf, WITH_KAFKA_LIBRARIES } from '../../support/java.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 
 const PATIENT = { timeout: 90_000 };
 
@@ -74,7 +74,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         const [download] = await Promise.all([page.waitForEvent('download'), link(page, /^Export$/).click()]);
         expect(download.suggestedFilename()).toBe('requests-consumer-billing-1.ndjson');
 
-        await cluster.verb('kill', String(otherId));
+        await cluster.runSubcommand('kill', String(otherId));
         await link(page, /^Flow$/).click();
         await page.getByText(`The clients of broker ${otherId} are missing`).waitFor();
         await link(page, /^billing consumes orders/).waitFor();
@@ -99,8 +99,8 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await producer.connect();
       await producer.sendBatch({ topicMessages: names.map((topic) => ({ topic, messages })) });
       const topics = [{ name: 'sensor-77', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
-      await untilAnswered(broker.bootstrapServers, [10, 3, { key: '__proto__' }]);
-      await untilAnswered(broker.bootstrapServers, [
+      await sendUntilSuccess(broker.bootstrapServers, [10, 3, { key: '__proto__' }]);
+      await sendUntilSuccess(broker.bootstrapServers, [
         8,
         9,
         { groupId: '__proto__', generationIdOrMemberEpoch: -1, topics },

@@ -9,8 +9,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { withOwnInstances } from '../../support/system.ts';
+import { createTempDir, freePort, ottla, removeTempDir } from '../../support/processes.ts';
+import { isolatedInstancesEnv } from '../../support/system.ts';
 
 const STEM = 'billing.europe-west.invoices.order-cancelled';
 const NAMES = [`acme.${STEM}.v1`, `acme.${STEM}.v2`, `test.${STEM}.v1`];
@@ -117,11 +117,11 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
   ])(
     'the header and the tab name the instance %s',
     async (name, start) => {
-      const [cwd, port] = [temporaryFolder(), String(await freePort())];
-      const options = { cwd, env: withOwnInstances(cwd), timeoutMs: 90_000 };
+      const [cwd, port] = [createTempDir(), String(await freePort())];
+      const options = { cwd, env: isolatedInstancesEnv(cwd), timeoutMs: 90_000 };
       onTestFinished(async () => {
         await ottla('ottla', ['stop', name], options);
-        removeFolder(cwd);
+        removeTempDir(cwd);
       });
       writeFileSync(
         join(cwd, 'compose.yaml'),

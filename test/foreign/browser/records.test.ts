@@ -8,7 +8,7 @@ import { type Broker, startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 
 const isRequired = process.env['OTTLA_INTEROP'] === 'required';
 
@@ -181,7 +181,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.keyboard.press('Control+Enter');
     await dialog.waitFor({ state: 'detached' });
     await page.getByRole('article').getByText('6', { exact: true }).waitFor();
-    const [, sent] = await broker.waitForRecords('orders', 2, PATIENT);
+    const [, sent] = await broker.waitForRecords('orders', 2, LONG_TIMEOUT);
     expect(sent).toMatchObject({ partition: 1, key: 'k', value: '{"total": 6}', headers: { trace: 'abc' } });
   });
 
@@ -202,7 +202,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await value.fill('{"total":6}');
     await page.keyboard.press('Control+Enter');
     await dialog.waitFor({ state: 'detached' });
-    const [, sent] = await broker.waitForRecords('orders', 2, PATIENT);
+    const [, sent] = await broker.waitForRecords('orders', 2, LONG_TIMEOUT);
     expect(sent?.valueBytes).toEqual(Buffer.from([0, 0, 0, 0, 1, 12]));
   });
 
@@ -331,7 +331,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
       .getByRole('article')
       .getByText(/^ValueProtobufCancelled, /)
       .waitFor();
-    const [, sent] = await broker.waitForRecords('events', 2, PATIENT);
+    const [, sent] = await broker.waitForRecords('events', 2, LONG_TIMEOUT);
     expect(sent?.valueBytes?.toString('hex', 5)).toBe('020212026f37');
   });
 

@@ -7,14 +7,14 @@ import { codeBlocks } from '../../support/pages.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -36,7 +36,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   let worker: BackgroundProcess | undefined;
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     const plugin = join(folder, 'plugins/numbers');
     mkdirSync(join(plugin, 'META-INF/services'), { recursive: true });
     for (const kind of ['Source', 'Sink']) {
@@ -59,7 +59,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   afterEach(async () => void (await worker?.stop('SIGKILL')));
   afterAll(async () => {
     await broker.stop();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   function startWorker(mainClass: string, properties: string, ...connectorFiles: string[]): BackgroundProcess {

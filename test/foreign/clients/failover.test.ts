@@ -54,23 +54,23 @@ describe('a cluster of three', () => {
   });
 
   test('starting twice is harmless, and stop, restart and add-broker find the cluster by its folder', async () => {
-    const again = JSON.parse(await cluster.verb('start', '--detach')) as { nodes: { pid: number }[] };
+    const again = JSON.parse(await cluster.runSubcommand('start', '--detach')) as { nodes: { pid: number }[] };
     expect(again.nodes.map(({ pid }) => pid)).toEqual(cluster.started.nodes.map(({ pid }) => pid));
-    await cluster.verb('stop', '2');
+    await cluster.runSubcommand('stop', '2');
     expect((await cluster.status()).nodes.map(({ state }) => state)).toEqual(['running', 'stopped', 'running']);
-    await cluster.verb('restart', '2');
+    await cluster.runSubcommand('restart', '2');
     await untilInSync(cluster);
-    const added = JSON.parse(await cluster.verb('add-broker')) as { node: { id: number; roles: string[] } };
+    const added = JSON.parse(await cluster.runSubcommand('add-broker')) as { node: { id: number; roles: string[] } };
     expect(added.node).toMatchObject({ id: 4, roles: ['broker'] });
     expect((await cluster.status()).nodes).toHaveLength(4);
-    await cluster.verb('stop');
+    await cluster.runSubcommand('stop');
     expect((await cluster.status()).nodes.every(({ state }) => state === 'stopped')).toBe(true);
   });
 
   test("after a network cut, status reports the majority's controller and names the node that does not know it", async () => {
     const { activeController: old } = await cluster.status();
     const others = [1, 2, 3].filter((id) => id !== old);
-    await cluster.verb('partition', String(old), '/', others.join());
+    await cluster.runSubcommand('partition', String(old), '/', others.join());
     const status = await until('the majority has elected another', async () => {
       const found = await cluster.status();
       expect(found.problem).toBe(null);
@@ -78,9 +78,9 @@ describe('a cluster of three', () => {
     });
     expect(others).toContain(status.activeController);
     expect(status.unaware).toEqual([old]);
-    const { stdout } = await ottla('ottla', ['cluster', 'status', '--data-dir', cluster.folder]);
+    const { stdout } = await ottla('ottla', ['cluster', 'status', '--data-dir', cluster.directory]);
     expect(stdout).toContain(`, unknown to node ${old}\n`);
-    await cluster.verb('heal');
+    await cluster.runSubcommand('heal');
     await until('all know it', async () => (await cluster.status()).unaware.length === 0);
   });
 
@@ -170,32 +170,32 @@ describe('a cluster of three', () => {
     await progress('the start');
 
     const leader = await cluster.leaderOf('safe', 0);
-    await cluster.verb('kill', String(leader));
+    await cluster.runSubcommand('kill', String(leader));
     await progress('kill -9 of a leader');
-    await cluster.verb('restart', String(leader));
+    await cluster.runSubcommand('restart', String(leader));
     await untilInSync(cluster);
 
     const controller = (await cluster.status()).activeController;
-    await cluster.verb('kill', String(controller));
+    await cluster.runSubcommand('kill', String(controller));
     await progress('kill -9 of the active controller');
-    await cluster.verb('restart', String(controller));
+    await cluster.runSubcommand('restart', String(controller));
     await untilInSync(cluster);
 
     const paused = await cluster.leaderOf('safe', 1);
-    await cluster.verb('pause', String(paused));
+    await cluster.runSubcommand('pause', String(paused));
     await progress('a freeze of a leader');
-    await cluster.verb('resume', String(paused));
+    await cluster.runSubcommand('resume', String(paused));
     await untilInSync(cluster);
 
     const alone = await cluster.leaderOf('safe', 2);
     const others = [1, 2, 3].filter((id) => id !== alone).join(',');
-    await cluster.verb('partition', `${alone}`, '/', others);
+    await cluster.runSubcommand('partition', `${alone}`, '/', others);
     await progress('a leader was cut off');
-    await cluster.verb('heal');
+    await cluster.runSubcommand('heal');
     await untilInSync(cluster);
 
     for (const id of [1, 2, 3]) {
-      await cluster.verb('restart', String(id));
+      await cluster.runSubcommand('restart', String(id));
       await untilInSync(cluster);
     }
     await progress('a rolling restart');
@@ -228,14 +228,14 @@ describe('a cluster of three', () => {
         '--acks',
         '-1',
         '--command-config',
-        join(cluster.folder, 'producer.properties'),
+        join(cluster.directory, 'producer.properties'),
       ];
       // The producer does not retry by default, so records on their way to the killed leader would fail.
-      writeFileSync(join(cluster.folder, 'producer.properties'), 'retries=2147483647\nenable.idempotence=true\n');
+      writeFileSync(join(cluster.directory, 'producer.properties'), 'retries=2147483647\nenable.idempotence=true\n');
       const producer = new BackgroundProcess(apacheKafka, [...args, '--max-messages', '5000']);
       await until('some are sent', () => producer.stdout.split('producer_send_success').length > 1000, 60_000);
       const leader = await cluster.leaderOf('safe', 0);
-      await cluster.verb('kill', String(leader));
+      await cluster.runSubcommand('kill', String(leader));
       await until('all are sent', () => producer.exit !== undefined, 120_000);
       const sent = [
         ...producer.stdout.matchAll(

@@ -10,7 +10,7 @@ import { TestCluster } from '../../support/clusters.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { isMissing, repository, run, type ServedBroker, serve } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 
 /** The Go module that pins the version of franz-go. */
 const module = join(repository, 'test/foreign/clients/franz-go');
@@ -47,7 +47,7 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
   /** Runs franz-go's tests; fails with the output when one of them failed. */
   async function runTests(bootstrap: string, replicationFactor: number, { flags, names }: Choice): Promise<void> {
     // Some tests do not try again after NOT_COORDINATOR, which a cluster may answer while it creates its topic of offsets.
-    for (const address of bootstrap.split(',')) await untilAnswered(address, [10, 3, { key: 'any' }]);
+    for (const address of bootstrap.split(',')) await sendUntilSuccess(address, [10, 3, { key: 'any' }]);
     await untilSettled(bootstrap);
     const { stdout, code } = await run(program, ['-test.v', '-test.timeout=400s', ...flags], {
       timeoutMs: 410_000,

@@ -13,12 +13,12 @@ import { TestCluster } from '../../support/clusters.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { untilInSync, untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
@@ -40,7 +40,7 @@ const CONFIG = [
 ];
 
 describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_v2', () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   let cluster: TestCluster;
   let application: BackgroundProcess;
 
@@ -97,7 +97,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
   afterAll(async () => {
     await application?.stop('SIGKILL');
     await cluster?.purge();
-    removeFolder(folder);
+    removeTempDir(folder);
   }, 60_000);
 
   test('in the flow, all clients of an application are one box between its topics', {
@@ -123,9 +123,9 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     // Each broker is killed, so every coordinator and every leader fails at least once.
     for (let kill = 0; kill < 3 * ROUNDS; kill++) {
       const nodeId = String(1 + (kill % 3));
-      await cluster.verb('kill', nodeId);
+      await cluster.runSubcommand('kill', nodeId);
       await untilCounted(100);
-      await cluster.verb('restart', nodeId);
+      await cluster.runSubcommand('restart', nodeId);
       if (kill === 1) await command('replace');
       await untilInSync(cluster, WAIT_MS);
     }

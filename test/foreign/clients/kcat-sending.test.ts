@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../../src/base/random.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { command as tool } from '../../../src/tools/ottla/produce/command.ts';
-import { isMissing, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir, run } from '../../support/processes.ts';
 import { seedOf, seedsOf } from '../../support/seeds.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
@@ -60,11 +60,11 @@ describe.skipIf(isMissing('kcat'))('kcat and ottla', () => {
   let folder: string;
   beforeAll(async () => {
     broker = await startBroker();
-    folder = temporaryFolder();
+    folder = createTempDir();
   });
   afterAll(async () => {
     await broker.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   const stored = async (topic: string) =>

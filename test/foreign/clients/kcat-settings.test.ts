@@ -4,13 +4,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
-import { OTHER_PARTITIONERS } from '../../../src/client/producer/other-partitioners.ts';
+import { LIBRDKAFKA_PARTITIONERS } from '../../../src/client/producer/other-partitioners.ts';
 import { jaasConfigText, OAUTH_BEARER_MODULE, PLAIN_MODULE } from '../../../src/security/sasl/jaas.ts';
 import { command as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../src/tools/ottla/produce/command.ts';
 import { settingWarnings } from '../../../src/tools/targeting/settings/warnings.ts';
-import { GuardedBroker } from '../../support/guarded-broker.ts';
-import { isMissing, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
+import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { createTempDir, isMissing, removeTempDir, run } from '../../support/processes.ts';
 import { AUTHORITY, certificateOf, keyStore, TRUST } from '../../support/secured-http.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { runCaptured } from '../../support/tool-io.ts';
@@ -22,13 +22,13 @@ const FILE_COUNT = Number(process.env['OTTLA_KCAT_FILES'] ?? 24);
 const PASSWORDS = ['plain', 'a"b\\c', "\\u\\n'; x=#", 'ends\\', 'pässwört€', '% y:z'];
 
 describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const file = (name: string): string => join(folder, name);
   const write = (name: string, text: string | Buffer): string => {
     writeFileSync(file(name), text);
     return file(name);
   };
-  let broker: GuardedBroker;
+  let broker: SecuredBroker;
   let trusts: Given[];
   let identities: Given[];
 
@@ -75,11 +75,11 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
       'allow.everyone.if.no.acl.found': 'true',
       'num.partitions': '7',
     };
-    broker = await GuardedBroker.start(properties, ['MUTUAL', 'BOTH']);
+    broker = await SecuredBroker.start(properties, ['MUTUAL', 'BOTH']);
   });
   afterAll(async () => {
     await broker.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   /** The settings of the file with a number. Each choice goes round its list, and the seed adds the rest. */
@@ -146,7 +146,7 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/SSL handshake failed/)]);
   });
 
-  test.each([...OTHER_PARTITIONERS.keys()].filter((name) => name !== 'random'))(
+  test.each([...LIBRDKAFKA_PARTITIONERS.keys()].filter((name) => name !== 'random'))(
     '%s places keys as in kcat',
     async (name) => {
       const keys = Array.from({ length: 40 }, (_, i) => `${'ü'.repeat(i % 5)}key${i}:v\n`).join('');

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { codeBlocks } from '../../support/pages.ts';
-import { isMissing, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, ottla, removeTempDir } from '../../support/processes.ts';
 
 const TIMEOUT_MS = 600_000;
 
@@ -11,8 +11,8 @@ test.skipIf(isMissing('go'))(
   'the Go recipe works, also a second time on the same broker',
   { timeout: TIMEOUT_MS },
   async () => {
-    const folder = temporaryFolder();
-    onTestFinished(() => removeFolder(folder));
+    const folder = createTempDir();
+    onTestFinished(() => removeTempDir(folder));
     const [recipe = ''] = codeBlocks('guides/other-languages.md', 'go');
     const wrong = recipe
       .slice(recipe.indexOf('func Test'))

@@ -4,11 +4,11 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
 import { call } from '../../control/harness.ts';
-import { isMissing, ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 
 const page = readFileSync(join(repository, 'docs/guides/fault-injection.md'), 'utf8');
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
-const project = temporaryFolder();
+const project = createTempDir();
 
 function blocks(language: string): string {
   return Array.from(page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms')), ([, code]) => code).join(
@@ -23,7 +23,7 @@ beforeAll(() => {
   const files = { 'kafka.yaml': 'yaml', 'recipes.test.mjs': 'js', 'billing.mjs': 'mjs', 'test.sh': 'sh' };
   for (const [name, language] of Object.entries(files)) writeFileSync(join(project, name), blocks(language));
 });
-afterAll(() => removeFolder(project));
+afterAll(() => removeTempDir(project));
 
 test('the tests in JavaScript', async () => {
   const args = ['--test', '--test-reporter=tap', 'recipes.test.mjs'];

@@ -7,7 +7,7 @@ import { Stage } from '../../scenes/stage.ts';
 import { SCENES, sceneNamed } from '../../scenes/table.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { isMissing } from '../../support/processes.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 
 /** These have the three libraries, both protocols, and one broker and three. */
 const FEW_SCENES = ['hangs-kafkajs', 'crashes-and-closes', 'killed-java', 'short-lived-admin-clients'];
@@ -37,7 +37,7 @@ describe.skipIf(isMissing(...NEEDED_PROGRAMS)).concurrent('real applications', {
         for (let round = 1; round <= ROUNDS; round++) {
           const group = `round-${round}`;
           const application = stage.start({ 'group.id': group, 'auto.offset.reset': 'latest' });
-          await stage.kafka.waitForGroup(group, PATIENT);
+          await stage.kafka.waitForGroup(group, LONG_TIMEOUT);
           await stage.kafka.produce(TOPIC, ['awaited']);
           const [, offset] = await application.untilPrinted(/handled 0 (\d+)\n/);
           expect(Number(offset)).toBe(round);

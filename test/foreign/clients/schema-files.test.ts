@@ -30,7 +30,7 @@ test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro'
     const script = join(repository, 'test/foreign/clients/schema-registry/compare_files.py');
     const { stdout, stderr, code } = await run(
       python,
-      ['-B', script, step, bench.folder, String(seeds[0]), String(seeds.length)],
+      ['-B', script, step, bench.directory, String(seeds[0]), String(seeds.length)],
       {
         timeoutMs: 280_000,
       },
@@ -39,7 +39,7 @@ test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro'
     return stdout;
   };
   await judge('make');
-  const cases: Case[] = JSON.parse(readFileSync(join(bench.folder, 'cases.json'), 'utf8'));
+  const cases: Case[] = JSON.parse(readFileSync(join(bench.directory, 'cases.json'), 'utf8'));
   expect(cases).toHaveLength(2 * seeds.length);
   const results = [];
   for (const [index, { name, file, message, texts, payloads }] of cases.entries()) {
@@ -65,6 +65,6 @@ test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro'
     expect(stored.slice(lines.length, 2 * lines.length), name).toEqual(payloads);
     results.push({ shown, written: stored.slice(2 * lines.length) });
   }
-  writeFileSync(join(bench.folder, 'results.json'), JSON.stringify(results));
+  writeFileSync(join(bench.directory, 'results.json'), JSON.stringify(results));
   expect(await judge('check')).toBe('');
 });

@@ -14,13 +14,13 @@ import { createKafka } from '../../support/kafkajs.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import {
   AUTHORIZER,
@@ -34,7 +34,7 @@ import {
 } from './secured/harness.ts';
 
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
-const folder = temporaryFolder();
+const folder = createTempDir();
 const file = (name: string): string => join(folder, name);
 const addresses = { SSL: '', SASL_PLAINTEXT: '', SASL_SSL: '' };
 const SCOPE = 'kafka';
@@ -297,7 +297,7 @@ describe('clients of a secured broker', () => {
   }, 120_000);
   afterAll(async () => {
     await broker.stop();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   test.skipIf(isMissing(apacheKafka, 'java'))(

@@ -11,17 +11,17 @@ import { linesOf, WITH_KAFKA_LIBRARIES } from '../../support/java.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   isMissing,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 const programs = join(repository, 'test/foreign/clients/six-tests');
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 async function goCommand(): Promise<string[]> {
   await linesOf('go', ['build', '-C', 'test/foreign/clients/franz-go', '-o', join(folder, 'app'), './app']);

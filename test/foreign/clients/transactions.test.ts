@@ -13,7 +13,7 @@ import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, isMissing, repository, serve } from '../../support/processes.ts';
 import { stableOffset } from '../../support/raw-transactions.ts';
 import { untilSettled } from '../../support/settled.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const programs = join(repository, 'test/foreign/clients/transactions');
@@ -80,7 +80,7 @@ describe.each([
 
   async function expectExactlyOnce(name: string, story: Story): Promise<void> {
     const [address = ''] = running.bootstrap.split(',');
-    await untilAnswered(address, [
+    await sendUntilSuccess(address, [
       19,
       7,
       { topics: [{ name, numPartitions: 3, replicationFactor: -1 }], timeoutMs: 30_000 },

@@ -2,15 +2,15 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { PROJECT_FOLDERS, writeMountCases } from '../../cluster/compose/mount-cases.ts';
-import { isMissing, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir, run } from '../../support/processes.ts';
 
 interface Config {
   readonly services: Record<string, { volumes: { source?: string; target: string; read_only?: boolean }[] }>;
 }
 
 describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
-  const root = temporaryFolder();
-  afterAll(() => removeFolder(root));
+  const root = createTempDir();
+  afterAll(() => removeTempDir(root));
 
   test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s', async (name) => {
     const home = join(root, 'home');

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { command } from '../../../src/tools/ottla/compose/command.ts';
-import { isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir } from '../../support/processes.ts';
 import { seedsOf } from '../../support/seeds.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { generatedProject } from './compose/generator.ts';
@@ -19,9 +19,9 @@ const OWN_WARNING = /removes nothing, as in Docker/;
 
 let root: string;
 beforeEach(() => {
-  root = temporaryFolder();
+  root = createTempDir();
 });
-afterEach(() => removeFolder(root));
+afterEach(() => removeTempDir(root));
 
 async function expectSame(project: Project): Promise<{ docker: Verdict; ottla: Verdict }> {
   const { docker, ottla } = await judge(project, join(root, 'Shop'));

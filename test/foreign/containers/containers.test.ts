@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { ContainerAddresses } from '../../../src/cluster/container-addresses.ts';
-import { type BackgroundProcess, isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { type BackgroundProcess, createTempDir, isMissing, removeTempDir } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { GATEWAY, Machine, NETWORK_PROGRAMS, OFFICE_ADDRESS, OTTLA } from './containers/network.ts';
 
@@ -121,7 +121,7 @@ function composeProject(name: string, text: string): string[] {
 // The usual ports are free here, because the host has a network of its own.
 describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_000 }, () => {
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     host = await Machine.create(folder);
     await host.addBridge('docker0', `${GATEWAY}/16`);
     await host.addBridge(USER_NETWORK, '172.18.0.1/16');
@@ -134,7 +134,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
   });
   afterAll(async () => {
     await host.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   test('without the option a container gets nothing, or an address that it cannot use', async () => {

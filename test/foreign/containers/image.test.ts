@@ -9,7 +9,7 @@ import { buildImage, cannotRunImage, type Image, outputOf } from '../../image/bu
 import { type Container, type ContainerOptions, Engine } from '../../image/engine.ts';
 import { ONE_NODE, SERVICES } from '../../image/services.ts';
 import { CONFLUENT, GO, MAPPED_PORT, MODULES, type ModuleStart, NODE_WITH_SCRAM, RUNNING } from '../../image/starts.ts';
-import { type BackgroundProcess, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { type BackgroundProcess, createTempDir, removeTempDir, repository } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 const STORES = join(repository, 'test/security/key-stores/fixtures');
@@ -21,10 +21,10 @@ let engine: Engine;
 
 if (!isSkipped) {
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     image = await buildImage(folder);
   }, 850_000);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeTempDir(folder));
   beforeEach(async () => {
     engine = await Engine.start(image, folder);
   });

@@ -1,18 +1,18 @@
 /** Goal: the check of a port holds on unusual networks, each in a Linux namespace of its own. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir } from '../../support/processes.ts';
 import { Machine, NETWORK_PROGRAMS, OTTLA } from './containers/network.ts';
 
 describe.skipIf(isMissing(...NETWORK_PROGRAMS))('a fixed port', () => {
   let folder: string;
   let machine: Machine;
   beforeEach(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     machine = await Machine.create(folder);
   });
   afterEach(async () => {
     await machine.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   const serve = (port: number) => [...OTTLA, 'serve', '--ephemeral', '--until-stdin-ends', '--port', String(port)];

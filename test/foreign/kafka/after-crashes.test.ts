@@ -12,11 +12,11 @@ import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
+  removeTempDir,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { seedOf } from '../../support/seeds.ts';
@@ -25,14 +25,14 @@ import { until } from '../../support/wait.ts';
 const DEATHS = IS_FULL_RUN ? 25 : 12;
 
 describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   let kafka: BackgroundProcess | undefined;
   let isDone = false;
   beforeAll(() => run(apacheKafka, ['install'], { timeoutMs: 110_000 }));
   afterEach(async () => {
     await kafka?.stop('SIGKILL');
     // A failed test keeps the folder for inspection.
-    if (isDone) removeFolder(folder);
+    if (isDone) removeTempDir(folder);
   });
 
   test('Apache Kafka recovers everything that ottla acknowledged', async () => {

@@ -34,7 +34,7 @@ test.skipIf(isMissing(apacheKafka, 'java'))(
     await it.stop('stop');
 
     const port = await freePort();
-    const kafka = new BackgroundProcess(apacheKafka, ['broker', it.folder, String(port)], {
+    const kafka = new BackgroundProcess(apacheKafka, ['broker', it.directory, String(port)], {
       env: { HEAP: '-Xmx384m' },
     });
     try {

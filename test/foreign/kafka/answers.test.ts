@@ -10,12 +10,12 @@ import { type Broker, startBroker } from '../../../src/index.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { administrationAnswers } from './answers/administration.ts';
 import { cutBatchAnswers } from './answers/cut-batches.ts';
 import { firstAnswers, leniencyAnswers } from './answers/leniencies.ts';
@@ -42,7 +42,7 @@ describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4
   let ours: Broker;
   let kafka: BackgroundProcess | undefined;
   const pair = { ours: '', theirs: process.env['OTTLA_KAFKA'] ?? '' };
-  const folder = temporaryFolder();
+  const folder = createTempDir();
 
   beforeAll(async () => {
     ours = await startBroker({ likeKafka: true, config: CONFIG });
@@ -52,13 +52,13 @@ describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4
     pair.theirs = `localhost:${port}`;
     const properties = Object.entries(CONFIG).map(([name, value]) => `${name}=${value}`);
     kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties]);
-    await untilAnswered(pair.theirs, [60, 0, {}]);
+    await sendUntilSuccess(pair.theirs, [60, 0, {}]);
   }, 300_000);
 
   afterAll(async () => {
     await ours?.close();
     await kafka?.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   }, 60_000);
 
   // These cases need brokers that nobody has used.

@@ -11,13 +11,13 @@ import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
+  removeTempDir,
   repository,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -77,11 +77,11 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   });
   afterAll(async () => {
     for (const stop of stops) await stop();
-    for (const folder of folders) removeFolder(folder);
+    for (const folder of folders) removeTempDir(folder);
   });
 
   function newFolder(): string {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     folders.push(folder);
     return folder;
   }
@@ -113,7 +113,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name) && !(name in ONE_BROKER));
-      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, meant);
+      await expectPasses({ ...kit, laggingBrokers: cluster.bootstrap }, meant);
     },
     HOUR_MS,
   );
@@ -138,7 +138,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       stops.push(() => broker.stop('SIGKILL'));
       await until('Apache Kafka has started', () => broker.stderr.includes('Kafka Server started'), 120_000);
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
-      await expectPasses({ ...kit, lateBrokers: kit.bootstrap }, names);
+      await expectPasses({ ...kit, laggingBrokers: kit.bootstrap }, names);
     },
     HOUR_MS,
   );

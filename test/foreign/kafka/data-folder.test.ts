@@ -8,21 +8,21 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { seedFile } from '../../control/seeds/harness.ts';
-import type { FolderState, WrittenState } from '../../support/folder-state.ts';
+import type { DataDirState, WrittenState } from '../../support/folder-state.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   run,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
-import { expectSameNotes } from '../../support/side-by-side.ts';
+import { expectSameRecording } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import { shareGroupState } from './states/share-groups.ts';
 import { streamsState } from './states/streams.ts';
@@ -31,7 +31,7 @@ import { transactionState } from './states/transactions.ts';
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** kcat learns of the end from an empty response, for which it would wait half a second. */
 const TO_THE_END = ['-e', '-q', '-X', 'fetch.wait.max.ms=10'];
-const STATES: readonly FolderState[] = [shareGroupState, streamsState, transactionState];
+const STATES: readonly DataDirState[] = [shareGroupState, streamsState, transactionState];
 const CONFIG = [
   'share.coordinator.snapshot.update.records.per.snapshot=1',
   'group.initial.rebalance.delay.ms=0',
@@ -45,11 +45,11 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   beforeAll(() => run(apacheKafka, ['install'], { timeoutMs: 110_000 }));
   afterEach(async () => {
     await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-    for (const folder of folders.splice(0)) removeFolder(folder);
+    for (const folder of folders.splice(0)) removeTempDir(folder);
   });
 
   function folder(): string {
-    const made = temporaryFolder();
+    const made = createTempDir();
     folders.push(made);
     return made;
   }
@@ -90,7 +90,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     const theirs = await startApacheKafka(directory);
     const ours = await startOttla(copy);
     const pair = { ours: ours.bootstrap, theirs: theirs.bootstrap };
-    const goOn = () => Promise.all(states.map((state) => expectSameNotes(pair, state.goOn, state.hidden)));
+    const goOn = () => Promise.all(states.map((state) => expectSameRecording(pair, state.resume, state.ignoredFields)));
     return { ours, theirs, goOn };
   }
 

@@ -6,10 +6,15 @@ import type { CreateDelegationTokenResponse } from '../../../src/protocol/messag
 import type { DescribeDelegationTokenResponse } from '../../../src/protocol/messages/41-describe-delegation-token.ts';
 import { apis } from '../../../src/protocol/messages/all.ts';
 import { tokenHmac } from '../../../src/security/delegation-tokens.ts';
-import { GUARDED, GuardedBroker, logIn } from '../../support/guarded-broker.ts';
+import { connectAs, SECURED_CONFIGS, SecuredBroker } from '../../support/guarded-broker.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
-import { apacheKafka, freePort, isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { answer, type Case, expectSameNotes, type Note } from '../../support/side-by-side.ts';
+import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir } from '../../support/processes.ts';
+import {
+  expectSameRecording,
+  type RawRequest,
+  type ResponseRecorder,
+  sendRawRequest,
+} from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const LISTENERS = ['PLAINTEXT', 'LOGIN', 'CONTROLLER'];
@@ -20,17 +25,17 @@ const forOwner = (name: string) => ({ ownerPrincipalType: 'User', ownerPrincipal
 /** The addresses of a node's listeners, in the order of LISTENERS and separated by commas. */
 type Addresses = string;
 
-async function answerAs<T>(addresses: Addresses, name: string, [apiKey, version, body]: Case): Promise<T> {
+async function answerAs<T>(addresses: Addresses, name: string, [apiKey, version, body]: RawRequest): Promise<T> {
   const api = apis.get(apiKey);
   if (api === undefined) throw new Error(`there is no API ${apiKey}`);
-  const connection = await logIn(addresses.split(',')[1] ?? '', name);
+  const connection = await connectAs(addresses.split(',')[1] ?? '', name);
   return (await connection.send(api.request, api.response, version, body).finally(() => connection.close())) as T;
 }
 
-async function withoutLogin(addresses: Addresses, note: Note): Promise<void> {
+async function withoutLogin(addresses: Addresses, note: ResponseRecorder): Promise<void> {
   const [plaintext = '', , controller = ''] = addresses.split(',');
   const hmac = Buffer.alloc(64);
-  const cases: Case[] = [
+  const cases: RawRequest[] = [
     [38, 1, {}],
     [38, 3, forOwner('bob')],
     [39, 2, { hmac }],
@@ -38,13 +43,13 @@ async function withoutLogin(addresses: Addresses, note: Note): Promise<void> {
     [41, 3, { owners: null }],
   ];
   for (const request of cases) {
-    note(`API ${request[0]} on a broker`, await answer(plaintext, request));
-    note(`API ${request[0]} on a controller`, await answer(controller, request));
+    note(`API ${request[0]} on a broker`, await sendRawRequest(plaintext, request));
+    note(`API ${request[0]} on a controller`, await sendRawRequest(controller, request));
   }
 }
 
-async function lifeOfTokens(addresses: Addresses, note: Note): Promise<void> {
-  const send = async <T>(name: string, request: Case) =>
+async function lifeOfTokens(addresses: Addresses, note: ResponseRecorder): Promise<void> {
+  const send = async <T>(name: string, request: RawRequest) =>
     note(`${name}: ${request[0]} ${Object.keys(request[2])}`, await answerAs<T>(addresses, name, request));
   const describeAs = async (name: string, owners: unknown, version = 3) => {
     const response = await answerAs<DescribeDelegationTokenResponse>(addresses, name, [41, version, { owners }]);
@@ -65,7 +70,7 @@ async function lifeOfTokens(addresses: Addresses, note: Note): Promise<void> {
   const doras = await send<CreateDelegationTokenResponse>('admin', [38, 3, { ...forOwner('dora'), maxLifetimeMs: -1 }]);
   for (const { issueTimestampMs, expiryTimestampMs, maxTimestampMs, hmac, tokenId } of [own, doras]) {
     note('lifetimes', [expiryTimestampMs - issueTimestampMs, maxTimestampMs - issueTimestampMs]);
-    expect(Buffer.from(hmac)).toEqual(tokenHmac(GUARDED['delegation.token.secret.key'] ?? '', tokenId));
+    expect(Buffer.from(hmac)).toEqual(tokenHmac(SECURED_CONFIGS['delegation.token.secret.key'] ?? '', tokenId));
   }
   await untilSeen('admin', 2);
   for (const name of ['admin', 'alice', 'bob', 'carol']) {
@@ -95,13 +100,13 @@ async function lifeOfTokens(addresses: Addresses, note: Note): Promise<void> {
 }
 
 describe.skipIf(isMissing(apacheKafka))('delegation tokens, side by side with Apache Kafka', () => {
-  let ours: GuardedBroker | undefined;
+  let ours: SecuredBroker | undefined;
   let kafka: KafkaNode | undefined;
   const pair = { ours: '', theirs: '' };
-  const folder = temporaryFolder();
+  const directory = createTempDir();
 
   beforeAll(async () => {
-    const broker = await GuardedBroker.start();
+    const broker = await SecuredBroker.start();
     ours = broker;
     pair.ours = LISTENERS.map((name) => broker.address(name)).join(',');
     const addresses: string[] = [];
@@ -109,7 +114,7 @@ describe.skipIf(isMissing(apacheKafka))('delegation tokens, side by side with Ap
     pair.theirs = addresses.join(',');
     const listeners = LISTENERS.map((name, i) => `${name}://${addresses[i]}`).join(',');
     const properties = {
-      ...GUARDED,
+      ...SECURED_CONFIGS,
       'process.roles': 'broker,controller',
       'node.id': '1',
       'controller.listener.names': 'CONTROLLER',
@@ -118,7 +123,7 @@ describe.skipIf(isMissing(apacheKafka))('delegation tokens, side by side with Ap
       'advertised.listeners': listeners,
     };
     kafka = await KafkaNode.start({
-      folder,
+      directory,
       clusterId: 'AAAAAAAAAAAAAAAAAAABAA',
       properties,
       format: ['--standalone'],
@@ -128,9 +133,13 @@ describe.skipIf(isMissing(apacheKafka))('delegation tokens, side by side with Ap
   afterAll(async () => {
     await ours?.close();
     await kafka?.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(directory);
   }, 60_000);
 
-  test('a client without a login', () => expectSameNotes(pair, withoutLogin));
-  test('users create, describe, renew and expire tokens', () => expectSameNotes(pair, lifeOfTokens, HIDDEN), 300_000);
+  test('a client without a login', () => expectSameRecording(pair, withoutLogin));
+  test(
+    'users create, describe, renew and expire tokens',
+    () => expectSameRecording(pair, lifeOfTokens, HIDDEN),
+    300_000,
+  );
 });

@@ -7,11 +7,11 @@ import { findingOf, practice } from '../../doctor/harness.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
 import { untilTopicsKnown } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
@@ -24,8 +24,8 @@ const { call } = practice();
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   test('an open transaction holds back a group, until the command of the doctor ends it', async () => {
-    const folder = temporaryFolder();
-    cleanUp.push(() => removeFolder(folder));
+    const folder = createTempDir();
+    cleanUp.push(() => removeTempDir(folder));
     const port = await freePort();
     const kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port)], { env: { HEAP: '-Xmx384m' } });
     cleanUp.push(() => kafka.stop('SIGKILL'));

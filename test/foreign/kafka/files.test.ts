@@ -12,7 +12,7 @@ import { csvLine, parsePlan } from '../../../src/tools/kafka/group-tools/csv.ts'
 import { javaToString } from '../../../src/tools/kafka/java/errors.ts';
 import { readPlan, readTopics } from '../../../src/tools/kafka/reassign-partitions/plan-file.ts';
 import { runJava } from '../../support/java.ts';
-import { isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir } from '../../support/processes.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
@@ -98,9 +98,9 @@ function outcomeOf(read: () => unknown): Outcome {
 }
 
 describe.skipIf(isMissing('java'))('compared with Java', () => {
-  const cwd = temporaryFolder();
+  const cwd = createTempDir();
   const java = new Map<string, Outcome[]>();
-  afterAll(() => removeFolder(cwd));
+  afterAll(() => removeTempDir(cwd));
   beforeAll(async () => {
     const lines = Object.values(INPUTS).flatMap((inputs) =>
       inputs.map(([kind, content]) => `${kind} ${Buffer.from(content as Buffer).toString('base64')}\n`),

@@ -16,15 +16,15 @@ import { WITH_KAFKA_LIBRARIES } from '../../support/java.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../../support/raw-transactions.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
-import { answer, type Case, untilAnswered } from '../../support/side-by-side.ts';
+import { type RawRequest, sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { StreamThread, topologyOf } from '../../support/streams.ts';
 import { until } from '../../support/wait.ts';
 
@@ -62,12 +62,12 @@ type Configs = Readonly<Record<string, string | number>>;
 const entriesOf = (configs: Configs) => Object.entries(configs).map(([name, value]) => ({ name, value: `${value}` }));
 
 function configure(at: string, resourceType: number, resourceName: string, configs: Configs): Promise<void> {
-  return untilAnswered(at, [44, 1, { resources: [{ resourceType, resourceName, configs: entriesOf(configs) }] }]);
+  return sendUntilSuccess(at, [44, 1, { resources: [{ resourceType, resourceName, configs: entriesOf(configs) }] }]);
 }
 
 async function createTopic(at: string, name: string, configs: Configs = {}): Promise<void> {
   const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs: entriesOf(configs) }];
-  await untilAnswered(at, [19, 7, { topics, timeoutMs: 30_000 }]);
+  await sendUntilSuccess(at, [19, 7, { topics, timeoutMs: 30_000 }]);
   await readCommitted(at, name);
 }
 
@@ -79,17 +79,17 @@ function write(at: string, name: string, text: string, timestamp: number, produc
   const options: BatchOptions = producer ? { ...producer.identity, baseSequence: 0, isTransactional: true } : {};
   const topicData = [{ name, partitionData: [{ index: 0, records: builder.finish(options) }] }];
   const { transactionalId = null } = producer ?? {};
-  return untilAnswered(at, [0, 12, { transactionalId, acks: -1, timeoutMs: 30_000, topicData }]);
+  return sendUntilSuccess(at, [0, 12, { transactionalId, acks: -1, timeoutMs: 30_000, topicData }]);
 }
 
 async function fetchAt(at: string, topic: string, fetchOffset: number) {
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
-  return ((await answer(at, [1, 12, { topics }])) as FetchResponse).responses[0]?.partitions[0];
+  return ((await sendRawRequest(at, [1, 12, { topics }])) as FetchResponse).responses[0]?.partitions[0];
 }
 
 async function logStartOf(at: string, name: string): Promise<number> {
   const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -2 }] }];
-  const response = (await answer(at, [2, 7, { replicaId: -1, topics }])) as ListOffsetsResponse;
+  const response = (await sendRawRequest(at, [2, 7, { replicaId: -1, topics }])) as ListOffsetsResponse;
   return response.topics[0]?.partitions[0]?.offset ?? -1;
 }
 
@@ -113,7 +113,7 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
   let kafka: BackgroundProcess;
   let [ours, theirs] = ['', ''];
   const programs: BackgroundProcess[] = [];
-  const folder = temporaryFolder();
+  const folder = createTempDir();
 
   beforeAll(async () => {
     broker = await startBroker({ likeKafka: true, config: { ...CONFIG, 'log.initial.task.delay.ms': HOUR_MS } });
@@ -121,12 +121,12 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
     [ours, theirs] = [broker.bootstrapServers, `localhost:${port}`];
     const properties = Object.entries({ ...CONFIG, ...EAGER_KAFKA }).map(([name, value]) => `${name}=${value}`);
     kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties]);
-    await untilAnswered(theirs, [60, 0, {}]);
+    await sendUntilSuccess(theirs, [60, 0, {}]);
   }, 300_000);
 
   afterAll(async () => {
     await Promise.all([broker?.close(), ...[kafka, ...programs].map((process) => process?.stop('SIGKILL'))]);
-    removeFolder(folder);
+    removeTempDir(folder);
   }, 60_000);
 
   test('compact: the same records remain, with a tombstone and later without it', async () => {
@@ -200,9 +200,13 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
     await stableOffset(at, 'any', 'one');
     const queue = await new ShareQueue(at, 'jobs').create({ 'share.record.lock.duration.ms': String(timeoutMs) });
     await queue.produce([3]);
-    const joining: Case = [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['jobs'] }];
+    const joining: RawRequest = [
+      76,
+      1,
+      { groupId: 'jobs', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['jobs'] },
+    ];
     await until('the worker has its topic', async () =>
-      JSON.stringify(await answer(at, joining)).includes(queue.topicId),
+      JSON.stringify(await sendRawRequest(at, joining)).includes(queue.topicId),
     );
     const source = join(repository, 'test/foreign/kafka/force/Victims.java');
     const program = new BackgroundProcess('java', [...WITH_KAFKA_LIBRARIES, source, at, String(timeoutMs)]);
@@ -210,17 +214,17 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
     await program.untilPrinted(/at rebalance/, 120_000);
     program.child.stdin.write(`${await rebalance()}\n`);
     await program.untilPrinted(/at timeouts/);
-    const heartbeats = (memberEpoch: number): Case[] => [
+    const heartbeats = (memberEpoch: number): RawRequest[] => [
       [76, 1, { groupId: 'dying-share', memberId: 'a', memberEpoch, subscribedTopicNames: ['none'] }],
       [88, 0, new StreamThread('dying-streams', 'a', topologyOf({ sourceTopics: ['none'] })).request({ memberEpoch })],
     ];
-    for (const request of heartbeats(0)) await untilAnswered(at, request);
+    for (const request of heartbeats(0)) await sendUntilSuccess(at, request);
     const worker = await queue.member('a');
     const firstDelivery = await worker.acquire();
     await expire(program);
     // A lock is not stored, but its end is.
     await until('the lock has ended', async () =>
-      JSON.stringify(await queue.askCoordinator(84)).includes('deliveryCount'),
+      JSON.stringify(await queue.sendStateRequest(84)).includes('deliveryCount'),
     );
     const { responses } = await worker.acknowledge({}, [0, 2, AcknowledgeType.accept]);
     const jobs = `jobs: ${firstDelivery}, ${errorNameOf(responses[0]?.partitions[0]?.errorCode ?? 0)}, ${await worker.acquire()}`;
@@ -231,7 +235,9 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
       `pay: ${transactionState} in epoch ${producerEpoch}, ${values.length} of ${lastStableOffset} offsets`,
     ];
     for (const request of heartbeats(1))
-      seen.push(`API ${request[0]}: ${errorNameOf(((await answer(at, request)) as { errorCode: number }).errorCode)}`);
+      seen.push(
+        `API ${request[0]}: ${errorNameOf(((await sendRawRequest(at, request)) as { errorCode: number }).errorCode)}`,
+      );
     program.child.stdin.write('\n');
     await program.untilPrinted(/at end/);
     return [...program.stdout.trim().split('\n'), ...seen, jobs];
@@ -256,7 +262,7 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
       async expire({ child }) {
         child.kill('SIGSTOP');
         await until('Kafka has removed the members', async () => {
-          const { groups } = (await answer(theirs, [16, 5, { statesFilter: ['Empty'] }])) as ListGroupsResponse;
+          const { groups } = (await sendRawRequest(theirs, [16, 5, { statesFilter: ['Empty'] }])) as ListGroupsResponse;
           await new Promise((resolve) => setTimeout(resolve, 200));
           return DYING.every((id) => groups.some(({ groupId }) => groupId === id));
         });

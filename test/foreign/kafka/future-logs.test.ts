@@ -9,28 +9,28 @@ import type { DescribeLogDirsResponse } from '../../../src/protocol/messages/35-
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
 import { connectTo, produceBatch, readAll } from '../../support/raw-client.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const RECORDS = Array.from({ length: 12 }, () => randomBytes(200_000).toString('hex'));
 
 function throttle(bootstrap: string, bytesPerSecond: number): Promise<void> {
   const configs = [{ name: 'replica.alter.log.dirs.io.max.bytes.per.second', value: String(bytesPerSecond) }];
-  return untilAnswered(bootstrap, [44, 1, { resources: [{ resourceType: 4, resourceName: '1', configs }] }]);
+  return sendUntilSuccess(bootstrap, [44, 1, { resources: [{ resourceType: 4, resourceName: '1', configs }] }]);
 }
 
 /** Starts a move, and waits until it has copied more than the first segment. */
 async function begin(bootstrap: string, path: string): Promise<void> {
   await throttle(bootstrap, 500_000);
-  await untilAnswered(bootstrap, [34, 2, { dirs: [{ path, topics: [{ name: 't', partitions: [0] }] }] }]);
+  await sendUntilSuccess(bootstrap, [34, 2, { dirs: [{ path, topics: [{ name: 't', partitions: [0] }] }] }]);
   await until('a part is copied', async () => {
-    const { results } = (await answer(bootstrap, [35, 5, { topics: null }])) as DescribeLogDirsResponse;
+    const { results } = (await sendRawRequest(bootstrap, [35, 5, { topics: null }])) as DescribeLogDirsResponse;
     const [future] = results.find(({ logDir }) => logDir === path)?.topics[0]?.partitions ?? [];
     return future?.isFutureKey === true && future.partitionSize > 900_000 && future.offsetLag > 0;
   });
@@ -40,15 +40,19 @@ async function begin(bootstrap: string, path: string): Promise<void> {
 async function expectFinish(bootstrap: string, path: string): Promise<void> {
   await throttle(bootstrap, 100_000_000);
   await until('the move has ended', () => existsSync(join(path, 't-0')), 60_000);
-  await untilAnswered(bootstrap, [2, 7, { replicaId: -1, topics: [{ name: 't', partitions: [{ timestamp: -1 }] }] }]);
+  await sendUntilSuccess(bootstrap, [
+    2,
+    7,
+    { replicaId: -1, topics: [{ name: 't', partitions: [{ timestamp: -1 }] }] },
+  ]);
   const connection = await connectTo(bootstrap);
   const values = await readAll(connection, 't', 0).finally(() => connection.close());
   expect(values.map((value) => RECORDS.indexOf(value))).toEqual([...RECORDS.keys()]);
 }
 
 test.skipIf(isMissing(apacheKafka))('each broker finishes the move of the other', { timeout: 240_000 }, async () => {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   const [first, second] = [join(folder, 'data'), join(folder, 'second')];
   const config = {
     'log.dirs': `${first},${second}`,

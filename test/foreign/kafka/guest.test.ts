@@ -22,15 +22,15 @@ import { committed, folderWith, valuesOf } from '../../control/seeds/harness.ts'
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
-import { AUTHORIZER, clientOf, loginOf, plainUsers, settingsFile } from '../../support/secured-http.ts';
+import { AUTHORIZER, clientOf, plainUsers, saslSettingsOf, settingsFile } from '../../support/secured-http.ts';
 import { seedsOf } from '../../support/seeds.ts';
-import { withTemporaryFolder } from '../../support/system.ts';
+import { tempDirEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 import { Party } from './guest/party.ts';
 
@@ -49,7 +49,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
   let party: Party;
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     const [port, loginPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
     const listeners = `PLAINTEXT://localhost:${port},LOGIN://localhost:${loginPort},CONTROLLER://localhost:${controllerPort}`;
     const properties = Object.entries({
@@ -84,20 +84,19 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
     variables['OTTLA_USE'] = `localhost:${loginPort}`;
     // A call waits in vain for a topic that the party has deleted.
     variables['OTTLA_COMMAND_CONFIG'] = settingsFile(folder, {
-      ...loginOf('bob', 'SASL_PLAINTEXT'),
+      ...saslSettingsOf('bob', 'SASL_PLAINTEXT'),
       'request.timeout.ms': '10000',
     });
   }, 240_000);
   afterAll(async () => {
     admin.close();
     await server.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   /** Starts a run. Runs with different temporary folders are as if on different machines. */
   async function guest(options: StartBrokerOptions = {}, machine = folderWith()) {
-    for (const [name, value] of Object.entries({ ...variables, ...withTemporaryFolder(machine) }))
-      vi.stubEnv(name, value);
+    for (const [name, value] of Object.entries({ ...variables, ...tempDirEnv(machine) })) vi.stubEnv(name, value);
     const broker = await startBroker(options).finally(() => vi.unstubAllEnvs());
     onTestFinished(() => broker.close());
     return broker;

@@ -4,17 +4,17 @@ import { addUsers, CONVERSATIONS, converse, loginConfigs } from '../../security/
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka answers as ottla does', () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const addresses = { open: '', login: '', signed: '' };
   let kafka: BackgroundProcess | undefined;
 
@@ -36,13 +36,13 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka answers as ottla does', ()
       );
     await until<unknown>('Kafka listens or has ended', () => kafka?.exit ?? isListening(), 250_000);
     expect(kafka.exit, kafka.stdout.slice(-3000) + kafka.stderr.slice(-3000)).toBeUndefined();
-    await untilAnswered(addresses.open, [60, 0, {}]);
+    await sendUntilSuccess(addresses.open, [60, 0, {}]);
     await addUsers(addresses);
   }, 300_000);
 
   afterAll(async () => {
     await kafka?.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   }, 60_000);
 
   test.concurrent.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {

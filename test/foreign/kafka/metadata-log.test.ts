@@ -19,13 +19,13 @@ import { linesOf } from '../../support/java.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
-import { untilAnswered, untilTopicsKnown } from '../../support/side-by-side.ts';
+import { sendUntilSuccess, untilTopicsKnown } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const SEGMENT = '00000000000000000000.log';
@@ -47,7 +47,7 @@ const CHANGES = [
 ];
 
 describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const logDir = join(folder, 'data/__cluster_metadata-0');
   const bytesOf = (name: string): Buffer => readFileSync(join(logDir, name));
   const snapshots = () => readdirSync(logDir).filter((name) => name.endsWith('.checkpoint'));
@@ -60,7 +60,7 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
     const port = await freePort();
     for (const epoch of [1, 2]) {
       kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...PROPERTIES]);
-      await untilAnswered(`localhost:${port}`, [60, 0, {}]);
+      await sendUntilSuccess(`localhost:${port}`, [60, 0, {}]);
       for (const line of epoch === 1 ? CHANGES : []) {
         const [tool = '', ...args] = line.split(' ');
         const result = await ottla(tool, ['--bootstrap-server', `localhost:${port}`, ...args], { input: 'a\n' });
@@ -76,7 +76,7 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
 
   afterAll(async () => {
     await kafka?.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   test('every record decodes as kafka-dump-log prints it, and encodes to the same bytes', async () => {

@@ -14,17 +14,17 @@ import { batchOf } from '../../support/batches.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../../support/raw-transactions.ts';
 import { untilSettled } from '../../support/settled.ts';
-import { answer, type Case, untilAnswered } from '../../support/side-by-side.ts';
+import { type RawRequest, sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
@@ -39,7 +39,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
   const properties = () => join(folder, 'ours.properties');
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     const port = await freePort();
     const ownPort = await freePort();
     bootstrap = `localhost:${port}`;
@@ -68,7 +68,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
   afterAll(async () => {
     await ours?.stop('SIGKILL');
     kafka.child.kill('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   async function startOurs(): Promise<void> {
@@ -129,7 +129,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     ].map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
     for (const name of ['__transaction_state', '__consumer_offsets', 'both']) {
       const topic = { name, numPartitions: -1, replicationFactor: -1, assignments };
-      await untilAnswered(bootstrap, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
+      await sendUntilSuccess(bootstrap, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
     }
     await settle();
     // The names `0` and `1` belong to the partitions with these numbers.
@@ -239,18 +239,22 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }];
       const topic = { name: 'handed', numPartitions: -1, replicationFactor: -1, assignments };
       const topicData = [{ name: 'handed', partitionData: [{ index: 0, records: batchOf(['a'], {}, Date.now()) }] }];
-      const write: Case = [0, 12, { acks: -1, timeoutMs: 30_000, topicData }];
-      await untilAnswered(oldLeader, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
-      await untilAnswered(oldLeader, write);
+      const write: RawRequest = [0, 12, { acks: -1, timeoutMs: 30_000, topicData }];
+      await sendUntilSuccess(oldLeader, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
+      await sendUntilSuccess(oldLeader, write);
       await move();
-      const { topics } = (await answer(oldLeader, [3, 12, { topics: [{ name: 'handed' }] }])) as MetadataResponse;
-      const { responses } = (await answer(oldLeader, write)) as ProduceResponse;
+      const { topics } = (await sendRawRequest(oldLeader, [
+        3,
+        12,
+        { topics: [{ name: 'handed' }] },
+      ])) as MetadataResponse;
+      const { responses } = (await sendRawRequest(oldLeader, write)) as ProduceResponse;
       const { errorCode, currentLeader } = responses[0]?.partitionResponses[0] ?? {};
       return { partitions: topics[0]?.partitions, errorCode, currentLeader };
     };
     const theirs = await seenAround(bootstrap, async () => {
-      await untilAnswered(bootstrap, [45, 0, { topics: [{ name: 'handed', partitions }], timeoutMs: 30_000 }]);
-      await untilAnswered(bootstrap, [43, 2, { topicPartitions: [{ topic: 'handed', partitions: [0] }] }]);
+      await sendUntilSuccess(bootstrap, [45, 0, { topics: [{ name: 'handed', partitions }], timeoutMs: 30_000 }]);
+      await sendUntilSuccess(bootstrap, [43, 2, { topicPartitions: [{ topic: 'handed', partitions: [0] }] }]);
       await untilState('handed', /Leader: 2\b/);
       await settle();
     });

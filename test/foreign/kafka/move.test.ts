@@ -10,10 +10,10 @@ import type { Kafka } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../src/base/system/processes/process-identity.ts';
 import { TestCluster, valuesOf } from '../../support/clusters.ts';
-import { GroupMember, type Read } from '../../support/group-member.ts';
+import { type ConsumedRecord, GroupMember } from '../../support/group-member.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { apacheKafka, freePort, isMissing, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { apacheKafka, createTempDir, freePort, isMissing, ottla, removeTempDir } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
 
@@ -91,7 +91,7 @@ function keepProducing(bootstrap: string) {
 }
 
 /** Checks that reads are in order without gaps. After a rebalance, a group may repeat uncommitted records, never skip any. */
-function expectInOrder(reads: readonly Read[], firstOffset: number): void {
+function expectInOrder(reads: readonly ConsumedRecord[], firstOffset: number): void {
   let next = firstOffset;
   for (const { offset, value } of reads) {
     expect(offset).toBeLessThanOrEqual(next);
@@ -115,11 +115,11 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   /** Starts two Kafka nodes, each broker and controller, that join ottla's cluster. */
   async function startKafka({ started }: TestCluster, ports: readonly number[]): Promise<KafkaNode[]> {
     const starting = KAFKA_IDS.map(async (id, i) => {
-      const folder = temporaryFolder();
-      cleanUps.push(() => removeFolder(folder));
+      const directory = createTempDir();
+      cleanUps.push(() => removeTempDir(directory));
       const properties = kafkaProperties(id, ports[i] ?? 0, await freePort(), started.controllerBootstrapServers);
       const format = ['--no-initial-controllers'];
-      const node = await KafkaNode.start({ folder, clusterId: started.clusterId, properties, format });
+      const node = await KafkaNode.start({ directory, clusterId: started.clusterId, properties, format });
       cleanUps.push(() => node.stop('SIGKILL'));
       return node;
     });
@@ -138,8 +138,8 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   async function movePartitions(bootstrap: string, kafkaServers: string): Promise<void> {
     const settle = () => untilSettled(`${bootstrap},${kafkaServers}`);
     await settle();
-    const folder = temporaryFolder();
-    cleanUps.push(() => removeFolder(folder));
+    const folder = createTempDir();
+    cleanUps.push(() => removeTempDir(folder));
     const names = (await tool('kafka-topics', bootstrap, '--list')).trim().split('\n');
     expect(names).toContain('__consumer_offsets');
     const topicsFile = join(folder, 'topics.json');
@@ -181,12 +181,12 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   }
 
   function joinGroup(bootstrap: string): GroupMember {
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     const propertiesPath = join(folder, 'consumer.properties');
     writeFileSync(propertiesPath, 'metadata.max.age.ms=1000\n');
     const member = new GroupMember(bootstrap, GROUP, TOPIC, propertiesPath);
     cleanUps.push(
-      () => removeFolder(folder),
+      () => removeTempDir(folder),
       () => member.leave(),
     );
     return member;
@@ -215,7 +215,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     await load.progress('all partitions moved');
     await moveQuorum(cluster.bootstrap, kafka);
     await load.progress('the quorum moved');
-    await cluster.verb('stop');
+    await cluster.runSubcommand('stop');
     for (const { pid } of cluster.started.nodes) expect(identifyProcess(pid)).toBeUndefined();
     await load.progress('the last node of ottla stopped');
     for (const id of OTTLA_IDS) {
@@ -237,10 +237,10 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     for (const partition of PARTITIONS) {
       expect(load.acknowledged[partition], `acknowledged in ${partition}`).toEqual(wanted);
       expect(await valuesOf(kafkaServers, TOPIC, String(partition)), `in ${partition}`).toEqual(wanted.map(String));
-      expectInOrder(first.reads(partition), 0);
-      expect(first.reads(partition).at(-1)?.offset).toBe((offsets[partition] ?? 0) - 1);
-      expect(second.reads(partition)[0]?.offset).toBe(offsets[partition]);
-      expectInOrder(second.reads(partition), offsets[partition] ?? 0);
+      expectInOrder(first.consumedRecords(partition), 0);
+      expect(first.consumedRecords(partition).at(-1)?.offset).toBe((offsets[partition] ?? 0) - 1);
+      expect(second.consumedRecords(partition)[0]?.offset).toBe(offsets[partition]);
+      expectInOrder(second.consumedRecords(partition), offsets[partition] ?? 0);
     }
     for (const { log } of kafka) expect(log).not.toMatch(/fatal fault|FATAL/i);
   }, 400_000);

@@ -11,13 +11,13 @@ import { KafkaNode } from '../../support/kafka-node.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
@@ -113,8 +113,8 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
   });
   const folderFor = (): string => {
-    const folder = temporaryFolder();
-    cleanUps.push(() => removeFolder(folder));
+    const folder = createTempDir();
+    cleanUps.push(() => removeTempDir(folder));
     return folder;
   };
   const startKafka = async (...args: Parameters<typeof KafkaNode.start>): Promise<KafkaNode> => {
@@ -147,7 +147,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const brokerPort = await freePort();
     const kafkaBroker = `localhost:${brokerPort}`;
     const brokerProperties = nodeProperties(10, 'broker', brokerPort, controllers);
-    await startKafka({ folder: folderFor(), clusterId, properties: brokerProperties });
+    await startKafka({ directory: folderFor(), clusterId, properties: brokerProperties });
     expect((await quorum(bootstrap)).get(10)?.status).toBe('Observer');
     await untilSettled(`${bootstrap},${kafkaBroker}`);
     const placed = ['--replica-assignment', '1:10,10:2', '--config', 'min.insync.replicas=2'];
@@ -157,7 +157,12 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
 
     const controllerProperties = nodeProperties(20, 'controller', controllerPort, controllers);
     const format = ['--no-initial-controllers'];
-    const controller = await startKafka({ folder: folderFor(), clusterId, properties: controllerProperties, format });
+    const controller = await startKafka({
+      directory: folderFor(),
+      clusterId,
+      properties: controllerProperties,
+      format,
+    });
     const addController = ['--command-config', controller.propertiesPath, 'add-controller'];
     expect(await kafkaTool('kafka-metadata-quorum', bootstrap, addController)).toContain('Added controller 20 ');
     expect((await quorum(bootstrap)).get(20)?.status).toBe('Follower');
@@ -189,7 +194,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const listeners = `PLAINTEXT://localhost:${brokerPort},CONTROLLER://localhost:${controllerPort}`;
     const bootstrap = `localhost:${brokerPort}`;
     const kafka = await startKafka({
-      folder: folderFor(),
+      directory: folderFor(),
       clusterId,
       properties: {
         ...nodeProperties(1, 'broker', brokerPort, controllers),

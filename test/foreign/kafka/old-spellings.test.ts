@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { OLD_CLASSES } from '../../../src/tools/kafka/old-spellings/table.ts';
+import { LEGACY_CLASSES } from '../../../src/tools/kafka/old-spellings/table.ts';
 import { ottla } from '../../support/ottla.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
-  removeFolder,
-  temporaryFolder,
+  removeTempDir,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { startTools, WITH_ZOOKEEPER } from './shared-cluster/releases.ts';
@@ -27,8 +27,8 @@ describe.skipIf(isMissing(apacheKafka))('Kafka 2.8', { timeout: 180_000 }, () =>
     ottla(wordsOf(`kafka-run-class kafka.${line}`), line.includes('ZK') ? { address } : {});
 
   beforeAll(async () => {
-    const directory = temporaryFolder();
-    cleanups.push(() => removeFolder(directory));
+    const directory = createTempDir();
+    cleanups.push(() => removeTempDir(directory));
     address = `127.0.0.1:${await freePort()}`;
     const ones = ['offsets.topic', 'transaction.state.log'].flatMap((topic) => [
       `${topic}.num.partitions`,
@@ -66,9 +66,9 @@ describe.skipIf(isMissing(apacheKafka))('Kafka 2.8', { timeout: 180_000 }, () =>
     'admin.TopicCommand --zookeeper ZK --list --force --disable-rack-aware',
     'admin.TopicCommand --zookeeper ZK --alter --topic t --delete-config typo',
     `${CONSUME} --whitelist t`,
-    ...OLD_CLASSES.filter(({ options }) => options.includes('formatter')).map(
-      ({ names, oldOutput }) =>
-        `${CONSUME} --partition 0 --topic ${oldOutput ? TOPICS[oldOutput] : 't'} --formatter ${names[0]}`,
+    ...LEGACY_CLASSES.filter(({ options }) => options.includes('formatter')).map(
+      ({ names, legacyOutput }) =>
+        `${CONSUME} --partition 0 --topic ${legacyOutput ? TOPICS[legacyOutput] : 't'} --formatter ${names[0]}`,
     ),
   ])('%s prints the same', async (line) => {
     const { code, stdout } = await theirs(line);

@@ -8,7 +8,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
-import { apacheKafka, freePort, isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir } from '../../support/processes.ts';
 import { scriptOf } from './permissions/api-case.ts';
 import { CLUSTER_CASES, TOKEN_CASES } from './permissions/cluster-cases.ts';
 import { GROUP_CASES, TRANSACTION_CASES } from './permissions/group-cases.ts';
@@ -26,13 +26,13 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
   let kafka: KafkaNode | undefined;
   let firstState: unknown;
   const sides = { ours: new Side(0), theirs: new Side(0) };
-  const folder = temporaryFolder();
+  const directory = createTempDir();
 
   beforeAll(async () => {
     const [ourPort, theirPort] = [await freePort(), await freePort()];
     ottla = await startBroker({ likeKafka: true, clusterId: CLUSTER_ID, config: propertiesOf(ourPort) });
     const properties = propertiesOf(theirPort);
-    kafka = await KafkaNode.start({ folder, clusterId: CLUSTER_ID, properties, format: ['--standalone'] });
+    kafka = await KafkaNode.start({ directory, clusterId: CLUSTER_ID, properties, format: ['--standalone'] });
     Object.assign(sides, { ours: new Side(ourPort), theirs: new Side(theirPort) });
     await Promise.all([createWorld(sides.ours), createWorld(sides.theirs)]);
     firstState = await stateOf(sides.ours);
@@ -43,7 +43,7 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
     sides.theirs.disconnect();
     await ottla?.close();
     await kafka?.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(directory);
   }, 60_000);
 
   const expectSameState = () =>

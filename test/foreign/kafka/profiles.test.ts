@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { apiNames } from '../../../src/protocol/api-keys.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
 import { ottla } from '../../support/ottla.ts';
-import { apacheKafka, freePort, isMissing, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
-import { isReadingApi } from '../../support/reading-apis.ts';
+import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir, run } from '../../support/processes.ts';
+import { isReadOnlyApi } from '../../support/reading-apis.ts';
 import { TestIo, type ToolResult } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 import {
@@ -24,7 +24,7 @@ import {
 
 const SCRAM = 'SCRAM-SHA-512';
 const IDS = [1, 2, 3];
-const folder = temporaryFolder();
+const folder = createTempDir();
 const file = (name: string): string => join(folder, name);
 const nodes: KafkaNode[] = [];
 const addresses: string[] = [];
@@ -53,7 +53,7 @@ async function startNode(id: number, controller: string): Promise<void> {
   };
   const format = id === 1 ? ['--standalone', ...addScram([SCRAM], ['alice', 'bob'])] : ['--no-initial-controllers'];
   nodes.push(
-    await KafkaNode.start({ folder: file(String(id)), clusterId: 'AAAAAAAAAAAAAAAAAAABAA', properties, format }),
+    await KafkaNode.start({ directory: file(String(id)), clusterId: 'AAAAAAAAAAAAAAAAAAABAA', properties, format }),
   );
 }
 
@@ -139,7 +139,7 @@ async function requestsDuring(work: () => Promise<void>): Promise<{ name: string
       const name = apiNames.get(requestHeader.requestApiKey) ?? '';
       return {
         name,
-        isChange: !isReadingApi(name) || (request.allowAutoTopicCreation === true && Boolean(request.topics?.length)),
+        isChange: !isReadOnlyApi(name) || (request.allowAutoTopicCreation === true && Boolean(request.topics?.length)),
       };
     });
 }
@@ -175,7 +175,7 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
 
     afterAll(async () => {
       await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
-      removeFolder(folder);
+      removeTempDir(folder);
     });
 
     test('a read-only profile does not make a new cluster create a topic, not even one of its own', async () => {

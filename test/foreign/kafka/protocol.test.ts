@@ -11,7 +11,7 @@ import { Writer } from '../../../src/protocol/writer.ts';
 import { allSchemas, kafkaName, messageSchemas, versionsOf } from '../../protocol/all-schemas.ts';
 import { generate } from '../../protocol/generate.ts';
 import { runJava } from '../../support/java.ts';
-import { apacheKafka, isMissing, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { apacheKafka, createTempDir, isMissing, removeTempDir, repository } from '../../support/processes.ts';
 import { seedOf } from '../../support/seeds.ts';
 
 const askKafka = (...args: string[]): Promise<string[]> =>
@@ -184,12 +184,12 @@ test.skipIf(isMissing(apacheKafka))('Kafka reads each request and response, and 
     [...versionsOf(schema)].map(({ version, name }) => {
       const writer = new Writer();
       schema.encode(writer, version, generate(schema, version, 'small', random).input);
-      return { name, head: `${schema.apiKey} ${version} ${schema.type}`, hex: writer.finishWhole().toString('hex') };
+      return { name, head: `${schema.apiKey} ${version} ${schema.type}`, hex: writer.toBuffer().toString('hex') };
     }),
   );
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   writeFileSync(join(folder, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
-  const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeFolder(folder));
+  const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeTempDir(folder));
   expect(samples.length).toBeGreaterThan(500);
   for (const [i, { name, hex }] of samples.entries()) expect.soft(rewritten[i], name).toBe(`=${hex}`);
 });

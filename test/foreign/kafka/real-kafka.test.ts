@@ -11,7 +11,7 @@ import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../src/client/admin/topics/offsets.ts';
 import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
-import { allSucceeded } from '../../../src/client/results.ts';
+import { unwrapResults } from '../../../src/client/results.ts';
 import { type StartBrokerOptions, startBroker, startCluster } from '../../../src/index.ts';
 import { transactionalIds } from '../../../src/inspect/transactions.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from '../../control/seeds/harness.ts';
@@ -19,13 +19,13 @@ import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { untilTopicsKnown } from '../../support/side-by-side.ts';
@@ -47,7 +47,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   let server: BackgroundProcess;
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     const port = await freePort();
     server = new BackgroundProcess(apacheKafka, ['broker', folder, String(port)], { env: { HEAP: '-Xmx384m' } });
     await until('Kafka has started', () => /Kafka Server started/.test(server.stdout + server.stderr), 120_000);
@@ -56,14 +56,14 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
       await createTopics(client, [{ name: 'foreign', numPartitions: 1 }]);
       await untilTopicsKnown(kafka.bootstrapServers, 'foreign');
       await (await RawProducer.start(kafka.bootstrapServers, 'foreign-transaction')).untilWritten('foreign', 'theirs');
-      allSucceeded(
+      unwrapResults(
         await alterConsumerGroupOffsets(client, 'foreign-group', [{ topic: 'foreign', partition: 0, offset: 1 }]),
       );
     });
   }, 240_000);
   afterAll(async () => {
     await server.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   const inKafka = () =>
@@ -77,7 +77,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     await expect.poll(inKafka, { timeout: 30_000 }).toEqual(FOREIGN);
     const offsets = await withAdmin(kafka, async (client) => {
       const at = async (time: number) =>
-        allSucceeded(await listOffsetsAt(client, [{ topic: 'foreign', partition: 0 }], time));
+        unwrapResults(await listOffsetsAt(client, [{ topic: 'foreign', partition: 0 }], time));
       return [await at(OffsetSpec.EARLIEST), await at(OffsetSpec.LATEST)].map(
         (found) => found.get('foreign-0')?.offset,
       );

@@ -10,12 +10,12 @@ import { KafkaNode } from '../../support/kafka-node.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import {
   AUTHORIZER,
@@ -29,7 +29,7 @@ import {
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAABAA';
 const SCRAM = 'SCRAM-SHA-512';
-const folder = temporaryFolder();
+const folder = createTempDir();
 const file = (name: string): string => join(folder, name);
 /** The address of the controller, and then those of the brokers by their ids. */
 const addresses: string[] = [];
@@ -74,7 +74,7 @@ async function startOurs(id: number, format: readonly string[] = []): Promise<vo
 
 async function startTheirs(id: number, format: readonly string[] = []): Promise<void> {
   running.push(
-    await KafkaNode.start({ folder: file(String(id)), clusterId: CLUSTER_ID, properties: propertiesOf(id), format }),
+    await KafkaNode.start({ directory: file(String(id)), clusterId: CLUSTER_ID, properties: propertiesOf(id), format }),
   );
 }
 
@@ -139,7 +139,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('a secured cluster of ottla and 
   });
   afterAll(async () => {
     for (const node of running) await node.stop('SIGKILL');
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   test("Apache Kafka's broker joins ottla, and both follow the same users and ACLs", async () => {

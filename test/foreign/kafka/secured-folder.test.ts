@@ -7,13 +7,13 @@ import { MECHANISMS, mechanismsOf } from '../../support/logins.ts';
 import {
   apacheKafka,
   BackgroundProcess,
+  createTempDir,
   freePort,
   isMissing,
   ottla,
-  removeFolder,
+  removeTempDir,
   run,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -23,8 +23,8 @@ test.skipIf(isMissing(apacheKafka, 'java', 'kcat'))(
   'Apache Kafka takes over a protected folder',
   { timeout: 300_000 },
   async () => {
-    const folder = temporaryFolder();
-    onTestFinished(() => removeFolder(folder));
+    const folder = createTempDir();
+    onTestFinished(() => removeTempDir(folder));
     const dataDir = join(folder, 'data');
     const port = await freePort();
     const users = ['--user', `alice:${PASSWORD}`, '--user', 'bob@example.com:b'];

@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe } from 'vitest';
-import { apacheKafka, isMissing, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { apacheKafka, createTempDir, isMissing, removeTempDir } from '../../support/processes.ts';
 import { testShellIdioms } from '../../support/shell-idioms.ts';
 
-const bin = temporaryFolder();
-afterAll(() => removeFolder(bin));
+const bin = createTempDir();
+afterAll(() => removeTempDir(bin));
 
 // Kafka's scripts are not in its jars. Like these, each replaces its shell with the JVM.
 for (const tool of ['server-start', 'topics', 'console-producer', 'console-consumer']) {

@@ -16,7 +16,7 @@ import {
 import { type Machine, onMachine } from '../../releases/harness.ts';
 import { installToday } from '../../releases/today.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { freePort, removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 const SLOW = { timeout: 600_000 };

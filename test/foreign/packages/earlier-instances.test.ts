@@ -11,7 +11,7 @@ import { Machine, onMachine } from '../../releases/harness.ts';
 import { CONFIG, INSTANCE_KINDS, type InstanceKind } from '../../releases/instances.ts';
 import { installToday } from '../../releases/today.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { freePort, removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../support/processes.ts';
 
 const SLOW_MS = 1_200_000;
 const folder = temporaryFolder();

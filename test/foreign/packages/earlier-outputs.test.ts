@@ -4,7 +4,7 @@ import type { Build } from '../../releases/builds.ts';
 import { nameOf, playScenario, scenariosOf } from '../../releases/outputs/recorder.ts';
 import { differences, RECORDED_RELEASES, type Recording, readRecordings } from '../../releases/outputs/recording.ts';
 import { installToday } from '../../releases/today.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../support/processes.ts';
 
 const folder = temporaryFolder();
 let today: Build;

@@ -10,7 +10,7 @@ import { runCommands, runLibraryProgram, surfaceOf } from '../../releases/progra
 import { Surface } from '../../releases/surface.ts';
 import { installToday } from '../../releases/today.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../support/processes.ts';
 
 /** The entries that a later release has replaced. CHANGELOG.md has the upgrade step of each. */
 const CONTRADICTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {

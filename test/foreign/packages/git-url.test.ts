@@ -6,7 +6,13 @@ import { cpSync, existsSync, lstatSync, readdirSync, readFileSync } from 'node:f
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { BackgroundProcess, forRegistry, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  packageRegistryEnv,
+  removeTempDir,
+  repository,
+} from '../../support/processes.ts';
 import {
   cleanMainJob,
   copySources,
@@ -24,14 +30,14 @@ vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 let origin: string;
 let url: string;
 beforeAll(async () => {
-  origin = temporaryFolder();
+  origin = createTempDir();
   url = `git+file://${origin}`;
   await copySources(origin);
   const git = ['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
   for (const args of [['init'], ['add', '--all'], ['commit', '--message=All']])
     await succeed([...git, ...args], { cwd: origin });
 });
-afterAll(() => removeFolder(origin));
+afterAll(() => removeTempDir(origin));
 
 test('a fresh clone says what to do; then npm ci && npm start runs a broker, and leaves the tree clean', async () => {
   const cwd = join(projectOfTest(), 'clone');
@@ -105,7 +111,7 @@ test.each(['newest', 'own'])(
 
 test.each(NPMS)('npx, with the %s npm', async (npm) => {
   const project = projectOfTest();
-  const env = { ...forRegistry(), ...(await terminalWith(npm)) };
+  const env = { ...packageRegistryEnv(), ...(await terminalWith(npm)) };
   const npx = [...FOR_ONE_RUN, '--yes', '--loglevel=error'];
   expect(await succeed([...npx, url, '--version'], { cwd: project, env })).toMatch(/^ottla \d/);
   // npx keeps the package in npm's cache, in a folder for this URL alone.
@@ -117,6 +123,6 @@ test.each(NPMS)('npx, with the %s npm', async (npm) => {
     const args = ['--package', installed, '--tool-command', JSON.stringify([launcher])];
     if (IS_FULL_RUN) await cleanMainJob(project, { command: [...npx, url], args, env });
   } finally {
-    removeFolder(join(installed, '../..'));
+    removeTempDir(join(installed, '../..'));
   }
 });

@@ -14,14 +14,14 @@ import { expect, onTestFinished } from 'vitest';
 import { cached } from '../../support/cached.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
-  type Finished,
-  forRegistry,
+  createTempDir,
   isInstalled,
+  type ProcessResult,
+  packageRegistryEnv,
   type RunOptions,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 
 /** The shared parts of the tests that install ottla as a user does, outside the checkout. */
@@ -38,12 +38,12 @@ const WITHOUT_NPM = Object.fromEntries(
 );
 
 /** Runs a command as in a user's terminal. */
-export function runAsUser(words: readonly string[], options: RunOptions): Promise<Finished> {
+export function runAsUser(words: readonly string[], options: RunOptions): Promise<ProcessResult> {
   const [program = '', ...args] = words;
   return run(program, args, {
     timeoutMs: INSTALL_MS,
     ...options,
-    env: { ...WITHOUT_NPM, ...forRegistry(), ...options.env },
+    env: { ...WITHOUT_NPM, ...packageRegistryEnv(), ...options.env },
   });
 }
 
@@ -76,7 +76,7 @@ export const OWNER = {
 
 /** Makes a key that signs nothing but the release of the tests. Returns its secret part, and writes its public part. */
 async function throwawayKey(passphrase: string, publicFile: string): Promise<string> {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const gpg = ['gpg', '--homedir', home, '--batch', '--pinentry-mode=loopback', '--passphrase', passphrase];
   try {
     await succeed([...gpg, '--quick-generate-key', 'tests', 'ed25519', 'sign', 'never'], {});
@@ -84,7 +84,7 @@ async function throwawayKey(passphrase: string, publicFile: string): Promise<str
     return await succeed([...gpg, '--armor', '--export-secret-keys'], {});
   } finally {
     await succeed(['gpgconf', '--homedir', home, '--kill', 'gpg-agent'], {});
-    removeFolder(home);
+    removeTempDir(home);
   }
 }
 
@@ -107,7 +107,7 @@ export const VERSION = MANIFEST.version;
 
 /** Runs `npm pack` in a copy of the sources, because it rewrites dist/ and package.json. */
 async function pack(destination: string): Promise<void> {
-  const copy = temporaryFolder();
+  const copy = createTempDir();
   try {
     await copySources(copy);
     mkdirSync(join(copy, 'node_modules'));
@@ -119,7 +119,7 @@ async function pack(destination: string): Promise<void> {
     }
     await succeed(['npm', 'pack', '--ignore-scripts=false', '--pack-destination', destination], { cwd: copy });
   } finally {
-    removeFolder(copy);
+    removeTempDir(copy);
   }
 }
 
@@ -162,8 +162,8 @@ export async function program(name: keyof typeof PROGRAMS): Promise<string> {
 
 /** The variables of a terminal in which `node`, `npm` and `npx` are the newest ones, until the running test ends. */
 export async function withNewestNpm(): Promise<NodeJS.ProcessEnv> {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   symlinkSync(await program('newestNode'), join(folder, 'node'));
   symlinkSync(await program('npm12'), join(folder, 'npm'));
   symlinkSync(await program('npx12'), join(folder, 'npx'));
@@ -180,7 +180,7 @@ export async function warningsOf(words: readonly string[], options: RunOptions):
 
 /** Creates an empty project with the script of the main job. The caller removes it. */
 export function makeProject(): string {
-  const project = realpathSync(temporaryFolder());
+  const project = realpathSync(createTempDir());
   writeFileSync(join(project, 'package.json'), '{ "name": "shop", "private": true }\n');
   cpSync(join(repository, 'test/foreign/packages/main-job.mjs'), join(project, 'main-job.mjs'));
   return project;
@@ -189,7 +189,7 @@ export function makeProject(): string {
 /** Creates a project that is removed at the end of the running test. */
 export function projectOfTest(): string {
   const project = makeProject();
-  onTestFinished(() => removeFolder(project));
+  onTestFinished(() => removeTempDir(project));
   return project;
 }
 

@@ -22,13 +22,13 @@ import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { FAST_JVM } from '../../support/java.ts';
 import {
   BackgroundProcess,
-  type Finished,
-  forRegistry,
+  createTempDir,
   isMissing,
-  removeFolder,
+  type ProcessResult,
+  packageRegistryEnv,
+  removeTempDir,
   repository,
   run,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
@@ -47,7 +47,7 @@ function isRunning(pid: string): boolean {
 }
 
 describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_MS }, () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const classes = join(folder, 'classes');
   const withoutNode = join(folder, 'without-node');
   const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
@@ -68,7 +68,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   /** Returns the names of the classes whose tests have run. */
   async function mavenTest(sample: string, args: string[], more: NodeJS.ProcessEnv = {}): Promise<string[]> {
     const project = join(samples, sample);
-    removeFolder(join(project, 'target'));
+    removeTempDir(join(project, 'target'));
     console.log(`the order of the sample ${sample} has the seed OTTLA_JAVA_SEED=${SEED}`);
     const order = [
       `-Djunit.jupiter.execution.order.random.seed=${SEED}`,
@@ -93,7 +93,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     `${jar}${delimiter}${classes}`,
     'example.Main',
   ];
-  const runMain = (more: NodeJS.ProcessEnv, ...flags: string[]): Promise<Finished> =>
+  const runMain = (more: NodeJS.ProcessEnv, ...flags: string[]): Promise<ProcessResult> =>
     run('java', main(...flags), { env: { ...env, ...more }, timeoutMs: WAIT_MS });
 
   function unpacked(prefix: string): string {
@@ -105,7 +105,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     const built = await succeed(
       process.execPath,
       ['scripts/build-java.mjs', '--install', ...(IS_FULL_RUN ? ['--node', PLATFORM] : [])],
-      forRegistry(),
+      packageRegistryEnv(),
     );
     jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
     nodeJar = /\/.*ottla-node-.*\.jar/.exec(built)?.[0] ?? '';
@@ -120,7 +120,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
       }
     }
   }, WAIT_MS);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeTempDir(folder));
 
   test('gives a JUnit 5 test a broker, with Node from PATH', async () => {
     expect(await mavenTest('junit', ['-Dtest=OrdersTest'])).toEqual(['OrdersTest']);
@@ -210,7 +210,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
       classes,
       'example.Main',
     ];
-    const runWith = (PATH?: string): Promise<Finished> =>
+    const runWith = (PATH?: string): Promise<ProcessResult> =>
       run('java', args, { env: { ...env, PATH }, timeoutMs: WAIT_MS });
     const passed = { stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 };
     expect(await runWith(withoutNode)).toMatchObject(passed);

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { isMissing, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir, repository } from '../../support/processes.ts';
 import { installWheel, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
 
 const LIMIT_MS = 600_000;
@@ -14,7 +14,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   let inEnvironment: RunInEnvironment;
 
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     inEnvironment = await installWheel(folder);
     // In the repository, Python would find the sources beside the tests.
     cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
@@ -28,7 +28,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     }
   }, LIMIT_MS);
 
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeTempDir(folder));
 
   /** Returns the number of tests, all of which must pass. */
   async function pytest(where: string, args: readonly string[]): Promise<number> {

@@ -20,7 +20,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { FAST_JVM } from '../../support/java.ts';
-import { isMissing, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir, repository } from '../../support/processes.ts';
 import {
   INSTALL_MS,
   mainJob,
@@ -82,12 +82,12 @@ describe.skipIf(isMissing('mvn', 'gpg', 'unzip', PYTHON))('a release', () => {
 
   beforeAll(async () => {
     released = await release();
-    scratch = temporaryFolder();
+    scratch = createTempDir();
     for (const name of [TARBALL, ...WHEELS, ...JARS]) contents.set(name, await unpack(join(released, name)));
     mkdirSync(join(scratch, 'maven'));
     contents.set(BUNDLE, await unpack(join(released, BUNDLE), join(scratch, 'maven')));
   });
-  afterAll(() => removeFolder(scratch));
+  afterAll(() => removeTempDir(scratch));
 
   test('has all files, with their checksums and one version', async () => {
     const names = [TARBALL, BUNDLE, ...WHEELS, ...FOR_MAVEN].sort();

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { removeFolder } from '../../support/processes.ts';
+import { removeTempDir } from '../../support/processes.ts';
 import {
   cleanMainJob,
   INSTALL_MS,
@@ -23,7 +23,7 @@ beforeAll(async () => {
   project = makeProject();
   await succeed(['npm', 'install', ...NPM_OPTIONS, await tarball()], { cwd: project });
 });
-afterAll(() => removeFolder(project));
+afterAll(() => removeTempDir(project));
 
 test('the newest Node', async () => {
   const node = await program('newestNode');

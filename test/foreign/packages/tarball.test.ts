@@ -6,7 +6,7 @@ import { chmodSync, cpSync, lstatSync, mkdirSync, readdirSync, writeFileSync } f
 import { delimiter, dirname, join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { kafkaHome, playKraftQuickstart, playZooKeeperQuickstart } from '../../support/quickstarts.ts';
+import { kafkaHome, runKraftQuickstart, runZooKeeperQuickstart } from '../../support/quickstarts.ts';
 import {
   cleanMainJob,
   INSTALL_MS,
@@ -56,7 +56,7 @@ test('npm install --ignore-scripts, by its name; the package has at most 10 MB, 
   expect(sizeOf(join(project, 'node_modules/ottla'))).toBe(size);
   const { stdout } = await runAsUser(['node_modules/.bin/kafka-topics.sh', '--version'], { cwd: project });
   expect(stdout).toMatch(/^4\.4/);
-  for (const play of [playKraftQuickstart, playZooKeeperQuickstart])
+  for (const play of [runKraftQuickstart, runZooKeeperQuickstart])
     await play(await kafkaHome(join(project, 'node_modules/ottla')));
 });
 

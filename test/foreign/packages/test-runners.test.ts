@@ -7,7 +7,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { forRegistry, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, packageRegistryEnv, removeTempDir, run } from '../../support/processes.ts';
 import { NPM_OPTIONS, program, tarball } from './installs.ts';
 
 let project: string;
@@ -18,11 +18,11 @@ function write(name: string, text: string): void {
 const inProject = (command: string, ...args: string[]) => run(command, args, { cwd: project, timeoutMs: 400_000 });
 
 beforeAll(async () => {
-  project = temporaryFolder();
+  project = createTempDir();
   // These files pin the runners.
   cpSync(join(import.meta.dirname, 'test-runners'), project, { recursive: true });
   const install = ['install', ...NPM_OPTIONS, await tarball()];
-  const installed = await run('npm', install, { cwd: project, env: forRegistry(), timeoutMs: 400_000 });
+  const installed = await run('npm', install, { cwd: project, env: packageRegistryEnv(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
   // The folder `newest` has the newest vitest, and ottla must find that one.
   cpSync(join(project, 'node_modules/ottla'), join(project, 'newest/node_modules/ottla'), { recursive: true });
@@ -31,7 +31,7 @@ beforeAll(async () => {
     JSON.stringify({ compilerOptions: { strict: true, esModuleInterop: true, target: 'es2022' } }),
   );
 }, 800_000);
-afterAll(() => removeFolder(project));
+afterAll(() => removeTempDir(project));
 
 const SEEDED = "{ schemaRegistry: true, topics: [{ name: 'seeded', records: ['one'] }] }";
 

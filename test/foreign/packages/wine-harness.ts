@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { type Finished, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, type ProcessResult, removeTempDir, repository } from '../../support/processes.ts';
 import { copySources, NPM_OPTIONS, succeed } from './installs.ts';
 
 const WINE = '/usr/lib/wine/wine64';
@@ -37,13 +37,13 @@ export interface WindowsOptions {
 
 /** A Windows process. */
 export interface WindowsProcess {
-  readonly ended: Promise<Finished>;
+  readonly ended: Promise<ProcessResult>;
   /** The output so far. */
   stdout(): string;
 }
 
 export class Wine {
-  readonly #root = temporaryFolder();
+  readonly #root = createTempDir();
   readonly #drive = join(this.#root, 'prefix', 'drive_c');
   /** C:\my app, a project in which ottla is installed. */
   readonly project = join(this.#drive, 'my app');
@@ -57,7 +57,7 @@ export class Wine {
     WINEDLLOVERRIDES: 'mscoree,mshtml=;winemenubuilder.exe=d',
     WINEPATH: 'C:\\node',
   };
-  readonly #all: Promise<Finished>[] = [];
+  readonly #all: Promise<ProcessResult>[] = [];
 
   /** Sets Wine up, and installs Windows' Node and the tarball of ottla. */
   async prepare(tarball: Promise<string>): Promise<void> {
@@ -166,7 +166,7 @@ export class Wine {
     // Debian's Wine keeps the server's socket in a folder in /tmp, and notes its name in the prefix.
     const note = join(this.#env.WINEPREFIX, 'wineserver');
     const name = existsSync(note) ? readFileSync(note, 'utf8') : '';
-    if (/^wine-\w{6}$/.test(name)) removeFolder(join('/tmp', name));
-    removeFolder(this.#root);
+    if (/^wine-\w{6}$/.test(name)) removeTempDir(join('/tmp', name));
+    removeTempDir(this.#root);
   }
 }

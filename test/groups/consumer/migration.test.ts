@@ -21,7 +21,7 @@ function assignment(partitions: number[], userData: Buffer | null = null): Buffe
   writer.int16(1);
   const assignedPartitions = partitions.length === 0 ? [] : [{ topic: 'orders', partitions }];
   consumerProtocolAssignment.encode(writer, 1, { assignedPartitions, userData });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 function partitionsIn(bytes: Buffer): number[] {

@@ -65,7 +65,7 @@ test('many topics are searched in several turns, with the same result', () => {
   const names = Array.from({ length: 100 }, (_, i) => `topic-${i}`);
   const search = new TopicSearch(['topic-1.*', '.*-2'], names);
   let turns = 1;
-  while (!search.goOn(() => true)) turns++;
+  while (!search.resume(() => true)) turns++;
   expect(turns).toBe(2 * names.length + 1);
   expect(search.matching.get('topic-1.*')).toHaveLength(11);
   expect(search.matching.get('.*-2')).toEqual(['topic-2']);

@@ -184,7 +184,7 @@ describe('tasks', () => {
     const [a, b] = [thread('a'), thread('b')];
     for (const member of [a, b]) h.beat(member);
     const target = readTasks({ ...OWNS_NOTHING, warmupTasks: [{ subtopologyId: '0', partitions: [3] }] });
-    h.coordinator.runtime.stateFor('g').perform({ records: [newTargetAssignmentRecord('g', 'b', target)] });
+    h.coordinator.runtime.stateFor('g').write({ records: [newTargetAssignmentRecord('g', 'b', target)] });
     expect(taskNames(h.beat(b).warmupTasks)).toEqual(['0_3']);
     h.beat(a, { memberEpoch: -1 });
     h.beat(b);

@@ -1,8 +1,8 @@
 /** Goal: the ledger attributes fetches to the right group, and names the right cause, where other consumers could mislead it. */
 import { expect, test } from 'vitest';
-import type { CommitSeries, Owner, SeenDelivery } from '../../../src/broker/operations.ts';
+import type { CommitSeries, DeliveryView, PartitionOwner } from '../../../src/broker/operations.ts';
 import { fetchChainsOf } from '../../../src/inspect/account/fetch-chains.ts';
-import { ledgerOf, type PartitionHistory } from '../../../src/inspect/account/ledger.ts';
+import { classifyOffsets, type PartitionHistory } from '../../../src/inspect/account/ledger.ts';
 
 interface Run {
   readonly groupId?: string;
@@ -10,13 +10,13 @@ interface Run {
   readonly fetched: readonly [number, number];
   /** The group's offset before the member's commit, and after it. */
   readonly commit: readonly [number | null, number];
-  readonly delivery?: Partial<SeenDelivery>;
+  readonly delivery?: Partial<DeliveryView>;
 }
 
 /** A member with the client id `app` that runs for five seconds, and commits once. */
 function member({ groupId = 'g', startMs, fetched: [firstOffset, endOffset], commit, delivery }: Run) {
   const own = { memberId: `m${startMs}`, clientId: 'app', connectedMs: startMs, assignedMs: startMs + 10 };
-  const owner: Owner = { ...own, groupId, endMs: startMs + 5000, partitions: [] };
+  const owner: PartitionOwner = { ...own, groupId, endMs: startMs + 5000, partitions: [] };
   const connection = {
     nodeId: 1,
     clientId: 'app',
@@ -57,7 +57,7 @@ function ledgerFor(
   );
   const complete = { completeSinceMs: 0, completeFromOffset: 0, deletions: [], beganMs: 1000 };
   const history = { groupId, chains, consumer: undefined, ...complete, ...changes, series };
-  return ledgerOf(series.at(-1)?.highestOffset ?? null, { startOffset, endOffset }, 0, history);
+  return classifyOffsets(series.at(-1)?.highestOffset ?? null, { startOffset, endOffset }, 0, history);
 }
 
 test('a reset skips the records that no member has fetched, and leaves the others unknown', () => {
@@ -152,7 +152,7 @@ test('a stopped group loses deleted records that another group with its client i
 function ledgerOfLiveMember(
   connectedMs: number,
   committed: number | null,
-  fetches: Partial<SeenDelivery>[],
+  fetches: Partial<DeliveryView>[],
   changes: Partial<PartitionHistory> = {},
 ) {
   const consumer = { memberId: 'm', clientId: 'app', connectedMs, lastMs: Number.POSITIVE_INFINITY };
@@ -164,7 +164,7 @@ function ledgerOfLiveMember(
   );
   const complete = { completeSinceMs: 0, completeFromOffset: 0, deletions: [], beganMs: 1000 };
   const history = { groupId: 'g', chains, consumer, series: [], ...complete, ...changes };
-  return ledgerOf(committed, { startOffset: 0, endOffset: 9 }, 0, history);
+  return classifyOffsets(committed, { startOffset: 0, endOffset: 9 }, 0, history);
 }
 
 const AT_END = { firstOffset: 9, responseOffset: 9, endOffset: 9, isFromEnd: true, closedMs: null };

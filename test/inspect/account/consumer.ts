@@ -15,7 +15,7 @@ import { Writer } from '../../../src/protocol/writer.ts';
 import * as batch from '../../../src/records/record-batch.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
 import { committedValues, coordinatorOf } from '../../support/raw-transactions.ts';
-import { answer, type Body } from '../../support/side-by-side.ts';
+import { type Body, sendRawRequest } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import type { PartitionLedger } from './ledger.ts';
 
@@ -49,11 +49,11 @@ function assignmentBytes(owned: readonly PartitionLedger[]): Buffer {
   const writer = new Writer();
   writer.int16(0);
   consumerProtocolAssignment.encode(writer, 0, { assignedPartitions });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 export async function metadataOf(bootstrap: string): Promise<MetadataResponse> {
-  return (await answer(bootstrap, [3, 12, { topics: null }])) as MetadataResponse;
+  return (await sendRawRequest(bootstrap, [3, 12, { topics: null }])) as MetadataResponse;
 }
 
 export function leaderOf(bootstrap: string, { topic, partition }: PartitionLedger): Promise<string> {

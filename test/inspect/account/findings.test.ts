@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as joinPath } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { forDisplay } from '../../../src/doctor/display.ts';
+import { findingsForDisplay } from '../../../src/doctor/display.ts';
 import { startBroker } from '../../../src/index.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import { Consumer, metadataOf } from './consumer.ts';
 import { PartitionLedger } from './ledger.ts';
@@ -36,13 +36,14 @@ async function brokerWithRecords(dataDir?: string) {
     await consumer.fetch(orders, 1 << 20);
     consumer.process(orders, Number.POSITIVE_INFINITY);
   };
-  const shown = async () => forDisplay(await kafka.doctor()).map((it) => `${it.severity} ${it.rule}: ${it.sentence}`);
+  const shown = async () =>
+    findingsForDisplay(await kafka.doctor()).map((it) => `${it.severity} ${it.rule}: ${it.sentence}`);
   const topicId = async () =>
     (await metadataOf(kafka.bootstrapServers)).topics.find(({ name }) => name === 'orders')?.topicId;
   /** Returns the ids as a finding names them. */
   const recreate = async (): Promise<string> => {
     const oldId = await topicId();
-    await untilAnswered(kafka.bootstrapServers, [20, 5, { topicNames: ['orders'], timeoutMs: 60_000 }]);
+    await sendUntilSuccess(kafka.bootstrapServers, [20, 5, { topicNames: ['orders'], timeoutMs: 60_000 }]);
     await until('the topic is deleted', async () => (await topicId()) === undefined);
     await kafka.createTopic({ name: 'orders', partitions: 1 });
     return `(topic id ${oldId}, now ${await topicId()})`;

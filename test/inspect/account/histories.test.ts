@@ -5,7 +5,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../support/seeds.ts';
 import { PROFILES, type Stage } from './history.ts';
 import { CLASSES } from './ledger.ts';
@@ -25,7 +25,7 @@ function chooseSeeds(): number[] {
 }
 
 async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
-  const options = { page: true, config: CONFIG, dataDir: temporaryFolder() };
+  const options = { page: true, config: CONFIG, dataDir: createTempDir() };
   const stage = {
     kafka: await startBroker(options),
     isCluster: false,
@@ -37,7 +37,7 @@ async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
   };
   onTestFinished(async () => {
     await stage.kafka.close();
-    removeFolder(options.dataDir);
+    removeTempDir(options.dataDir);
   });
   await checkHistory(stage, seed);
 }

@@ -5,7 +5,7 @@ import type { SuiteHelpers } from '../../../src/index.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { ottla } from '../../support/ottla.ts';
 import { coordinatorOf, RawProducer } from '../../support/raw-transactions.ts';
-import { type Case, untilAnswered } from '../../support/side-by-side.ts';
+import { type RawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 import { Consumer, type ConsumerSettings, leaderOf, metadataOf } from './consumer.ts';
 import { type Counts, PartitionLedger } from './ledger.ts';
@@ -75,10 +75,10 @@ export class History {
     return stdout;
   }
 
-  async send(to: PartitionLedger | 'coordinator', request: Case): Promise<void> {
+  async send(to: PartitionLedger | 'coordinator', request: RawRequest): Promise<void> {
     const address =
       to === 'coordinator' ? coordinatorOf(this.bootstrap, this.groupId, 0) : leaderOf(this.bootstrap, to);
-    await untilAnswered(await address, request);
+    await sendUntilSuccess(await address, request);
   }
 
   async createTopic(name: string, partitions: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** Goal: the memory behind the account has limits, and a replica that forgets says since when it is complete. */
 import { describe, expect, test } from 'vitest';
-import { CONTROL_CLIENT_ID } from '../../../src/base/own-clients.ts';
+import { TEST_API_CLIENT_ID } from '../../../src/base/own-clients.ts';
 import type { Recipient } from '../../../src/broker/listeners/readings.ts';
 import { Deliveries } from '../../../src/broker/partitions/deliveries.ts';
 import { CommitHistory } from '../../../src/groups/offsets/commit-series.ts';
@@ -16,8 +16,8 @@ describe('deliveries', () => {
     const connect = (): Recipient => ({ clientId: 'app', connectedMs: clock.nowMs(), closedMs: undefined });
     const fetch = (recipient: Recipient, offset: number, count: number): void => {
       clock.advance(1);
-      deliveries.asked(recipient, offset);
-      deliveries.sent(recipient, offset, offset + count, 0);
+      deliveries.recordFetch(recipient, offset);
+      deliveries.recordResponse(recipient, offset, offset + count, 0);
     };
     return { clock, log, deliveries, connect, fetch };
   }
@@ -32,9 +32,9 @@ describe('deliveries', () => {
   test('the answer to a fetch whose connection has closed is no delivery', () => {
     const { clock, deliveries, connect } = replica();
     const consumer = connect();
-    deliveries.asked(consumer, 1);
+    deliveries.recordFetch(consumer, 1);
     consumer.closedMs = clock.nowMs();
-    deliveries.sent(consumer, 1, 4, 0);
+    deliveries.recordResponse(consumer, 1, 4, 0);
     expect(deliveries.all).toMatchObject([{ firstOffset: 1, endOffset: 1 }]);
   });
 
@@ -78,8 +78,8 @@ describe('deliveries', () => {
 
   test('a fetch starts at the end only when its client id has asked for the end offset', () => {
     const { deliveries, connect, fetch } = replica();
-    deliveries.toldEnd('monitor', 5);
-    deliveries.toldEnd('app', 7);
+    deliveries.recordEndOffsetLookup('monitor', 5);
+    deliveries.recordEndOffsetLookup('app', 7);
     for (const offset of [5, 7, 7]) fetch(connect(), offset, 0);
     expect(deliveries.all.map(({ isFromEnd }) => isFromEnd)).toEqual([false, true, false]);
   });
@@ -106,7 +106,7 @@ describe('commit series', () => {
   test('the commits of one member are one series', () => {
     const history = new CommitHistory();
     for (const i of range(1000)) history.add('orders', 0, member(1), i, i + 1, i);
-    expect(history.of('orders', 0)).toMatchObject([{ beforeOffset: 0, firstOffset: 1, highestOffset: 1000 }]);
+    expect(history.seriesOf('orders', 0)).toMatchObject([{ beforeOffset: 0, firstOffset: 1, highestOffset: 1000 }]);
   });
 
   test.each([
@@ -117,22 +117,22 @@ describe('commit series', () => {
     const history = new CommitHistory();
     for (const partition of range(partitionCount)) history.add('orders', partition, member(0), null, 0, 0);
     for (const i of range(300)) history.add('orders', 0, member(i + 1), i, i + 1, i);
-    expect(history.of('orders', 0).map(({ beforeOffset }) => beforeOffset)).toEqual(range(300).slice(-limit));
+    expect(history.seriesOf('orders', 0).map(({ beforeOffset }) => beforeOffset)).toEqual(range(300).slice(-limit));
   });
 
   test('a job that finds nothing to read does not push out the history', () => {
     const history = new CommitHistory();
     history.add('orders', 0, member(0), null, 7, 0);
     for (const i of range(300)) history.add('orders', 0, member(i + 1), 7, 7, i);
-    expect(history.of('orders', 0).map(({ memberId }) => memberId)).toEqual(['m0', 'm300']);
+    expect(history.seriesOf('orders', 0).map(({ memberId }) => memberId)).toEqual(['m0', 'm300']);
   });
 
   test('each reset by a tool is a series, and a deleted topic gives its room back', () => {
     const history = new CommitHistory();
-    const tool = { memberId: '', clientId: CONTROL_CLIENT_ID, connectedMs: 1, assignedMs: 0 };
+    const tool = { memberId: '', clientId: TEST_API_CLIENT_ID, connectedMs: 1, assignedMs: 0 };
     for (const partition of range(2000)) history.add('wide', partition, tool, null, 0, 0);
-    history.forgetTopic('wide');
+    history.removeTopic('wide');
     for (const i of range(300)) history.add('orders', 0, tool, i, i + 1, i);
-    expect([history.of('wide', 0).length, history.of('orders', 0).length]).toEqual([0, 100]);
+    expect([history.seriesOf('wide', 0).length, history.seriesOf('orders', 0).length]).toEqual([0, 100]);
   });
 });

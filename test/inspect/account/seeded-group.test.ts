@@ -1,11 +1,11 @@
 /** Goal: a wait for the lag of a group that only a seed has made gives its application time to subscribe to another topic. */
 import { expect, onTestFinished, test } from 'vitest';
 import { KafkaClient } from '../../../src/client/index.ts';
-import { awaitsApplication, groupWatch } from '../../../src/control/groups/status.ts';
-import { accountsOf, BROKER_HANDLE } from '../../../src/control/remote.ts';
+import { awaitsApplication, createGroupPoller } from '../../../src/control/groups/status.ts';
+import { BROKER_HANDLE, diagnosticsSourceOf } from '../../../src/control/remote.ts';
 import { startBroker } from '../../../src/index.ts';
 import { practice } from '../../doctor/harness.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 
 const { consume } = practice();
 
@@ -22,7 +22,12 @@ async function seeded() {
     client.close();
     await broker.close();
   });
-  const look = groupWatch(client, 'billing', { lag: 0 }, accountsOf([Reflect.get(broker, BROKER_HANDLE)]));
+  const look = createGroupPoller(
+    client,
+    'billing',
+    { lag: 0 },
+    diagnosticsSourceOf([Reflect.get(broker, BROKER_HANDLE)]),
+  );
   return { broker, isAwaited: async () => awaitsApplication(client, await look()) };
 }
 
@@ -41,6 +46,6 @@ test('a group for which a client has committed is not awaited', async () => {
   const { broker, isAwaited } = await seeded();
   await broker.produce('refunds', ['a']);
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
-  await untilAnswered(broker.bootstrapServers, [8, 8, { groupId: 'billing', topics }]);
+  await sendUntilSuccess(broker.bootstrapServers, [8, 8, { groupId: 'billing', topics }]);
   expect(await isAwaited()).toBe(false);
 });

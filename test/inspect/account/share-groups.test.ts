@@ -1,14 +1,14 @@
 /** Goal: the account of a share group outlasts its members, and calls nothing read that a reset or a deletion has taken away. */
 import { expect, onTestFinished, test } from 'vitest';
 import { KafkaClient } from '../../../src/client/index.ts';
-import { groupWatch } from '../../../src/control/groups/status.ts';
-import { accountsOf, BROKER_HANDLE } from '../../../src/control/remote.ts';
+import { createGroupPoller } from '../../../src/control/groups/status.ts';
+import { BROKER_HANDLE, diagnosticsSourceOf } from '../../../src/control/remote.ts';
 import { startBroker } from '../../../src/index.ts';
-import { leftOutSentences } from '../../../src/inspect/account/messages.ts';
+import { unconsumedRecordMessages } from '../../../src/inspect/account/messages.ts';
 import { totalsOf } from '../../../src/inspect/account/totals.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const NONE = { read: 0, waiting: 0, skipped: 0, deleted: 0, unknown: 0 };
@@ -23,22 +23,27 @@ async function queueWithWorker() {
     client.close();
     await broker.close();
   });
-  const source = accountsOf([Reflect.get(broker, BROKER_HANDLE)]);
-  const look = groupWatch(client, 'jobs', { lag: 0 }, source);
-  await untilAnswered(bootstrapServers, [10, 3, { key: 'jobs' }]);
+  const source = diagnosticsSourceOf([Reflect.get(broker, BROKER_HANDLE)]);
+  const look = createGroupPoller(client, 'jobs', { lag: 0 }, source);
+  await sendUntilSuccess(bootstrapServers, [10, 3, { key: 'jobs' }]);
   /** A member accepts these offsets, and ends. */
   const work = async (memberId: string, first: number, last: number): Promise<void> => {
     const heartbeat = (memberEpoch: number) =>
-      answer(bootstrapServers, [76, 1, { groupId: 'jobs', memberId, memberEpoch, subscribedTopicNames: ['jobs'] }]);
+      sendRawRequest(bootstrapServers, [
+        76,
+        1,
+        { groupId: 'jobs', memberId, memberEpoch, subscribedTopicNames: ['jobs'] },
+      ]);
     await until('the member has the topic', async () => JSON.stringify(await heartbeat(0)).includes(queue.topicId));
     const member = await queue.member(memberId);
     await member.acquire();
     await member.acknowledge({ shareSessionEpoch: -1 }, [first, last, AcknowledgeType.accept]);
     await heartbeat(-1);
-    await until('the partition is unloaded', async () => (await look()).seen?.shares.length === 0);
+    await until('the partition is unloaded', async () => (await look()).diagnostics?.shares.length === 0);
   };
   const records = async () => totalsOf((await look()).group?.partitions ?? []).records;
-  const doubts = async () => leftOutSentences((await look()).group ?? { groupType: 'share', partitions: [] }).join(' ');
+  const doubts = async () =>
+    unconsumedRecordMessages((await look()).group ?? { groupType: 'share', partitions: [] }).join(' ');
   return { bootstrapServers, queue, work, records, doubts };
 }
 
@@ -52,7 +57,7 @@ test('records stay read while members come and go, and a reset makes none read',
   expect(await records()).toEqual({ ...NONE, read: 5, waiting: 4 });
 
   const topics = [{ topicName: 'jobs', partitions: [{ partitionIndex: 0, startOffset: 8 }] }];
-  await untilAnswered(bootstrapServers, [91, 0, { groupId: 'jobs', topics }]);
+  await sendUntilSuccess(bootstrapServers, [91, 0, { groupId: 'jobs', topics }]);
   expect(await records()).toEqual({ ...NONE, read: 5, unknown: 3, waiting: 1 });
   await work('c', 8, 8);
   expect(await records()).toEqual({ ...NONE, read: 1, unknown: 8 });
@@ -64,7 +69,7 @@ test('records that are deleted while the group is stopped stay in its account', 
   await work('a', 0, 2);
   await queue.produce([4, 1]);
   const topics = [{ name: 'jobs', partitions: [{ partitionIndex: 0, offset: 7 }] }];
-  await untilAnswered(bootstrapServers, [21, 2, { topics, timeoutMs: 60_000 }]);
+  await sendUntilSuccess(bootstrapServers, [21, 2, { topics, timeoutMs: 60_000 }]);
   expect(await doubts()).toMatch(/: they are deleted, and/);
   await work('b', 7, 7);
   expect(await doubts()).toMatch(/: they are deleted, and/);

@@ -1,5 +1,5 @@
 /** The things that may happen to a group. A step that does not fit the present state does nothing. */
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import type { Consumer } from './consumer.ts';
 import { type History, PROFILES, type Profile } from './history.ts';
 import { PartitionLedger } from './ledger.ts';
@@ -64,7 +64,7 @@ const addPartition: Step = async (it) => {
   const count = it.ledgers.filter(({ topic }) => topic === name).length + 1;
   if (count > 4 || !mayRebalance(it)) return;
   it.note('add a partition');
-  await untilAnswered(it.bootstrap, [37, 3, { topics: [{ name, count, assignments: null }], timeoutMs: 60_000 }]);
+  await sendUntilSuccess(it.bootstrap, [37, 3, { topics: [{ name, count, assignments: null }], timeoutMs: 60_000 }]);
   await it.stage.kafka.createTopic({ name, partitions: count });
   await takeUp(it, new PartitionLedger(name, count - 1));
 };

@@ -4,13 +4,13 @@
  */
 import { afterAll, beforeAll } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { GuardedBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/guarded-broker.ts';
 import { seedsOf } from '../../support/seeds.ts';
 import { testModels } from './models.ts';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 beforeAll(async () => {
-  broker = await GuardedBroker.start({
+  broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': 'SCRAM-SHA-512',
     'listener.name.login.scram-sha-512.sasl.jaas.config':
       'org.apache.kafka.common.security.scram.ScramLoginModule required;',

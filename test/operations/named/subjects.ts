@@ -8,7 +8,7 @@ import { expect, onTestFinished } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { ottla } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { pick } from '../cases.ts';
 import { type Model, runJson, SOON, shuffled, type Target } from './target.ts';
 
@@ -61,8 +61,8 @@ function read(url: string, subject: string): Promise<unknown[]> {
 
 export const subjectModel: Model = async (target, random) => {
   await using registry = await startBroker({ schemaRegistry: true });
-  const [url, directory] = [registry.url, temporaryFolder()];
-  onTestFinished(() => removeFolder(directory));
+  const [url, directory] = [registry.url, createTempDir()];
+  onTestFinished(() => removeTempDir(directory));
   const subject = `orders${random.int(2 ** 30)}${pick(random, ['-value', '/v1', ' eu', '%41'])}`;
   const neighbours = [`:.staging:${subject}`, subject.toUpperCase(), `${subject}x`];
   const schemas = ['int', 'boolean', 'int', 'int', 'boolean', 'int', 'int', 'boolean'].map(schemaOf);

@@ -1,6 +1,6 @@
 /** Goal: the picture of the flow folds only boxes that would look the same, and its problems are counted as the doctor does. */
 import { expect, test } from 'vitest';
-import { drawingOf, severityCounts } from '../../../src/page/app/screens/flow/drawing.ts';
+import { buildFlowGraph, severityCounts } from '../../../src/page/app/screens/flow/drawing.ts';
 import type { FlowEdge, FlowEvent } from '../../../src/page/flow/api.ts';
 
 /** The names in each box of applications that all read one topic. */
@@ -19,7 +19,7 @@ function boxesOf(readers: readonly (readonly [instanceCount: number, stuck: stri
     silentBrokers: [],
     isOutdated: false,
   };
-  const [part] = drawingOf(flow, { text: '', withInternal: false, opened: [] }).parts;
+  const [part] = buildFlowGraph(flow, { text: '', withInternal: false, expandedIds: [] }).subgraphs;
   return (part?.boxes ?? []).flatMap(({ applications }) => applications.map(({ name }) => name).join('') || []);
 }
 
@@ -50,8 +50,8 @@ test('disconnected producers with one name share a box, but not with a running o
     silentBrokers: [],
     isOutdated: false,
   };
-  const { parts } = drawingOf(flow, { text: '', withInternal: false, opened: [] });
-  expect(parts.map(({ boxes }) => boxes.map(({ id }) => id).join(' '))).toEqual([
+  const { subgraphs } = buildFlowGraph(flow, { text: '', withInternal: false, expandedIds: [] });
+  expect(subgraphs.map(({ boxes }) => boxes.map(({ id }) => id).join(' '))).toEqual([
     'a0 topic:t0 topic:t1',
     'a2 topic:t2',
     'a3 topic:t3',

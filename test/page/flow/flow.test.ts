@@ -1,13 +1,13 @@
 /** Goal: the flow has each writer and reader with its rate and lag, and tells what is stuck and what a fault can hit. */
 import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
-import type { ConnectionsAnswer } from '../../../src/page/clients/api.ts';
+import type { ConnectionsResponse } from '../../../src/page/clients/api.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { brokers } from '../../broker/harness.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { produceBatch, readAll } from '../../support/raw-client.ts';
 import { busyQueue } from '../../support/share-queue.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { EventReader } from '../event-reader.ts';
 import { pageServers } from '../page-server.ts';
 
@@ -70,7 +70,7 @@ test('a reader without a group has a lag, a writer has a rate, and a fault marks
 test('a client is not called idle before its rate is measured', async () => {
   const broker = await start({ page: true, topics: [{ name: 'orders', records: ['a'] }] });
   await readAll(await connect(broker), 'orders', 0);
-  const { connections } = (await (await fetch(`${broker.url}/_/connections`)).json()) as ConnectionsAnswer;
+  const { connections } = (await (await fetch(`${broker.url}/_/connections`)).json()) as ConnectionsResponse;
   expect(connections.flatMap(({ reads }) => reads)).toMatchObject([{ recordsPerSecond: 0, isRateUnknown: true }]);
   const flowWith = await watch(broker.url);
   const { edges } = await flowWith((flow) => flow.edges.some(({ isRateUnknown }) => isRateUnknown === undefined));
@@ -99,7 +99,7 @@ test('for another Kafka there are groups and no writers; a group is stuck withou
   await consumer.subscribe({ topic: 'orders' });
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }]);
-  await broker.waitForGroup('billing', { members: 1, lag: 2, ...PATIENT });
+  await broker.waitForGroup('billing', { members: 1, lag: 2, ...LONG_TIMEOUT });
   const flowWith = await watch(await servePage(broker.bootstrapServers));
   expect(await flowWith(({ edges }) => edges[0]?.lag === 2)).toMatchObject({
     applications: [{ name: 'billing', instanceCount: 1, isConnected: false }],

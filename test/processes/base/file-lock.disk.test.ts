@@ -9,22 +9,22 @@ import { afterEach, describe, expect, test } from 'vitest';
 import {
   FileInUseError,
   type FileLock,
+  lockExistingFile,
   lockFile,
-  lockFileAsItIs,
   lockHolder,
 } from '../../../src/base/system/files/file-lock.ts';
 import { identifyProcess, identifySelf } from '../../../src/base/system/processes/process-identity.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 const folders: string[] = [];
 const locks: FileLock[] = [];
 afterEach(() => {
   for (const lock of locks.splice(0)) lock.release();
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 function newPath(): string {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   return join(folder, '.lock');
 }
@@ -44,7 +44,7 @@ describe('with file locks of the system', () => {
   test('a second lock in the same process is refused until the first one is released', () => {
     const path = newPath();
     const first = lock(path);
-    expect(first.weakness).toBeUndefined();
+    expect(first.unenforcedReason).toBeUndefined();
     expect(lockHolder(readFileSync(path, 'utf8'))).toMatchObject(identifySelf());
     expect(() => lock(path)).toThrowError(`in use by process ${process.pid}`);
     first.release();
@@ -58,7 +58,7 @@ describe('with file locks of the system', () => {
       throw Object.assign(new Error(code), { code });
     };
     expect(() => lock(path, refuse)).toThrowError(FileInUseError);
-    expect(() => lockFileAsItIs(path, refuse)).toThrowError(FileInUseError);
+    expect(() => lockExistingFile(path, refuse)).toThrowError(FileInUseError);
   });
 
   test('a symbolic link leads to the same lock', () => {
@@ -94,7 +94,7 @@ describe('with file locks of the system', () => {
 describe('without file locks of the system', () => {
   test('a file is in use while the process that it names is alive', async () => {
     const path = newPath();
-    expect(lock(path, noLocks).weakness).toBe('there are none');
+    expect(lock(path, noLocks).unenforcedReason).toBe('there are none');
     expect(() => lock(path, noLocks)).toThrowError(`in use by process ${process.pid}`);
     // A process with working file locks must respect this file too.
     expect(() => lock(path)).toThrowError(`in use by process ${process.pid}`);

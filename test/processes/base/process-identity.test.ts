@@ -8,20 +8,20 @@ import { writeRuntimeState } from '../../../src/base/system/files/runtime-direct
 import {
   findProcess,
   identifySelf,
+  identityAt,
   isSameProcess,
-  seenAt,
 } from '../../../src/base/system/processes/process-identity.ts';
-import { markText } from '../../../src/base/system/processes/process-mark.ts';
+import { formatMarker } from '../../../src/base/system/processes/process-mark.ts';
 import { withLauncherLock } from '../../../src/cluster/processes/launcher-lock.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 const { pid } = process;
 
 test('a process proves itself; an identity without a start proves nothing and rules nothing out', () => {
   expect(isSameProcess(identifySelf())).toBe(true);
-  expect(findProcess({ pid, startedAt: '' })?.isProven).toBe(false);
+  expect(findProcess({ pid, startedAt: '' })?.isVerified).toBe(false);
 });
 
 test.each([0, -1, -pid, 1.5, 2 ** 32 + pid])('%d is the id of no process', (id) => {
@@ -29,15 +29,15 @@ test.each([0, -1, -pid, 1.5, 2 ** 32 + pid])('%d is the id of no process', (id) 
 });
 
 test('a process that started after the time of an identity is another one', () => {
-  expect(findProcess(seenAt(pid, Date.now()))).toBeDefined();
-  expect(isSameProcess(seenAt(pid, performance.timeOrigin - 3_600_000))).toBe(false);
+  expect(findProcess(identityAt(pid, Date.now()))).toBeDefined();
+  expect(isSameProcess(identityAt(pid, performance.timeOrigin - 3_600_000))).toBe(false);
 });
 
 test('a mark that is missing, or that nobody keeps open, belongs to no process', () => {
   const path = join(folder, `ottla-process-${crypto.randomUUID()}`);
-  expect(findProcess({ pid, startedAt: markText(pid, path) })).toBeUndefined();
+  expect(findProcess({ pid, startedAt: formatMarker(pid, path) })).toBeUndefined();
   writeFileSync(path, '');
-  expect(findProcess({ pid, startedAt: markText(pid, path) })).toBeUndefined();
+  expect(findProcess({ pid, startedAt: formatMarker(pid, path) })).toBeUndefined();
 });
 
 test('the lock of a launcher that is not proven to run does not hold up the next one', async () => {

@@ -7,14 +7,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
-import { BackgroundProcess, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../support/processes.ts';
 import { NEVER_MS, until } from '../../support/wait.ts';
 
 const folders: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 /**
@@ -46,7 +46,7 @@ function startCreating(bootstrap: string, topic: string): void {
 
 /** The environment of a process whose disk fails after a call of `fail`. */
 function failingDisk() {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   const fails = join(folder, 'fails');
   const preload = join(folder, 'failing-disk.cjs');

@@ -20,7 +20,7 @@ import { createKafka } from '../../support/kafkajs.ts';
 import { freePort, ottla } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { coordinatorOf, RawProducer, readCommitted, stableOffset } from '../../support/raw-transactions.ts';
-import { answer, type Case, untilAnswered } from '../../support/side-by-side.ts';
+import { type RawRequest, sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const [BROKER, LOGGER] = [4, 8];
@@ -28,20 +28,20 @@ const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const timeoutMs = 30_000;
 
 /** The errors in a response, or NONE. */
-async function errorOf({ bootstrapServers }: Pick<Broker, 'bootstrapServers'>, request: Case): Promise<string> {
-  const text = JSON.stringify(await answer(bootstrapServers, request));
+async function errorOf({ bootstrapServers }: Pick<Broker, 'bootstrapServers'>, request: RawRequest): Promise<string> {
+  const text = JSON.stringify(await sendRawRequest(bootstrapServers, request));
   const codes = new Set(Array.from(text.matchAll(/"errorCode":(-?\d+)/g), ([, code]) => Number(code)));
   if (codes.size > 1) codes.delete(0);
   return [...codes].map(errorNameOf).join();
 }
 
 async function configsOf({ bootstrapServers }: Broker, resourceType: number, configurationKeys: string[]) {
-  const request: Case = [32, 4, { resources: [{ resourceType, resourceName: '1', configurationKeys }] }];
-  const { results } = (await answer(bootstrapServers, request)) as DescribeConfigsResponse;
+  const request: RawRequest = [32, 4, { resources: [{ resourceType, resourceName: '1', configurationKeys }] }];
+  const { results } = (await sendRawRequest(bootstrapServers, request)) as DescribeConfigsResponse;
   return Object.fromEntries(results[0]?.configs.map(({ name, value }) => [name, value]) ?? []);
 }
 
-const metadata = (name: string, version = 12): Case => [3, version, { topics: [{ name }] }];
+const metadata = (name: string, version = 12): RawRequest => [3, version, { topics: [{ name }] }];
 
 function kafkajs({ bootstrapServers }: Broker, clientId: string): Kafka {
   return createKafka(bootstrapServers, { clientId });
@@ -83,7 +83,7 @@ describe('likeKafka', () => {
   test('the first requests fail, and their repetitions succeed', async () => {
     await using usual = await startBroker();
     await using fresh = await startBroker({ likeKafka: true });
-    const cases: readonly (readonly [Case, string])[] = [
+    const cases: readonly (readonly [RawRequest, string])[] = [
       [metadata('new'), 'UNKNOWN_TOPIC_OR_PARTITION'],
       [metadata('old-client', 0), 'UNKNOWN_TOPIC_OR_PARTITION'],
       [[10, 3, { key: 'g', keyType: 0 }], 'COORDINATOR_NOT_AVAILABLE'],
@@ -92,14 +92,14 @@ describe('likeKafka', () => {
     ];
     for (const [request, error] of cases) {
       expect(await errorOf(fresh, request)).toBe(error);
-      await untilAnswered(fresh.bootstrapServers, request);
+      await sendUntilSuccess(fresh.bootstrapServers, request);
       expect(await errorOf(usual, request)).toBe('NONE');
     }
   });
 
   test("kafkajs's subscribe to a new topic throws; without the option it passes", async () => {
     await expect(subscribe(strict, 'early', 'fresh')).rejects.toMatchObject({ type: 'UNKNOWN_TOPIC_OR_PARTITION' });
-    await untilAnswered(strict.bootstrapServers, metadata('fresh'));
+    await sendUntilSuccess(strict.bootstrapServers, metadata('fresh'));
     await subscribe(strict, 'late', 'fresh');
     await subscribe(kind, 'early', 'fresh');
   });
@@ -161,7 +161,7 @@ describe('likeKafka', () => {
       const join = { groupId: 'queue', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['wide'] };
       await stableOffset(bootstrapServers, 'queue', 'wide');
       const coordinator = await coordinatorOf(bootstrapServers, 'queue', 0);
-      return ((await answer(coordinator, [76, 1, join])) as ShareGroupHeartbeatResponse).heartbeatIntervalMs;
+      return ((await sendRawRequest(coordinator, [76, 1, join])) as ShareGroupHeartbeatResponse).heartbeatIntervalMs;
     };
     expect(await intervalOf(strict)).toBe(5000);
     expect(await intervalOf(kind)).toBeLessThan(5000);
@@ -170,7 +170,7 @@ describe('likeKafka', () => {
   test('a fetch waits as long as the client asks', async () => {
     const partitions = [{ partition: 1, fetchOffset: 0, partitionMaxBytes: 1 << 20 }];
     const startMs = performance.now();
-    const fetch: Case = [1, 12, { maxWaitMs: 500, minBytes: 1 << 20, topics: [{ topic: 'wide', partitions }] }];
+    const fetch: RawRequest = [1, 12, { maxWaitMs: 500, minBytes: 1 << 20, topics: [{ topic: 'wide', partitions }] }];
     expect(await errorOf(strict, fetch)).toBe('NONE');
     expect(performance.now() - startMs).toBeGreaterThan(450);
   });
@@ -197,7 +197,7 @@ describe('likeKafka', () => {
       await broker.createTopic('cut');
       for (const value of values) await broker.produce('cut', [value]);
       const topics = [{ topic: 'cut', partitions: [{ partition: 0, partitionMaxBytes: 190 }] }];
-      const { responses } = (await answer(broker.bootstrapServers, [1, 12, { topics }])) as FetchResponse;
+      const { responses } = (await sendRawRequest(broker.bootstrapServers, [1, 12, { topics }])) as FetchResponse;
       sizes.push(responses[0]?.partitions[0]?.records?.length);
     }
     expect(sizes).toEqual([98, 190]);
@@ -207,7 +207,7 @@ describe('likeKafka', () => {
   });
 
   test("a package is no logger, and the name of Kafka's class sets the level of its part", async () => {
-    const setLevel = (name: string): Case => [
+    const setLevel = (name: string): RawRequest => [
       44,
       1,
       { resources: [{ resourceType: LOGGER, resourceName: '1', configs: [{ name, value: 'ERROR' }] }] },
@@ -257,13 +257,13 @@ describe('the doctor', () => {
       input: 'a\n',
     });
     expect(await broker.records('tool')).toHaveLength(1);
-    await answer(broker.bootstrapServers, metadata('like-aiokafka', 5));
+    await sendRawRequest(broker.bootstrapServers, metadata('like-aiokafka', 5));
     expect(await notesOf(broker)).toEqual([]);
 
     await subscribe(broker, 'billing', 'orders');
     await send(broker, 'billing', 'orders');
     await subscribe(broker, 'audit', 'unwritten');
-    await answer(broker.bootstrapServers, metadata('like-kafka-go', 8));
+    await sendRawRequest(broker.bootstrapServers, metadata('like-kafka-go', 8));
     expect(await largeCommit(broker, 'large')).toBe('NONE');
     const notes = await notesOf(broker);
     expect(notes.map(({ severity, about }) => [severity, about.client, about.topic ?? about.group]).sort()).toEqual([

@@ -187,15 +187,15 @@ describe('three nodes with both roles', () => {
     const [active, other, third] = await byLeadership(nodes);
     if (active === undefined || other === undefined || third === undefined) throw new Error('there are three nodes');
     const cut = active.node.nodeId;
-    active.cutOffFrom([other.node.nodeId, third.node.nodeId]);
-    other.cutOffFrom([cut]);
-    third.cutOffFrom([cut]);
+    active.isolateFrom([other.node.nodeId, third.node.nodeId]);
+    other.isolateFrom([cut]);
+    third.isolateFrom([cut]);
     const connection = await connect(other);
     // The broker repeats the request until there is a new active controller.
     expect(await createTopic(connection, 'beyond')).toBe('NONE');
     expect((await quorum(connection)).leaderId).not.toBe(cut);
     await until('the lost broker is fenced', async () => !(await unfencedBrokers(connection)).includes(cut));
-    for (const node of nodes.values()) node.cutOffFrom([]);
+    for (const node of nodes.values()) node.isolateFrom([]);
     await until('it is unfenced again', async () => (await unfencedBrokers(connection)).includes(cut));
     const lost = await connect(active);
     await until('it knows what it missed', async () => (await topicNames(lost)).includes('beyond'));
@@ -210,9 +210,9 @@ describe('three nodes with both roles', () => {
     const connection = await connect(other);
     // A dead node is simulated within this process: no other node can reach it.
     const dead = active.node.nodeId;
-    active.cutOffFrom([other.node.nodeId, third.node.nodeId]);
-    other.cutOffFrom([dead]);
-    third.cutOffFrom([dead]);
+    active.isolateFrom([other.node.nodeId, third.node.nodeId]);
+    other.isolateFrom([dead]);
+    third.isolateFrom([dead]);
     await until('another leads', async () => {
       const { leaderId } = await quorum(connection);
       return leaderId !== dead && leaderId >= 0;

@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import type { Broker } from '../../../src/index.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../src/protocol/messages/21-delete-records.ts';
 import { brokers } from '../../broker/harness.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { produceBatch, readAll } from '../../support/raw-client.ts';
 
 const { start, connect } = brokers();
@@ -90,7 +90,7 @@ describe.each([
 ])('after %s', (_stop, isClean) => {
   const files = SURVIVED.filter(([file]) => isClean || file.endsWith('-offset-checkpoint'));
   test.each(files)('%s with %s loses no record', async (file, _what, damage, isNamed) => {
-    const dataDir = temporaryFolder();
+    const dataDir = createTempDir();
     const told: string[] = [];
     const tell = (message: string, cause?: unknown) => told.push(`${message} ${cause ?? ''}`);
     const startAgain = (): Promise<Broker> => start({ dataDir, logger: { info: () => {}, warn: tell, error: tell } });
@@ -109,7 +109,7 @@ describe.each([
       expect(await readAll(await connect(await startAgain()), 't', 0, 1)).toEqual([...'bcdefg']);
       expect(told).toEqual([]);
     } finally {
-      removeFolder(dataDir);
+      removeTempDir(dataDir);
     }
   });
 });
@@ -124,7 +124,7 @@ describe('meta.properties', () => {
   test.each(refused)(
     'with %s stops the start; all records are there when the file is restored',
     async (_what, damage, message) => {
-      const dataDir = temporaryFolder();
+      const dataDir = createTempDir();
       const path = join(dataDir, 'meta.properties');
       try {
         await fill(dataDir);
@@ -135,7 +135,7 @@ describe('meta.properties', () => {
         writeFileSync(path, whole);
         expect(await readAll(await connect(await start({ dataDir })), 't', 0, 1)).toEqual([...'bcdef']);
       } finally {
-        removeFolder(dataDir);
+        removeTempDir(dataDir);
       }
     },
   );

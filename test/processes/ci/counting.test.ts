@@ -2,14 +2,14 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isMissing, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, isMissing, removeTempDir, repository, run } from '../../support/processes.ts';
 
 const VITEST = 'tests sample 100 node_modules/.bin/vitest run --globals --pool threads';
 const PASSING = "test('passes', () => expect(1).toBe(1));";
 
 /** Runs steps with CI's own functions, in a project whose only test file has a passing test and the given code. */
 async function runCi(code: string, steps: string): Promise<{ code: number | null; lines: string[] }> {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   try {
     symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
     writeFileSync(join(folder, 'sample.test.js'), `${PASSING}\n${code}`);
@@ -21,7 +21,7 @@ async function runCi(code: string, steps: string): Promise<{ code: number | null
     });
     return { code: result.code, lines: result.stdout.trim().split('\n') };
   } finally {
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 }
 

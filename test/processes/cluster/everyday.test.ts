@@ -17,26 +17,26 @@ import { unreadyNodes } from '../../../src/cluster/readiness.ts';
 import type { StartedCluster } from '../../support/clusters.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   isInstalled,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 let parent: string;
 let folder: string;
 beforeEach(() => {
-  parent = temporaryFolder();
+  parent = createTempDir();
   folder = join(parent, 'cluster');
 });
 afterEach(async () => {
   for (const name of ['cluster', 'other', 'copy', 'moved']) {
     await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(parent, name)]);
   }
-  removeFolder(parent);
+  removeTempDir(parent);
 });
 
 const verbIn = (directory: string, name: string, ...args: string[]) =>

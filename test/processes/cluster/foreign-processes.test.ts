@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../src/base/system/processes/process-identity.ts';
-import { BackgroundProcess, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { IS_WINDOWS, withOwnInstances } from '../../support/system.ts';
+import { BackgroundProcess, createTempDir, ottla, removeTempDir } from '../../support/processes.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
-const root = temporaryFolder();
+const root = createTempDir();
 const hideProc = join(root, 'hide-proc.mjs');
 writeFileSync(
   hideProc,
@@ -27,7 +27,7 @@ beforeAll(() => {
 });
 afterAll(async () => {
   await bystander.stop('SIGKILL');
-  removeFolder(root);
+  removeTempDir(root);
 });
 
 async function expectBystanderUnharmed(): Promise<void> {
@@ -47,7 +47,7 @@ describe.skipIf(IS_WINDOWS).each([
 ])('with %s', (name, variables) => {
   const temporary = join(root, name);
   const folder = join(temporary, 'cluster');
-  const env = { ...variables, ...withOwnInstances(temporary) };
+  const env = { ...variables, ...isolatedInstancesEnv(temporary) };
   const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args, '--data-dir', folder], { env });
   const processFile = join(folder, 'node-1', 'process.json');
   const cleanMark = join(folder, 'node-1', 'data', '.kafka_cleanshutdown');

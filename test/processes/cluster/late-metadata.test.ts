@@ -8,7 +8,7 @@ import { Cluster } from '../../../src/cluster/cluster.ts';
 import { waitForMetadata } from '../../../src/cluster/readiness.ts';
 import { type RunningCluster, startCluster } from '../../../src/index.ts';
 import type { MetadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 
 let cluster: RunningCluster;
 let topicsAtStart: string[];
@@ -16,7 +16,7 @@ let topicsAtStart: string[];
 /** The topics that each broker knows. */
 function topicsOfBrokers(): Promise<string[]> {
   const answers = cluster.bootstrapServers.split(',').map(async (address) => {
-    const { topics } = (await answer(address, [3, 9, { topics: null }])) as MetadataResponse;
+    const { topics } = (await sendRawRequest(address, [3, 9, { topics: null }])) as MetadataResponse;
     return topics
       .map(({ name }) => name)
       .sort()
@@ -40,7 +40,7 @@ test('every broker knows the topics of startCluster', () => {
 test('the wait that follows the commands of a compose file ends when every broker has their changes', async () => {
   const [first = ''] = cluster.bootstrapServers.split(',');
   const topics = [{ name: 'payments', numPartitions: 1, replicationFactor: 1 }];
-  await untilAnswered(first, [19, 7, { topics, timeoutMs: 60_000 }]);
+  await sendUntilSuccess(first, [19, 7, { topics, timeoutMs: 60_000 }]);
   const command = { program: '', args: [] };
   const environment = { fileSystem: nodeFileSystem, clock: systemClock, random: systemRandom, command };
   await waitForMetadata(Cluster.open(cluster.dataDir, environment));

@@ -7,8 +7,8 @@ import { startCluster } from '../../../src/index.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import type { MetadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { TestCluster } from '../../support/clusters.ts';
-import { freePort, ottla, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
-import { answer } from '../../support/side-by-side.ts';
+import { createTempDir, freePort, ottla, removeTempDir, repository } from '../../support/processes.ts';
+import { sendRawRequest } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const timeoutMs = 90_000;
@@ -23,7 +23,7 @@ test('every broker of startCluster answers like Kafka, and the first records are
   const topics = [{ name: 'seeded', records: [{ value: 'a' }] }];
   await using cluster = await startCluster({ likeKafka: true, topics, config: { 'replica.fetch.max.bytes': 135 } });
   for (const { id, host, port } of cluster.nodes) {
-    const response = (await answer(`${host}:${port}`, [
+    const response = (await sendRawRequest(`${host}:${port}`, [
       3,
       12,
       { topics: [{ name: `new-${id}` }] },
@@ -43,16 +43,16 @@ test('every broker of startCluster answers like Kafka, and the first records are
 test("a cluster has Kafka's times until --no-like-kafka", async () => {
   const cluster = await TestCluster.start(['--brokers', '1', '--like-kafka']);
   onTestFinished(() => cluster.purge());
-  const properties = (): string => readFileSync(join(cluster.folder, 'node-1/server.properties'), 'utf8');
-  await cluster.verb('stop');
-  await cluster.verb('start', '--detach');
+  const properties = (): string => readFileSync(join(cluster.directory, 'node-1/server.properties'), 'utf8');
+  await cluster.runSubcommand('stop');
+  await cluster.runSubcommand('start', '--detach');
   expect(await rebalanceDelayOf(cluster.bootstrap)).toBe('3000');
   expect(properties()).not.toContain('broker.session.timeout.ms');
-  await expect(cluster.verb('start', '--detach', '--no-like-kafka')).rejects.toThrow(
+  await expect(cluster.runSubcommand('start', '--detach', '--no-like-kafka')).rejects.toThrow(
     'is running with different settings',
   );
-  await cluster.verb('stop');
-  await cluster.verb('start', '--detach', '--no-like-kafka');
+  await cluster.runSubcommand('stop');
+  await cluster.runSubcommand('start', '--detach', '--no-like-kafka');
   expect(await rebalanceDelayOf(cluster.bootstrap)).toBe('0');
   expect(properties()).toContain('broker.session.timeout.ms=3000');
 });
@@ -66,7 +66,7 @@ test('ottla exec passes it on, and --override wins', async () => {
 });
 
 test('ottla compose up restarts running brokers for it', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const port = await freePort();
   const file = join(folder, 'compose.yaml');
   writeFileSync(file, `services:\n  kafka:\n    image: apache/kafka\n    ports: ["${port}:9092"]\n`);
@@ -75,7 +75,7 @@ test('ottla compose up restarts running brokers for it', async () => {
     const { code, stderr } = await ottla('ottla', all, { timeoutMs });
     expect(code, stderr).toBe(0);
   };
-  onTestFinished(() => compose('down', '-v').finally(() => removeFolder(folder)));
+  onTestFinished(() => compose('down', '-v').finally(() => removeTempDir(folder)));
   const sessionTimeout = async (): Promise<string | undefined> => {
     const { stdout } = await ottla('kafka-configs', ['--bootstrap-server', `localhost:${port}`, ...DESCRIBE_BROKER]);
     return / broker\.session\.timeout\.ms=(\d+)/.exec(stdout)?.[1];

@@ -7,11 +7,11 @@ import { systemRandom } from '../../../src/base/random.ts';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../../src/cluster/cluster.ts';
 import { ottlaCommand } from '../../../src/cluster/processes/ottla-command.ts';
-import { lifecycleOf } from '../../../src/tools/instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../../src/tools/instances/lifecycle-context.ts';
 import { superviseInForeground } from '../../../src/tools/ottla/cluster/live-status.ts';
 import type { ClusterContext } from '../../../src/tools/ottla/cluster/subcommand.ts';
 import { ottla } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
@@ -36,7 +36,7 @@ const environment: ClusterEnvironment = {
   clock: systemClock,
   random: systemRandom,
   command: ottlaCommand(),
-  endsWithUs: true,
+  stopsWithParent: true,
 };
 /** Well below the two seconds that a view waits for an election. */
 const SOON_MS = 1000;
@@ -46,16 +46,23 @@ let cluster: Cluster;
 let io: TerminalIo;
 let context: ClusterContext;
 beforeEach(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   io = Object.assign(new TerminalIo(), { name: 'ottla cluster' });
   const directory = join(folder, 'cluster');
   cluster = await Cluster.create(directory, { brokers: 1, controllers: 1, port: 0 }, environment);
-  context = { io, environment, lifecycle: lifecycleOf(io), directory, isOfExec: false, open: () => cluster };
+  context = {
+    io,
+    environment,
+    lifecycle: createLifecycleContext(io),
+    directory,
+    isExecCluster: false,
+    open: () => cluster,
+  };
   await cluster.start();
 });
 afterEach(async () => {
   await cluster.purge();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const status = (...words: string[]): Promise<number> =>

@@ -8,12 +8,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ephemeralPorts } from '../../../src/base/system/ephemeral-ports.ts';
 import { listenOn } from '../../../src/base/system/listen.ts';
 import { choosePorts } from '../../../src/cluster/spec/plan.ts';
-import { claimPorts, lastingPorts } from '../../../src/cluster/spec/ports.ts';
+import { claimPorts, nonEphemeralPorts } from '../../../src/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../../support/processes.ts';
 
 const ephemeral = ephemeralPorts();
 const isEphemeral = (port: number): boolean => port >= ephemeral.first && port <= ephemeral.last;
-const hasRoom = lastingPorts(ephemeral) !== undefined;
+const hasRoom = nonEphemeralPorts(ephemeral) !== undefined;
 
 test.runIf(hasRoom)('free ports differ, and none is ephemeral', async () => {
   const ports = await claimPorts(Array<number>(6).fill(0));
@@ -38,7 +38,7 @@ test.each([
   [15_000, 65_000, { first: 10_100, last: 14_999 }],
   [1024, 65_535, undefined],
 ])('the choice beside the ephemeral ports %i to %i', (first, last, expected) => {
-  expect(lastingPorts({ first, last })).toEqual(expected);
+  expect(nonEphemeralPorts({ first, last })).toEqual(expected);
 });
 
 test('a client that waits for the cluster does not hold up the check', async () => {

@@ -9,10 +9,10 @@ import { identifyProcess } from '../../../src/base/system/processes/process-iden
 import { describeTopics } from '../../../src/client/admin/topics/describe-topics.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../../src/index.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
-import { PATIENT, until } from '../../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 
 /** Leader and replicas of a topic's first partition, as reported by the brokers. */
 async function partitionOf(cluster: RunningCluster, topic: string) {
@@ -121,7 +121,7 @@ describe('a cluster of two brokers and a controller', () => {
 });
 
 test('a cluster with its own folder is found there again, and another number of brokers is refused', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const first = await startCluster({ brokers: 1, dataDir: folder, topics: ['kept'] });
   await first.close();
   await expect(startCluster({ brokers: 2, dataDir: folder })).rejects.toThrow('has brokers 1, asked for 2');
@@ -131,19 +131,19 @@ test('a cluster with its own folder is found there again, and another number of 
     expect((await partitionOf(second, 'kept')).leader).toBe(1);
   } finally {
     await second.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 });
 
 test('a second start in the same folder is refused, and the first cluster keeps running', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const starts = [0, 1].map(() => startCluster({ brokers: 1, dataDir: folder, ephemeral: true }));
   const [first, second] = await Promise.allSettled(starts);
   if (first?.status !== 'fulfilled') throw first?.reason;
   await using cluster = first.value;
   expect(second).toMatchObject({ reason: new ClusterError(`the cluster in ${folder} is running already`) });
   await cluster.produce('orders', ['a']);
-  expect(await cluster.waitForRecords('orders', 1, PATIENT)).toMatchObject([{ value: 'a' }]);
+  expect(await cluster.waitForRecords('orders', 1, LONG_TIMEOUT)).toMatchObject([{ value: 'a' }]);
 });
 
 test('a record that is written while a dead follower is still in sync is stored once', async () => {
@@ -175,7 +175,7 @@ test('an unknown option or property gets a warning, and the cluster starts', asy
 });
 
 test('a topic that cannot be created makes the start fail, and no node is left', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const topics = [{ name: 'wide', replicationFactor: 2 }];
   await expect(startCluster({ brokers: 1, dataDir: folder, ephemeral: true, topics })).rejects.toThrow(
     /topic wide cannot be created: .*replication factor/,
@@ -184,7 +184,7 @@ test('a topic that cannot be created makes the start fail, and no node is left',
 });
 
 test('when a test process is killed, its nodes end too', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const script = join(folder, 'suite.mjs');
   const library = join(import.meta.dirname, '../../../dist/index.js');
   const dataDir = join(folder, 'cluster');
@@ -204,5 +204,5 @@ test('when a test process is killed, its nodes end too', async () => {
   expect(identifyProcess(Number(pid))).toBeDefined();
   suite.kill('SIGKILL');
   await until('the node ended', async () => identifyProcess(Number(pid)) === undefined);
-  removeFolder(folder);
+  removeTempDir(folder);
 });

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -47,7 +47,7 @@ function writeProperties(id: number, listeners: string, quorum: string): void {
 }
 
 beforeAll(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   const [port, one, two, three] = [await freePort(), await freePort(), await freePort(), await freePort()];
   bootstrap = `localhost:${port}`;
   controllers = `localhost:${one},localhost:${two}`;
@@ -59,7 +59,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const node of nodes.values()) await node.stop('SIGKILL');
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const tool = (name: string, ...args: string[]) => ottla(name, ['--bootstrap-server', bootstrap, ...args]);

@@ -6,22 +6,22 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
 import { nodeOnPort } from '../../../src/instances/running-nodes.ts';
-import { protocolAt } from '../../../src/tools/connection/port-protocol.ts';
+import { detectPortProtocol } from '../../../src/tools/connection/port-protocol.ts';
 import type { StartedCluster } from '../../support/clusters.ts';
 import { ottla } from '../../support/ottla.ts';
 import {
   BackgroundProcess,
-  removeFolder,
+  createTempDir,
+  removeTempDir,
   repository,
   serve,
   ottla as spawnOttla,
-  temporaryFolder,
 } from '../../support/processes.ts';
-import { withOwnInstances } from '../../support/system.ts';
+import { isolatedInstancesEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
-const folder = temporaryFolder();
-const env = withOwnInstances(folder);
+const folder = createTempDir();
+const env = isolatedInstancesEnv(folder);
 let addresses: string[];
 /** Reads a topic whose only replica is on node 1, from before the death of that node. */
 let reader: ReturnType<typeof start>;
@@ -41,7 +41,7 @@ afterAll(async () => {
   reader.io.interrupt('SIGINT');
   await reader.ended;
   await cluster('purge', '--yes');
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function start(line: string, variables: Record<string, string> = env, isStdoutShown = true) {
@@ -87,9 +87,9 @@ test('ottla consume says that its broker is gone and that a partition has no lea
 });
 
 test('a node is not taken for a web server, although it answers HTTP', async () => {
-  const stranger = { clock: systemClock, env: withOwnInstances(join(folder, 'other')) };
-  expect(await until('an answer', () => protocolAt('localhost', portOf(1), stranger))).toBe('HTTP');
-  expect(await protocolAt('localhost', portOf(1), { clock: systemClock, env })).toBeUndefined();
+  const stranger = { clock: systemClock, env: isolatedInstancesEnv(join(folder, 'other')) };
+  expect(await until('an answer', () => detectPortProtocol('localhost', portOf(1), stranger))).toBe('HTTP');
+  expect(await detectPortProtocol('localhost', portOf(1), { clock: systemClock, env })).toBeUndefined();
 });
 
 test('the command names the folder of a cluster that is not the default one', async () => {

@@ -6,22 +6,22 @@ import { identifyProcess } from '../../../src/base/system/processes/process-iden
 import type { StartedCluster } from '../../support/clusters.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   HAS_TERMINALS,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = join(temporaryFolder(), 'cluster');
+  folder = join(createTempDir(), 'cluster');
 });
 afterEach(async () => {
   await verb('purge', '--yes');
-  removeFolder(join(folder, '..'));
+  removeTempDir(join(folder, '..'));
 });
 
 const verb = (name: string, ...args: string[]) =>

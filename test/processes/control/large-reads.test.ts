@@ -5,32 +5,32 @@ import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RecordCounter } from '../../../src/control/records/counter.ts';
-import { Lane } from '../../../src/control/records/lane.ts';
-import { Merge } from '../../../src/control/records/merge.ts';
+import { PartitionBuffer } from '../../../src/control/records/lane.ts';
+import { PartitionMerger } from '../../../src/control/records/merge.ts';
 import { ReadRecord } from '../../../src/control/records/records.ts';
 import { TopicReader } from '../../../src/control/records/topic-reader.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../../src/index.ts';
 import { RecordCursor } from '../../../src/records/record-cursor.ts';
 import { command as waitTool } from '../../../src/tools/ottla/wait/command.ts';
 import { call } from '../../control/harness.ts';
-import { type Filling, fillTopic } from '../../support/filled-topic.ts';
+import { type FillOptions, fillTopic } from '../../support/filled-topic.ts';
 import { repository, run } from '../../support/processes.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { runTool, TestIo } from '../../support/tool-io.ts';
-import { NEVER_MS, PATIENT, until } from '../../support/wait.ts';
+import { LONG_TIMEOUT, NEVER_MS, until } from '../../support/wait.ts';
 
 const MIB = 2 ** 20;
 const NOW = Date.now();
 let broker: Broker;
 
-async function create(name: string, filling: Filling): Promise<void> {
+async function create(name: string, filling: FillOptions): Promise<void> {
   await broker.createTopic({ name, partitions: filling.partitions });
   await fillTopic(broker.bootstrapServers, name, filling);
 }
 
 /** 40 MB in 4000 records. */
-const LARGE: Filling = {
+const LARGE: FillOptions = {
   partitions: 1,
   batches: 400,
   recordsInBatch: 10,
@@ -50,10 +50,10 @@ const places = (records: readonly Pick<StoredRecord, 'partition' | 'offset'>[]):
 /** Counts the bytes that readers fetch from now on. */
 function countFetched(): { bytes: number } {
   const fetched = { bytes: 0 };
-  const { take } = Lane.prototype;
-  vi.spyOn(Lane.prototype, 'take').mockImplementation(function (this: Lane, piece) {
+  const { onFetched } = PartitionBuffer.prototype;
+  vi.spyOn(PartitionBuffer.prototype, 'onFetched').mockImplementation(function (this: PartitionBuffer, piece) {
     fetched.bytes += piece.bytes.length;
-    take.call(this, piece);
+    onFetched.call(this, piece);
   });
   return fetched;
 }
@@ -89,14 +89,14 @@ describe('the order', () => {
       },
     });
     written.sort((a, b) => a.atMs - b.atMs || a.partition - b.partition || a.offset - b.offset);
-    const lanes = new Set<Lane>();
+    const lanes = new Set<PartitionBuffer>();
     let mostBytes = 0;
-    const { advance } = Lane.prototype;
-    vi.spyOn(Lane.prototype, 'advance').mockImplementation(function (this: Lane) {
+    const { advance } = PartitionBuffer.prototype;
+    vi.spyOn(PartitionBuffer.prototype, 'advance').mockImplementation(function (this: PartitionBuffer) {
       advance.call(this);
       mostBytes = Math.max(
         mostBytes,
-        [...lanes.add(this)].reduce((sum, lane) => sum + lane.heldBytes, 0),
+        [...lanes.add(this)].reduce((sum, lane) => sum + lane.bufferedBytes, 0),
       );
     });
     const found: string[] = [];
@@ -138,13 +138,17 @@ describe('the order', () => {
   test('leaves out aborted, open and deleted records, also within a batch', async () => {
     await broker.createTopic({ name: 'mixed', records: ['gone', 'a', 'b'] });
     const topics = [{ name: 'mixed', partitions: [{ partitionIndex: 0, offset: 1 }] }];
-    await untilAnswered(broker.bootstrapServers, [21, 2, { topics, timeoutMs: 30_000 }]);
+    await sendUntilSuccess(broker.bootstrapServers, [21, 2, { topics, timeoutMs: 30_000 }]);
     const producer = await RawProducer.start(broker.bootstrapServers, 'mixed');
     for (const value of ['aborted', 'kept', 'open']) {
       await producer.untilWritten('mixed', value);
       if (value !== 'open') await producer.end(value === 'kept');
     }
-    expect((await broker.waitForRecords('mixed', 3, PATIENT)).map(({ value }) => value)).toEqual(['a', 'b', 'kept']);
+    expect((await broker.waitForRecords('mixed', 3, LONG_TIMEOUT)).map(({ value }) => value)).toEqual([
+      'a',
+      'b',
+      'kept',
+    ]);
     expect((await wait(['--topic', 'mixed'])).stdout).toBe('mixed has 3 records\n');
   });
 });
@@ -154,7 +158,7 @@ describe('the library', () => {
     const [fetched, closed] = [countFetched(), vi.spyOn(TopicReader.prototype, 'close')];
     for await (const { offset } of broker.eachRecord('large')) if (offset === 5) break;
     expect(closed).toHaveBeenCalled();
-    expect(await broker.waitForRecords('large', 4000, { ...PATIENT, limit: 2 })).toHaveLength(2);
+    expect(await broker.waitForRecords('large', 4000, { ...LONG_TIMEOUT, limit: 2 })).toHaveLength(2);
     expect(await broker.records('large', { limit: 0 })).toEqual([]);
     await broker.createTopic({ name: 'large', records: ['not written'] });
     expect(fetched.bytes).toBeLessThan(2 * MIB);
@@ -260,7 +264,7 @@ describe('HTTP', () => {
 describe('ottla wait', () => {
   test('counts without opening a batch', async () => {
     const opened = vi.spyOn(RecordCursor.prototype, 'open');
-    const steps = vi.spyOn(Merge.prototype, 'step');
+    const steps = vi.spyOn(PartitionMerger.prototype, 'step');
     await create('packed', { ...LARGE, partitions: 3, batches: 6, codec: 'gzip' });
     opened.mockClear();
     expect((await wait(['--topic', 'packed'])).stdout).toBe('packed has 60 records\n');

@@ -1,6 +1,6 @@
 /** Goal: a call by HTTP may wait longer than a login may take, and it reads the records that its own broker has decompressed. */
 import { expect, onTestFinished, test } from 'vitest';
-import { LOGIN_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
+import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
 import { startNode } from '../../../src/node/start-node.ts';
 import { NO_SECURITY } from '../../../src/security/setup/choice.ts';
 import { call, startOwned } from '../../control/harness.ts';
@@ -12,15 +12,15 @@ import { until } from '../../support/wait.ts';
 const CHECK_MS = 4;
 
 test('a wait of a user outlasts the time limit of logins', async () => {
-  const clock = new JumpingClock(LOGIN_TIMEOUT_MS, CHECK_MS);
+  const clock = new JumpingClock(AUTHENTICATION_TIMEOUT_MS, CHECK_MS);
   const node = await startNode({
     properties: new Map([['listeners', 'PLAINTEXT://localhost:0']]),
-    folder: { isEphemeral: true },
+    dataDirectory: { isEphemeral: true },
     security: {
       choice: { ...NO_SECURITY, users: [{ name: 'anna', password: 'secret' }] },
-      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: false, wording: 'library' },
+      downgrade: { noUsers: false, noTls: false, noAcls: false, hasExplicitListeners: false, optionStyle: 'library' },
     },
-    http: { isForEverybody: true, allowedHosts: [], command: () => 'ottla' },
+    http: { allowsRemote: true, allowedHosts: [], command: () => 'ottla' },
     environment: { clock },
   });
   onTestFinished(() => node.close());
@@ -28,7 +28,7 @@ test('a wait of a user outlasts the time limit of logins', async () => {
   const headers = { authorization: `Basic ${btoa('anna:secret')}` };
   const answer = call(node.http?.localUrl ?? '', `GET /faults/${id}?hits=1&timeoutMs=60000`, undefined, { headers });
   await until('the call waits', () => clock.heldCount(CHECK_MS) > 0);
-  clock.release(LOGIN_TIMEOUT_MS);
+  clock.release(AUTHENTICATION_TIMEOUT_MS);
   node.operations.removeFaults({ id });
   clock.release(CHECK_MS);
   expect(await answer).toMatchObject({ status: 404 });

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '../../../src/index.ts';
 import { call, startOwned } from '../../control/harness.ts';
-import { ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir } from '../../support/processes.ts';
 import { http } from '../../support/secured-http.ts';
 import { until } from '../../support/wait.ts';
 
@@ -53,8 +53,8 @@ test('inside ottla exec, ottla cluster breaks its nodes, and a wait outlasts the
   const owned = await startOwned('--topic', 'orders', '--override', 'num.partition=3');
   onTestFinished(owned.close);
   await until('the unknown property is named', () => owned.process.stderr.includes('num.partition'));
-  const home = temporaryFolder();
-  onTestFinished(() => removeFolder(home));
+  const home = createTempDir();
+  onTestFinished(() => removeTempDir(home));
   const env = { ...owned.variables, XDG_DATA_HOME: home };
   const run = (line: string) => ottla('ottla', line.split(' '), { env });
   expect(await run('cluster kill 1')).toMatchObject({ code: 0 });
@@ -81,8 +81,8 @@ test('without ACLs each user may call, and learns only the own password', async 
 });
 
 test('a cluster that keeps its data obeys its owner, and others only after consent at the start', async () => {
-  const dataDir = temporaryFolder();
-  onTestFinished(() => removeFolder(dataDir));
+  const dataDir = createTempDir();
+  onTestFinished(() => removeTempDir(dataDir));
   const options = { brokers: 2, dataDir, topics: ['orders'] };
   const allowing = await startCluster({ ...options, allowControl: true });
   onTestFinished(() => allowing.close());

@@ -6,13 +6,13 @@ import { startBroker, startCluster } from '../../../src/index.ts';
 import { commandLine, type Fields, type Front, http, library, type Steered } from '../../control/fronts.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 const { scenarios }: { scenarios: { name: string; brokers?: number; steps: Fields[] }[] } = JSON.parse(
   readFileSync(new URL('../../control/scenarios.json', import.meta.url), 'utf8'),
 );
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 let runCount = 0;
 
 /** The steps of a Kafka client. */

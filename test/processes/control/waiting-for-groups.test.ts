@@ -9,8 +9,8 @@ import { brokers } from '../../broker/harness.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { ottla } from '../../support/processes.ts';
-import { answer } from '../../support/side-by-side.ts';
-import { PATIENT, until } from '../../support/wait.ts';
+import { sendRawRequest } from '../../support/side-by-side.ts';
+import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 
 const { start } = brokers();
 const SHORT = { timeoutMs: 300 };
@@ -36,9 +36,9 @@ async function consume({ bootstrapServers }: Broker, groupId: string, poison?: s
 function heartbeat({ bootstrapServers }: Broker, memberEpoch: number, memberId = 'm'): Promise<unknown> {
   return until('the heartbeat is accepted', async () => {
     const joining = { rebalanceTimeoutMs: 5000, topicPartitions: [], subscribedTopicNames: ['orders'] };
-    await answer(bootstrapServers, [10, 2, { key: 'idle' }]);
+    await sendRawRequest(bootstrapServers, [10, 2, { key: 'idle' }]);
     const body = { groupId: 'idle', memberId, memberEpoch, ...(memberEpoch === 0 && joining) };
-    return ((await answer(bootstrapServers, [68, 1, body])) as { errorCode: number }).errorCode === 0;
+    return ((await sendRawRequest(bootstrapServers, [68, 1, body])) as { errorCode: number }).errorCode === 0;
   });
 }
 
@@ -47,7 +47,7 @@ test('the record after the wait arrives, although the consumer gets its position
   // The delay is longer than the wait's patience with a member that does not ask.
   await broker.fault({ api: 'ListOffsets', delayMs: 3000, times: 1 });
   const seen = await consume(broker, 'billing');
-  await broker.waitForGroup('billing', PATIENT);
+  await broker.waitForGroup('billing', LONG_TIMEOUT);
   await broker.produce('orders', ['first']);
   await until('the record arrives', () => seen.includes('first'));
 });
@@ -55,10 +55,10 @@ test('the record after the wait arrives, although the consumer gets its position
 test('the fetches of another group with the same client id are no position', async () => {
   const broker = await start({ topics: ['orders'] });
   await consume(broker, 'audit');
-  await broker.waitForGroup('audit', PATIENT);
+  await broker.waitForGroup('audit', LONG_TIMEOUT);
   const fault = await broker.fault({ api: 'ListOffsets', silence: true });
   await consume(broker, 'billing');
-  await fault.waitForHits(1, PATIENT);
+  await fault.waitForHits(1, LONG_TIMEOUT);
   await until('the wait names the fault', () =>
     broker.waitForGroup('billing', SHORT).then(
       () => Promise.reject(new Error('the wait has succeeded')),
@@ -66,7 +66,7 @@ test('the fetches of another group with the same client id are no position', asy
     ),
   );
   await fault.remove();
-  await broker.waitForGroup('billing', PATIENT);
+  await broker.waitForGroup('billing', LONG_TIMEOUT);
 });
 
 test('a member that never asks for a position passes, with a short and with a long time limit', async () => {
@@ -85,12 +85,12 @@ test('a crash does not make the lag 0, and the failure shows the verdict', async
   const records = [{ value: 'good', partition: 0 }];
   const broker = await start({ topics: [{ name: 'orders', partitions: 2, records }] });
   await consume(broker, 'sender', 'poison');
-  await broker.waitForGroup('sender', { lag: 0, ...PATIENT });
+  await broker.waitForGroup('sender', { lag: 0, ...LONG_TIMEOUT });
   await broker.produce(
     'orders',
     ['poison', 'unread'].map((value) => ({ value, partition: 1 })),
   );
-  await broker.waitForGroup('sender', { members: 0, ...PATIENT });
+  await broker.waitForGroup('sender', { members: 0, ...LONG_TIMEOUT });
   const failure = () =>
     broker.waitForGroup('sender', { lag: 0, ...SHORT }).then(
       () => 'passed',
@@ -99,7 +99,7 @@ test('a crash does not make the lag 0, and the failure shows the verdict', async
   await expect
     .poll(failure, { timeout: 60_000 })
     .toMatch(/and lag 2, expected lag 0[\s\S]*Group sender has no active members.* Lag: 2/);
-  await broker.waitForGroup('sender', { lag: 2, ...PATIENT });
+  await broker.waitForGroup('sender', { lag: 2, ...LONG_TIMEOUT });
 });
 
 test('ottla topics and the flow link a group to the topic in which it has ended before its first commit', async () => {
@@ -135,7 +135,7 @@ test('a topic counts in which the group has had partitions and has no commit, un
   await broker.clear();
   await broker.produce('orders', ['b']);
   await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'other', partition: 0, offset: 0 }]);
-  await broker.waitForGroup('idle', { lag: 0, ...PATIENT });
+  await broker.waitForGroup('idle', { lag: 0, ...LONG_TIMEOUT });
 });
 
 // A wait closes its client when its time is over, also in the middle of a look.

@@ -4,17 +4,17 @@
  */
 import { afterAll, expect, test } from 'vitest';
 import { runCrashes } from '../../crash/run.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 const RUN_MS = 25_000;
 /** A slow machine needs longer for as many records as the test is worth. */
 const MAX_RUN_MS = 80_000;
 const MIN_RECORDS = 100;
 
-const folder = temporaryFolder();
+const folder = createTempDir();
 let isDone = false;
 // After a failure, the folder is needed to find the cause.
-afterAll(() => isDone && removeFolder(folder));
+afterAll(() => isDone && removeTempDir(folder));
 
 test('acknowledged data survives crashes during file changes, and disk errors', async () => {
   const startMs = performance.now();

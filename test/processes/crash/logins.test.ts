@@ -11,11 +11,11 @@ import { type ClusterSpec, portsOf } from '../../../src/cluster/layout.ts';
 import { tryLogin } from '../../crash/try-login.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
@@ -30,9 +30,9 @@ const RETRY_MS = 5;
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 /** Lets applications try their logins until `stop` is called, which returns what they have seen. */
 function applications(ports: readonly number[], logins: readonly string[]) {

@@ -8,8 +8,8 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/messages/19-create-topics.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../../src/protocol/messages/32-describe-configs.ts';
 import { KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
-import { scramLogin, sendToken, shakeHands } from '../../support/raw-login.ts';
-import { PATIENT } from '../../support/wait.ts';
+import { saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-login.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, type ModelInstance } from './model.ts';
 import { CONFIGS } from './setups.ts';
 
@@ -18,7 +18,7 @@ const LEDGER = 'ledger';
 const BROKER_RESOURCE = 4;
 
 /** A broker learns of a change, or becomes a leader, a moment after the command has returned. */
-const eventually = <T>(check: () => Promise<T>): Promise<T> => vi.waitFor(check, { timeout: PATIENT.timeoutMs });
+const eventually = <T>(check: () => Promise<T>): Promise<T> => vi.waitFor(check, { timeout: LONG_TIMEOUT.timeoutMs });
 
 async function openSocket({ port, security }: ModelInstance, id: number): Promise<Socket> {
   const address = { host: '127.0.0.1', port: port + id - 1 };
@@ -37,7 +37,7 @@ async function withConnection<T>(
 }
 
 async function acceptsPlain(connection: KafkaConnection, user: string, password: string): Promise<boolean> {
-  expect((await shakeHands(connection, 'PLAIN')).errorCode, 'the error code of the SASL handshake').toBe(0);
+  expect((await saslHandshake(connection, 'PLAIN')).errorCode, 'the error code of the SASL handshake').toBe(0);
   return (await sendToken(connection, `\0${user}\0${password}`)).errorCode === 0;
 }
 
@@ -51,7 +51,7 @@ async function checkBob(instance: ModelInstance, id: number): Promise<void> {
   const [original] = BOB_PASSWORDS;
   const scram = BOB_PASSWORDS.map((password) =>
     withConnection(instance, id, async (connection) => {
-      const isAccepted = (await scramLogin(connection, 'SCRAM-SHA-256', 'bob', password)).errorCode === 0;
+      const isAccepted = (await scramAuthenticate(connection, 'SCRAM-SHA-256', 'bob', password)).errorCode === 0;
       expect(isAccepted, `SCRAM accepts bob:${password}`).toBe(password === instance.bobPassword);
       if (isAccepted) expect((await metadataOf(connection)).topics, 'the topics that bob sees').toEqual([]);
     }),
@@ -85,7 +85,7 @@ async function checkControl(instance: ModelInstance, id: number): Promise<void> 
 async function createLedger(connection: KafkaConnection, ids: readonly number[]): Promise<void> {
   const assignments = ids.map((id) => ({ partitionIndex: id - 1, brokerIds: [id] }));
   const topics = [{ name: LEDGER, numPartitions: -1, replicationFactor: -1, assignments }];
-  const response = await connection.send(createTopicsRequest, createTopicsResponse, 7, { topics, ...PATIENT });
+  const response = await connection.send(createTopicsRequest, createTopicsResponse, 7, { topics, ...LONG_TIMEOUT });
   expect(response.topics).toMatchObject([{ errorCode: 0 }]);
 }
 

@@ -5,8 +5,8 @@ import { attempt } from '../../../src/base/errors.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { buildRelease } from '../../releases/builds.ts';
 import { ottla } from '../../support/ottla.ts';
-import { type Finished, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
-import { withTemporaryFolder } from '../../support/system.ts';
+import { createTempDir, type ProcessResult, removeTempDir, repository, run } from '../../support/processes.ts';
+import { tempDirEnv } from '../../support/system.ts';
 import type { Command } from './setups.ts';
 
 interface PsRow {
@@ -30,7 +30,7 @@ export interface Shell {
 }
 
 export class Machine {
-  readonly root = temporaryFolder();
+  readonly root = createTempDir();
   readonly dataHome = join(this.root, 'data', 'ottla');
   /** The steps and their commands so far, for the message of a failure. */
   readonly history: string[] = [];
@@ -66,19 +66,19 @@ export class Machine {
     mkdirSync(temporary, { recursive: true });
     const [data, config] = [join(this.root, 'data'), join(this.root, 'config')];
     const homes = { XDG_DATA_HOME: data, LOCALAPPDATA: data, XDG_CONFIG_HOME: config, APPDATA: config };
-    return { ...homes, ...withTemporaryFolder(temporary) };
+    return { ...homes, ...tempDirEnv(temporary) };
   }
 
-  #record(words: Command, result: Finished): Finished {
+  #record(words: Command, result: ProcessResult): ProcessResult {
     const lines = `$ ${words.join(' ')} => ${result.code}\n${result.stderr}`.trim().split(/\n+/);
     this.history.push(...lines.slice(0, result.code === 0 ? 3 : 10).map((line) => `    ${line}`));
     return result;
   }
 
   /** Runs commands as processes, as if joined by `&&`. */
-  async run(commands: readonly Command[], { cwd = this.root, env, release }: Shell = {}): Promise<Finished> {
+  async run(commands: readonly Command[], { cwd = this.root, env, release }: Shell = {}): Promise<ProcessResult> {
     const root = release === undefined ? repository : (await buildRelease(release, { hasTypes: false })).root;
-    let result: Finished = { code: 0, stdout: '', stderr: '' };
+    let result: ProcessResult = { code: 0, stdout: '', stderr: '' };
     for (const [tool = '', ...args] of commands) {
       const options = { cwd, env: { ...this.#variables(), ...env }, timeoutMs: 120_000 };
       result = this.#record([tool, ...args], await run(process.execPath, [join(root, 'bin', tool), ...args], options));
@@ -88,7 +88,7 @@ export class Machine {
   }
 
   /** Runs a command of ottla in this process, which is cheaper. It must neither start nor stop a node. */
-  async call(words: Command, { cwd = this.root, env }: Shell = {}): Promise<Finished> {
+  async call(words: Command, { cwd = this.root, env }: Shell = {}): Promise<ProcessResult> {
     const result = await ottla(words, { cwd, env: { ...this.#variables(), ...env } });
     return words.includes('--json') ? result : this.#record(['ottla', ...words], result);
   }
@@ -109,6 +109,6 @@ export class Machine {
   async close(pids: readonly number[]): Promise<void> {
     for (const pid of pids) attempt(() => process.kill(pid, 'SIGKILL'));
     await this.run([['ottla', 'stop', '--all']]);
-    removeFolder(this.root);
+    removeTempDir(this.root);
   }
 }

@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
 import { codeBlocks } from '../../support/pages.ts';
-import { freePort, ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 
 interface Step {
@@ -75,7 +75,7 @@ async function writeProject(page: string, directory: string, ports: Ports): Prom
 
 /** A command that ends with the comment `# fails` must exit with 1, and any other with 0. */
 export async function playPage(page: string): Promise<void> {
-  const directory = temporaryFolder();
+  const directory = createTempDir();
   const inherited = Object.keys(process.env).filter((name) => /^(?:OTTLA|KAFKA|COMPOSE)_/.test(name));
   const env = {
     ...Object.fromEntries(inherited.map((name) => [name, undefined])),
@@ -90,7 +90,7 @@ export async function playPage(page: string): Promise<void> {
   const ports: Ports = new Map();
   onTestFinished(async () => {
     await ottla('ottla', ['stop', '--all'], options);
-    removeFolder(directory);
+    removeTempDir(directory);
   });
   await writeProject(page, directory, ports);
 

@@ -7,13 +7,13 @@ import { withoutKraft } from '../../../src/instances/options/zookeeper-files.ts'
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottla } from '../../support/ottla.ts';
 import { repository } from '../../support/processes.ts';
-import { kafkaHome, playKraftQuickstart, playZooKeeperQuickstart, useTopic } from '../../support/quickstarts.ts';
+import { kafkaHome, runKraftQuickstart, runZooKeeperQuickstart, useTopic } from '../../support/quickstarts.ts';
 
 const CONFIG = join(repository, 'config');
 const FORMAT = 'bin/kafka-storage.sh format -t AAAAAAAAAAAAAAAAAAABAA';
 
-test('Kafka 4', async () => playKraftQuickstart(await kafkaHome(repository)));
-test('Kafka 2', async () => playZooKeeperQuickstart(await kafkaHome(repository)));
+test('Kafka 4', async () => runKraftQuickstart(await kafkaHome(repository)));
+test('Kafka 2', async () => runZooKeeperQuickstart(await kafkaHome(repository)));
 
 test.each(IS_FULL_RUN ? ['kraft/server', 'server'] : ['kraft/server'])('three copies of %s', async (file) => {
   const home = await kafkaHome(repository);
@@ -67,8 +67,8 @@ test('a copy for ZooKeeper names the missing controller, and a log.dir that has 
 });
 
 if (IS_FULL_RUN) {
-  test('Kafka 3', async () => playKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
-  test('Kafka 3.9', async () => playKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));
+  test('Kafka 3', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
+  test('Kafka 3.9', async () => runKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));
 
   test.each([
     ['', '--standalone'],

@@ -20,7 +20,7 @@ import {
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
-import { BackgroundProcess, ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { BackgroundProcess, createTempDir, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
@@ -32,11 +32,11 @@ const folders: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 function newFolder(): string {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   return folder;
 }

@@ -4,18 +4,18 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startBroker, startCluster } from '../../../src/index.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, ottla, removeTempDir } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 let parent: string;
 let project: string;
 beforeEach(() => {
-  parent = temporaryFolder();
+  parent = createTempDir();
   project = join(parent, 'proj');
   mkdirSync(join(project, 'src'), { recursive: true });
   writeFileSync(join(project, 'src/index.js'), 'code');
 });
-afterEach(() => removeFolder(parent));
+afterEach(() => removeTempDir(parent));
 
 const inProject = (...args: string[]) => ottla('ottla', args, { cwd: project, timeoutMs: 90_000 });
 const expectSource = () => expect(readFileSync(join(project, 'src/index.js'), 'utf8')).toBe('code');

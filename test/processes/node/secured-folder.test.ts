@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { plainJaasConfig } from '../../../src/security/setup/node-properties.ts';
-import { login, topicsSeen } from '../../support/logins.ts';
-import { ottla, removeFolder, serve, temporaryFolder } from '../../support/processes.ts';
+import { saslProperties, visibleTopics } from '../../support/logins.ts';
+import { createTempDir, ottla, removeTempDir, serve } from '../../support/processes.ts';
 
 let parent: string;
 let dataDir: string;
 beforeEach(() => {
-  parent = temporaryFolder();
+  parent = createTempDir();
   dataDir = join(parent, 'data');
 });
-afterEach(() => removeFolder(parent));
+afterEach(() => removeTempDir(parent));
 
 const users = { alice: 'secret' };
 const BY_PROPERTIES = {
@@ -81,9 +81,9 @@ test("Kafka's properties protect a folder, too, and --port keeps their login", a
   const client = {
     'bootstrap.servers': broker.bootstrap,
     'security.protocol': 'SASL_PLAINTEXT',
-    ...login('ottla-node', 'node'),
+    ...saslProperties('ottla-node', 'node'),
   };
-  const seen = await topicsSeen(client).finally(() => broker.stop());
+  const seen = await visibleTopics(client).finally(() => broker.stop());
   expect(seen).toEqual([]);
 
   const { code, stdout, stderr } = await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir]);

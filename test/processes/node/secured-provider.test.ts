@@ -5,17 +5,17 @@ import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../../src/base/random.ts';
-import { makeAuthority, makeCertificate } from '../../../src/security/certificates/certificates.ts';
+import { createCa, issueCertificate } from '../../../src/security/certificates/certificates.ts';
 import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, ottla, removeTempDir } from '../../support/processes.ts';
 import { jwt } from '../../support/raw-login.ts';
 
 const HANDLERS = 'org.apache.kafka.common.security.oauthbearer';
 
 async function startProvider() {
   const common = { nowMs: Date.now(), random: systemRandom };
-  const authority = makeAuthority({ ...common, subject: 'CN=Company' });
-  const { key, certificate } = makeCertificate(authority, { ...common, subject: 'CN=id', hosts: ['127.0.0.1'] });
+  const authority = createCa({ ...common, subject: 'CN=Company' });
+  const { key, certificate } = issueCertificate(authority, { ...common, subject: 'CN=id', hosts: ['127.0.0.1'] });
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const claims = { sub: 'node', aud: 'kafka', iss: 'us', iat: Math.floor(Date.now() / 1000), exp: 4e9 };
   const answers: Record<string, object> = {
@@ -35,7 +35,7 @@ async function startProvider() {
 
 test('controllers get tokens and keys over https, and trust NODE_EXTRA_CA_CERTS', { timeout: 180_000 }, async () => {
   const { url, authority, asked } = await startProvider();
-  const parent = temporaryFolder();
+  const parent = createTempDir();
   const env = { NODE_EXTRA_CA_CERTS: join(parent, 'ca.pem') };
   writeFileSync(env.NODE_EXTRA_CA_CERTS, authority);
   const cluster = (...args: string[]) =>
@@ -61,6 +61,6 @@ test('controllers get tokens and keys over https, and trust NODE_EXTRA_CA_CERTS'
     expect([...asked].sort()).toEqual(['/keys', '/token']);
   } finally {
     await cluster('purge', '--yes');
-    removeFolder(parent);
+    removeTempDir(parent);
   }
 });

@@ -7,17 +7,17 @@ import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../../src/protocol/messages/00-produce.ts';
 import { batchOf } from '../../support/batches.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { login, mechanismsOf, topicsSeen, withClient } from '../../support/logins.ts';
-import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
+import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/logins.ts';
+import { BackgroundProcess, createTempDir, ottla, removeTempDir, repository, serve } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 let parent: string;
 let folder: string;
 beforeEach(() => {
-  parent = temporaryFolder();
+  parent = createTempDir();
   folder = join(parent, 'data');
 });
-afterEach(() => removeFolder(parent));
+afterEach(() => removeTempDir(parent));
 
 const OTTLA = join(repository, 'bin/ottla');
 const USERS = ['--user', 'admin:a', '--user', 'billing:old'];
@@ -127,7 +127,7 @@ test('over TLS, a quota counts for the user who has logged in, and for nobody el
   const env = { OTTLA_COMMAND_CONFIG: join(folder, 'client.properties') };
   expect((await ottla('ottla', ['configs', '--alter', ...quota], { env })).code).toBe(0);
   const pauseOf = (name: string, password: string): Promise<number> =>
-    withClient({ ...adminProperties(), ...login(name, password) }, async (client) => {
+    withClient({ ...adminProperties(), ...saslProperties(name, password) }, async (client) => {
       const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batchOf(['x'.repeat(50_000)]) }] }];
       const body = () => ({ acks: 1, timeoutMs: 10_000, topicData });
       const call = {
@@ -197,5 +197,5 @@ test("the ready lines of a broker with the user's own logins ask for a file of c
   await until('the commands', () => broker.stderr.includes('Ctrl-C') || undefined);
   expect(broker.stderr).toContain('--command-config client.properties first-topic -p 3');
   const client = { 'bootstrap.servers': address, 'security.protocol': 'SASL_PLAINTEXT' };
-  expect(await topicsSeen({ ...client, ...login('b', 'b') })).toEqual([]);
+  expect(await visibleTopics({ ...client, ...saslProperties('b', 'b') })).toEqual([]);
 });

@@ -4,26 +4,26 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isSecretProperty } from '../../../src/base/text/secret-names.ts';
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
-import { withoutSecrets } from '../../../src/tools/framework/process-title.ts';
+import { redactArgs } from '../../../src/tools/framework/process-title.ts';
 import { withoutSecrets as hiddenInError } from '../../../src/tools/kafka/admin/without-secrets.ts';
-import { MECHANISMS, mechanismsOf, topicsSeen } from '../../support/logins.ts';
+import { MECHANISMS, mechanismsOf, visibleTopics } from '../../support/logins.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   HAS_TERMINALS,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 const OTTLA = join(repository, 'bin/ottla');
 
@@ -122,7 +122,7 @@ test.each([
 test('a command line is shown without its secrets', () => {
   const words =
     '--user a:b --user=c:d:e --override ssl.key.password=x=y --override=a.sasl.jaas.config=z --override a=b';
-  expect(withoutSecrets(words.split(' ')).join(' ')).toBe(
+  expect(redactArgs(words.split(' ')).join(' ')).toBe(
     '--user a:* --user=c:* --override ssl.key.password=* --override=a.sasl.jaas.config=* --override a=b',
   );
   const ofTools = [
@@ -132,9 +132,9 @@ test('a command line is shown without its secrets', () => {
     '--hmac',
     'x',
   ];
-  expect(withoutSecrets(ofTools).join(' ')).toBe('--add-config SCRAM-SHA-512=* -S=SCRAM-SHA-256=* --hmac *');
+  expect(redactArgs(ofTools).join(' ')).toBe('--add-config SCRAM-SHA-512=* -S=SCRAM-SHA-256=* --hmac *');
   const passphrase = 'sasl.oauthbearer.assertion.private.key.passphrase';
-  expect(withoutSecrets([`${passphrase}=x`, 'KAFKA_SASL_JAAS_CONFIG=x'])).toEqual([
+  expect(redactArgs([`${passphrase}=x`, 'KAFKA_SASL_JAAS_CONFIG=x'])).toEqual([
     `${passphrase}=*`,
     'KAFKA_SASL_JAAS_CONFIG=*',
   ]);
@@ -162,7 +162,7 @@ test('a cluster keeps its protection for all commands, until start changes it', 
     const properties = await start('--user', 'alice:hunter3');
     expect(printed).toContain('alice has a new password');
     expect(properties['security.protocol']).toBe('SASL_SSL');
-    expect(await topicsSeen(properties)).toEqual([]);
+    expect(await visibleTopics(properties)).toEqual([]);
     expect(await mechanismsOf(properties, 'alice', 'hunter2')).toEqual([]);
     expect(await mechanismsOf(properties, 'bob', 'b')).toEqual([]);
     await cluster('stop');

@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
-import { ottla, removeFolder, serve, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, serve } from '../../support/processes.ts';
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 // Only root can become an unknown user, so the system's answer for such a user is put into each process.
 const unknownUser = join(folder, 'unknown-user.mjs');

@@ -19,7 +19,7 @@ afterAll(() => broker.close());
 const counted = vi.hoisted(() => ({ steps: 0 }));
 vi.mock(import('../../../src/registry/steps.ts'), async (original) => {
   const module = await original();
-  class CountedSteps extends module.Steps {
+  class CountedSteps extends module.TimeSlicer {
     constructor(clock: Clock) {
       super(clock);
       const { run } = this;
@@ -30,7 +30,7 @@ vi.mock(import('../../../src/registry/steps.ts'), async (original) => {
       Object.assign(this, { run: countAndRun });
     }
   }
-  return { ...module, Steps: CountedSteps };
+  return { ...module, TimeSlicer: CountedSteps };
 });
 
 /**

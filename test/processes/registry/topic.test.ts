@@ -179,7 +179,7 @@ describe('in a cluster', () => {
   function registriesOf(cluster: RunningCluster) {
     const passed: string[] = [];
     const registries = new Map<number, SchemaRegistry>();
-    const passOn = (nodeId: number, request: RegistryRequest) => {
+    const forwardRequest = (nodeId: number, request: RegistryRequest) => {
       const isRunning = cluster.nodes.find(({ id }) => id === nodeId)?.state === 'running';
       const registry = registries.get(nodeId);
       if (registry === undefined || !isRunning) return Promise.reject(new Error(`node ${nodeId} is not running`));
@@ -187,7 +187,7 @@ describe('in a cluster', () => {
       return registry.handle(request);
     };
     for (const { id } of cluster.nodes) {
-      registries.set(id, closedLater(registryAt(cluster.bootstrapServers, { nodeId: id, passOn })));
+      registries.set(id, closedLater(registryAt(cluster.bootstrapServers, { nodeId: id, forwardRequest })));
     }
     return { registries, passed };
   }
@@ -226,8 +226,8 @@ describe('in a cluster', () => {
 
   test('a request is not passed on twice', async () => {
     const broker = closedLater(await startBroker());
-    const passOn = () => Promise.reject(new Error('this must not be called'));
-    const registry = closedLater(registryAt(broker.bootstrapServers, { nodeId: 99, passOn }));
+    const forwardRequest = () => Promise.reject(new Error('this must not be called'));
+    const registry = closedLater(registryAt(broker.bootstrapServers, { nodeId: 99, forwardRequest }));
     const request = { ...requestOf(registerLine('a'), { schema: avroRecord('A') }), isForwarded: true };
     const { status, body } = await registry.handle(request);
     expect([status, JSON.parse(body)]).toEqual([500, { error_code: 50004, message: 'Leader not known.' }]);

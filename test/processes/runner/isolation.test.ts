@@ -3,18 +3,18 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { OF_FILES, OF_RUN } from '../../runner/settings.ts';
-import { removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
-import { withTemporaryFolder } from '../../support/system.ts';
+import { createTempDir, removeTempDir, repository, run } from '../../support/processes.ts';
+import { tempDirEnv } from '../../support/system.ts';
 
 let project: string;
 let own: string;
 beforeEach(() => {
-  project = temporaryFolder();
+  project = createTempDir();
   own = join(project, 'developer');
   mkdirSync(own);
   symlinkSync(join(repository, 'node_modules'), join(project, 'node_modules'), 'junction');
 });
-afterEach(() => removeFolder(project));
+afterEach(() => removeTempDir(project));
 
 const inRepository = (path: string): string => join(repository, path);
 
@@ -37,7 +37,7 @@ function runTests(pool: string, bodies: Record<string, string>, env: NodeJS.Proc
     writeFileSync(join(project, `${name}.test.js`), `test('sample', async () => { ${body} });`);
   return run(process.execPath, [inRepository('node_modules/vitest/vitest.mjs'), 'run'], {
     cwd: project,
-    env: { ...withTemporaryFolder(own), NO_COLOR: '1', ...env },
+    env: { ...tempDirEnv(own), NO_COLOR: '1', ...env },
     timeoutMs: 170_000,
   });
 }

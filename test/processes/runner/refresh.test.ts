@@ -5,13 +5,13 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { compileSources } from '../../runner/compiled-sources.ts';
 import { buildPackage } from '../../runner/refresh.ts';
-import { BackgroundProcess, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir, repository, run } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 /** A project with two files of source, and a build that copies one of them. */
 function smallProject() {
-  const root = temporaryFolder();
-  onTestFinished(() => removeFolder(root));
+  const root = createTempDir();
+  onTestFinished(() => removeTempDir(root));
   const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), text);

@@ -2,7 +2,7 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir, repository, run } from '../../support/processes.ts';
 
 const FAILING = {
   twice: "for (const name of ['first', 'second']) test(name, () => { throw new Error('cause\\ndetails'); });",
@@ -11,8 +11,8 @@ const FAILING = {
 };
 
 test('20 files give 10 lines of progress, and each failed one is named once', async () => {
-  const cwd = temporaryFolder();
-  onTestFinished(() => removeFolder(cwd));
+  const cwd = createTempDir();
+  onTestFinished(() => removeTempDir(cwd));
   symlinkSync(join(repository, 'node_modules'), join(cwd, 'node_modules'), 'junction');
   const reporters = [join(repository, 'test/runner/reporter.ts')];
   const config = {

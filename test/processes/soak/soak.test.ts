@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Job, runJob } from '../../soak/job.ts';
 import { generatedTestFiles, type Search, searchesMatching } from '../../soak/searches.ts';
 import { soak } from '../../soak/soak.ts';
-import { BackgroundProcess, freePort, run, temporaryFolder } from '../../support/processes.ts';
+import { BackgroundProcess, createTempDir, freePort, run } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 const FOREVER = 'setInterval(() => {}, 1000)';
@@ -24,7 +24,7 @@ function isListening(port: number): Promise<boolean> {
 
 /** Runs the code as a job that never ends, and stops it afterwards. */
 async function stopAfter(code: string, isReady: () => Promise<boolean> = async () => true) {
-  const [stop, marker] = [new AbortController(), join(temporaryFolder(), 'ran')];
+  const [stop, marker] = [new AbortController(), join(createTempDir(), 'ran')];
   const result = runJob(jobOf(`${code}; fs.writeFileSync(${JSON.stringify(marker)}, ''); ${FOREVER}`), stop.signal);
   await until('the job has run', () => existsSync(marker) && isReady()).finally(() => stop.abort());
   return result;

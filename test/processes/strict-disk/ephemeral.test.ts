@@ -2,13 +2,13 @@
 import { mkdirSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ottla, removeFolder, repository, run, serve, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, run, serve } from '../../support/processes.ts';
 
 const LAYER = join(repository, 'test/strict-disk/strict-disk.cjs');
 
 function strictDisk() {
-  const home = realpathSync(temporaryFolder());
-  onTestFinished(() => removeFolder(home));
+  const home = realpathSync(createTempDir());
+  onTestFinished(() => removeTempDir(home));
   const disk = join(home, 'disk');
   mkdirSync(disk);
   const env = { OTTLA_STRICT_DISK: home, TMPDIR: disk, NODE_OPTIONS: `--require "${LAYER}"` };

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ottla, removeFolder, repository, type ServedBroker, serve, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, type ServedBroker, serve } from '../../support/processes.ts';
 import { connectTo, produceBatch, readAll } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
 
@@ -14,14 +14,14 @@ const LAYER = join(repository, 'test/strict-disk/strict-disk.cjs');
 
 /** A data folder in which `orders` and `Orders` have a record each, and a way to serve it on a strict disk. */
 async function bothTopics() {
-  const home = realpathSync(temporaryFolder());
+  const home = realpathSync(createTempDir());
   const dataDir = join(home, 'disk', 'data');
   mkdirSync(join(home, 'disk'));
   const brokers: ServedBroker[] = [];
   onTestFinished(async () => {
     for (const broker of brokers) await broker.stop('SIGKILL');
     const names = readdirSync(home);
-    removeFolder(home);
+    removeTempDir(home);
     expect(names).not.toContain('violations');
   });
   const start = async (NODE_OPTIONS: string, args: string[] = []) => {

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir, repository, run } from '../../support/processes.ts';
 
 const HERE = join(repository, 'test/strict-disk');
 const PRELUDE = `
@@ -13,8 +13,8 @@ const PRELUDE = `
   fs.writeFileSync('dir/file', 'text');`;
 
 function newFolder(): string {
-  const folder = realpathSync(temporaryFolder());
-  onTestFinished(() => removeFolder(folder));
+  const folder = realpathSync(createTempDir());
+  onTestFinished(() => removeTempDir(folder));
   return folder;
 }
 

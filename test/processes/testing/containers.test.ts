@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { type ContainerAddresses, startBroker, startCluster } from '../../../src/index.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
-import { broker, endRun, prepareFile, rememberOptions, startRun } from '../../../src/testing/setups/suite.ts';
+import { broker, endRun, prepareFile, registerOptions, startRun } from '../../../src/testing/setups/suite.ts';
 import { connectTo } from '../../support/raw-client.ts';
 
 /** Asks for the brokers as a container of Docker Desktop does, which reaches the same port on the loopback address. */
@@ -35,13 +35,13 @@ test('a cluster has the addresses of all its brokers', async () => {
 
 test('the broker of a test runner has the address', async () => {
   onTestFinished(() => endRun());
-  const project = rememberOptions({ containers: true });
+  const project = registerOptions({ containers: true });
   await startRun();
   await prepareFile(project);
   expect(broker.containers.bootstrapServers).toBe(await announcedAt(broker.containers));
   expect(broker.containers.registryUrl).toBeUndefined();
   await endRun();
-  const plain = rememberOptions({});
+  const plain = registerOptions({});
   await startRun();
   await prepareFile(plain);
   expect(() => broker.containers).toThrow('containers needs ottla({ containers: true })');

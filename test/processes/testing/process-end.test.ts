@@ -6,21 +6,21 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { identifyProcess } from '../../../src/base/system/processes/process-identity.ts';
-import { freePort, ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
-import { IS_WINDOWS, withTemporaryFolder } from '../../support/system.ts';
+import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
+import { IS_WINDOWS, tempDirEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
 let folder: string;
 const children: ChildProcess[] = [];
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
 afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL');
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
-const env = () => withTemporaryFolder(folder);
+const env = () => tempDirEnv(folder);
 const scriptOf = (code: string): string => {
   const path = join(folder, 'suite.mjs');
   const library = JSON.stringify(pathToFileURL(join(repository, 'dist/index.js')));

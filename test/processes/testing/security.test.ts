@@ -6,8 +6,8 @@ import { alterUserScramCredentials } from '../../../src/client/admin/security/sc
 import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster } from '../../../src/index.ts';
 import * as suite from '../../../src/testing/setups/suite.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { login, MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../../support/logins.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { MECHANISMS, mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/logins.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 
 const ODD_PASSWORD = 'pä"ss\\ wo:r=d;#€';
@@ -19,8 +19,8 @@ async function started(options: StartBrokerOptions) {
 }
 
 function newFolder(): string {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
+  const folder = createTempDir();
+  onTestFinished(() => removeTempDir(folder));
   return folder;
 }
 
@@ -36,7 +36,7 @@ test('kafkajs and the helpers get in with every protection, and a user without A
   expect(await broker.records('orders')).toEqual([]);
 
   const { properties } = broker.clientOptions('bob@example.com');
-  expect(await topicsSeen(properties)).toEqual([]);
+  expect(await visibleTopics(properties)).toEqual([]);
   expect(await mechanismsOf(properties, 'bob@example.com', ODD_PASSWORD)).toEqual(MECHANISMS);
   expect(await mechanismsOf(properties, 'alice', 'wrong')).toEqual([]);
   expect(() => broker.clientOptions('carol')).toThrow('there is no user "carol"');
@@ -55,7 +55,7 @@ test('the rules of acls are in force when the start resolves', async () => {
   ];
   const topics = ['audit', 'news', 'shop-orders', 'shop-secret'];
   const broker = await started({ users: { alice: 'a', bob: 'b' }, acls, topics });
-  expect(await topicsSeen(broker.clientOptions('bob').properties)).toEqual(['news', 'shop-orders']);
+  expect(await visibleTopics(broker.clientOptions('bob').properties)).toEqual(['news', 'shop-orders']);
 });
 
 /** Lets bob ask for a topic that he may not see, and log in with a wrong password. */
@@ -65,7 +65,7 @@ async function getRefused({ clientOptions }: SuiteHelpers): Promise<void> {
   await producer.connect();
   await expect(producer.send({ topic: 'audit', messages: [{ value: 'x' }] })).rejects.toThrow(/authoriz/);
   await producer.disconnect();
-  expect(await topicsSeen({ ...properties, ...login('bob', 'wrong') })).toBe('refused');
+  expect(await visibleTopics({ ...properties, ...saslProperties('bob', 'wrong') })).toBe('refused');
 }
 
 async function expectRefusalsIn(wait: Promise<unknown>): Promise<void> {
@@ -90,7 +90,7 @@ test.each([
 ])('the client options of a broker with %j fit it', async (options, protocol) => {
   const { properties } = (await started({ ...options, topics: ['orders'] })).clientOptions();
   expect(properties['security.protocol']).toBe(protocol);
-  expect(await topicsSeen(properties)).toEqual(['orders']);
+  expect(await visibleTopics(properties)).toEqual(['orders']);
 });
 
 test('a new password and a dropped user count at the next start; users of kafka-configs and the authority stay', async () => {
@@ -164,7 +164,7 @@ test.each<[object, string]>([
 });
 
 test('the ready-made broker of a test runner is protected, too', async () => {
-  const project = suite.rememberOptions({
+  const project = suite.registerOptions({
     users: { alice: 'a', bob: 'b' },
     tls: true,
     acls: [{ ...BOB, topic: 'orders' }],
@@ -174,7 +174,7 @@ test('the ready-made broker of a test runner is protected, too', async () => {
   await suite.broker.produce('orders', ['one']);
   const { properties } = suite.broker.clientOptions('bob');
   expect(properties['security.protocol']).toBe('SASL_SSL');
-  expect(await topicsSeen(properties)).toEqual(['orders']);
+  expect(await visibleTopics(properties)).toEqual(['orders']);
   expect(readFileSync(process.env['OTTLA_COMMAND_CONFIG'] ?? '', 'utf8')).toContain('"alice"');
   await getRefused(suite.broker);
   await expectRefusalsIn(suite.broker.waitForGroup('shop', { timeoutMs: 0 }));
@@ -188,8 +188,8 @@ test('a protected cluster replicates, and its controllers ask for a login, too',
   onTestFinished(() => cluster.close());
   const { properties } = cluster.clientOptions('carol');
   for (const address of cluster.bootstrapServers.split(','))
-    expect(await topicsSeen({ ...properties, 'bootstrap.servers': address })).toEqual(['orders']);
-  expect(await topicsSeen(cluster.clientOptions('bob').properties)).toEqual([]);
+    expect(await visibleTopics({ ...properties, 'bootstrap.servers': address })).toEqual(['orders']);
+  expect(await visibleTopics(cluster.clientOptions('bob').properties)).toEqual([]);
   expect(await cluster.records('orders')).toMatchObject([{ value: 'one' }]);
   await getRefused(cluster);
   // A busy machine may be too slow for the first diagnosis, which loads the doctor.

@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { removeFolder, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir, run } from '../../support/processes.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -17,8 +17,8 @@ async function knip(project: string) {
 }
 
 function projectOf(files: Record<string, string>): string {
-  const project = temporaryFolder();
-  onTestFinished(() => removeFolder(project));
+  const project = createTempDir();
+  onTestFinished(() => removeTempDir(project));
   for (const [path, text] of Object.entries({ 'package.json': '{}', ...files })) {
     mkdirSync(dirname(join(project, path)), { recursive: true });
     writeFileSync(join(project, path), text);

@@ -4,7 +4,7 @@ import { api } from '../../../src/library.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { allSchemas, kafkaName } from '../../protocol/all-schemas.ts';
 import { loadTool, toolNames } from '../../support/commands.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 
 const builtSchemas = (): string[] => allSchemas.filter((schema) => schema.isBuilt).map(kafkaName);
@@ -12,13 +12,13 @@ const builtSchemas = (): string[] => allSchemas.filter((schema) => schema.isBuil
 for (const name of toolNames()) await loadTool(name);
 const afterLoading = builtSchemas();
 
-const folder = temporaryFolder();
+const folder = createTempDir();
 const broker = await api.startBroker({ dataDir: join(folder, 'data') });
 const connection = await connectTo(broker.bootstrapServers);
 await connection.send(metadataRequest, metadataResponse, 9, { topics: [] });
 connection.close();
 const afterMetadata = builtSchemas();
 await broker.close();
-removeFolder(folder);
+removeTempDir(folder);
 
 console.log(JSON.stringify({ all: allSchemas.length, afterLoading, afterMetadata }));

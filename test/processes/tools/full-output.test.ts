@@ -2,18 +2,18 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
-import { ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 
 let broker: Broker;
 let folder: string;
 const RECORDS = Array.from({ length: 50 }, (_, i) => `record ${i}`.padEnd(100));
 beforeAll(async () => {
   broker = await startBroker({ topics: [{ name: 't', records: RECORDS }] });
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
 afterAll(async () => {
   await broker.close();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function shell(before: string, command: string, target: string) {

@@ -5,12 +5,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { attempt } from '../../../src/base/errors.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   HAS_TERMINALS,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   type ServeReady,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -23,7 +23,7 @@ require('module').syncBuiltinESMExports();`;
 
 /** Runs a script that starts a broker, and returns the shell and the ready event. */
 async function start(command: string, args: string[], script: string) {
-  const cwd = temporaryFolder();
+  const cwd = createTempDir();
   writeFileSync(join(cwd, 'start.sh'), `${script}\nwait\n`);
   writeFileSync(join(cwd, 'no-proc.cjs'), NO_PROC);
   const env = { PATH: join(repository, 'bin') + delimiter + process.env['PATH'], SHELL: '/bin/sh' };
@@ -33,7 +33,7 @@ async function start(command: string, args: string[], script: string) {
   );
   onTestFinished(() => {
     attempt(() => process.kill(ready.pid, 'SIGKILL'));
-    removeFolder(cwd);
+    removeTempDir(cwd);
   });
   return { shell, ready };
 }

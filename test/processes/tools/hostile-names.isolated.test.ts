@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
-import { offeredCommand } from '../../../src/base/text/offered-command.ts';
+import { suggestedCommand } from '../../../src/base/text/offered-command.ts';
 import { recordToJson } from '../../../src/client/record-json.ts';
 import { propertiesText } from '../../../src/configs/properties.ts';
 import type { GroupDetail } from '../../../src/page/api.ts';
-import { commandFor } from '../../../src/page/records/detail.ts';
+import { produceCommandFor } from '../../../src/page/records/detail.ts';
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
@@ -28,23 +28,23 @@ import {
 import { BufferedOutput } from '../../../src/tools/framework/process-io.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { toolNames } from '../../support/commands.ts';
-import { GUARDED, loginSettings } from '../../support/guarded-broker.ts';
+import { SECURED_CONFIGS, saslPlainSettings } from '../../support/guarded-broker.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { ottla } from '../../support/ottla.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   isInstalled,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   type ServedBroker,
   type ServeReady,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
-import { untilAnswered } from '../../support/side-by-side.ts';
+import { sendUntilSuccess } from '../../support/side-by-side.ts';
 import { StreamThread, topologyOf } from '../../support/streams.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
@@ -60,7 +60,7 @@ const ESC = '\x1b';
 /** ottla's own colours, and the codes with which it clears a line of progress. */
 const OWN_CODES = new RegExp(`\r?${ESC}\\[(?:(?:[12]|22|3\\d)m|\\d?[GK])`, 'g');
 
-const folder = temporaryFolder();
+const folder = createTempDir();
 let broker: ServedBroker;
 let connection: KafkaConnection;
 let asBob: string[];
@@ -105,7 +105,7 @@ const joined = (answer: Promise<unknown>) => expect(answer).resolves.toMatchObje
 beforeAll(async () => {
   const port = await freePort();
   const settings = {
-    ...GUARDED,
+    ...SECURED_CONFIGS,
     listeners: `PLAINTEXT://localhost:0,LOGIN://localhost:${port}`,
     'group.initial.rebalance.delay.ms': '0',
     ...Object.fromEntries(
@@ -118,7 +118,7 @@ beforeAll(async () => {
     'transaction.state.log.num.partitions': '1',
   };
   writeFileSync(join(folder, 'server.properties'), propertiesText(settings));
-  writeFileSync(join(folder, 'bob.properties'), propertiesText(loginSettings('bob')));
+  writeFileSync(join(folder, 'bob.properties'), propertiesText(saslPlainSettings('bob')));
   asBob = ['--bootstrap-server', `localhost:${port}`, '--command-config', join(folder, 'bob.properties')];
   const options = [
     '--ephemeral',
@@ -161,7 +161,7 @@ beforeAll(async () => {
   });
   await joined(connection.send(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, 0, thread.request()));
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 99 }] }];
-  await untilAnswered(at, [8, 8, { groupId: IDLE, generationIdOrMemberEpoch: -1, topics }]);
+  await sendUntilSuccess(at, [8, 8, { groupId: IDLE, generationIdOrMemberEpoch: -1, topics }]);
   await shown('produce', ['t', '--input', 'json'], {
     stdin: JSON.stringify({ key: NAME, value: NAME.replace('\n', ''), headers: { [NAME]: NAME } }),
   });
@@ -170,7 +170,7 @@ beforeAll(async () => {
   await alter('--entity-type', 'clients', `--entity-name=${NAME}`, '--add-config', 'producer_byte_rate=9');
   await alter('--entity-type', 'groups', `--entity-name=${IDLE}`, '--add-config', 'consumer.session.timeout.ms=50000');
   await alter('--entity-type', 'users', `--entity-name=${NAME}`, '--add-config', 'SCRAM-SHA-512=[password=p]');
-  await untilAnswered(at, [
+  await sendUntilSuccess(at, [
     44,
     1,
     { resources: [{ resourceType: 4, resourceName: '', configs: [{ name: 'own.note', value: NAME }] }] },
@@ -192,7 +192,7 @@ beforeAll(async () => {
 afterAll(async () => {
   connection?.close();
   await broker?.stop();
-  removeFolder(folder);
+  removeTempDir(folder);
   vi.unstubAllEnvs();
 });
 
@@ -388,7 +388,7 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
       value: Buffer.from(value),
       headers,
     };
-    const command = commandFor(record, 'ottla', '--bootstrap-server b:1');
+    const command = produceCommandFor(record, 'ottla', '--bootstrap-server b:1');
     expect(command).not.toMatch(/[\p{Cc}\u202e]/u);
     expect(JSON.parse((await pasted(command)).stdin)).toEqual(JSON.parse(recordToJson(record)));
   });
@@ -397,7 +397,7 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
     const plain = ['=ls', '~', 'a b', "a\\'; echo x; '", 'a\\', '{a,b}', '#', '$x', 'é🦦', '--execute', '!!'];
     const names = shell === 'dash' ? plain : [...plain, NAME, 'a\n', '\x01b'];
     const { words } = await pasted(
-      offeredCommand(
+      suggestedCommand(
         'ottla',
         names.flatMap((name) => ['--group', name]),
         'sh',
@@ -416,7 +416,7 @@ test.each([
   ['cmd', ['--group', 'a\nb']],
   ['powershell', ['--group', 'a&b']],
 ] as const)('no command is offered where it would mean another name: %s %j', (shell, words) => {
-  expect(offeredCommand('ottla', words, shell)).toBe('# no command can carry this name');
+  expect(suggestedCommand('ottla', words, shell)).toBe('# no command can carry this name');
 });
 
 test('the log of the broker has one line for each entry', async () => {

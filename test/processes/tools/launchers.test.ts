@@ -2,7 +2,7 @@
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 
 const manifest = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { bin: Record<string, string> };
@@ -35,8 +35,8 @@ test('every bin of the package is built', () => {
 test.skipIf(IS_WINDOWS)(
   'sh and bash run every script through a link, as an install has it',
   async () => {
-    const cwd = temporaryFolder();
-    onTestFinished(() => removeFolder(cwd));
+    const cwd = createTempDir();
+    onTestFinished(() => removeTempDir(cwd));
     const names = Object.keys(manifest.bin).filter((name) => /\.sh$|^ottla$|^kafka-topics$/.test(name));
     for (const [i, name] of names.entries()) {
       symlinkSync(join(repository, 'bin', name), join(cwd, name));

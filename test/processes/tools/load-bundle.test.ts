@@ -18,12 +18,12 @@ import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest
 import { cacheDirectory } from '../../../src/base/system/files/code-cache.ts';
 import {
   BackgroundProcess,
-  type Finished,
-  removeFolder,
+  createTempDir,
+  type ProcessResult,
+  removeTempDir,
   repository,
   run,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -36,11 +36,11 @@ beforeAll(() => {
 let folder: string;
 let env: Record<string, string | undefined>;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   env = { HOME: folder, LOCALAPPDATA: folder, XDG_CACHE_HOME: undefined, NODE_DISABLE_COMPILE_CACHE: undefined };
   writeFileSync(join(folder, 'loader.cjs'), loaderText);
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 const bundle = () => join(folder, 'bundle.js');
 
@@ -68,7 +68,7 @@ function commandLine(args: readonly string[]): string[] {
   return ['-e', program, '--', ...args];
 }
 
-const runBundle = (...args: string[]): Promise<Finished> => run(process.execPath, commandLine(args), { env });
+const runBundle = (...args: string[]): Promise<ProcessResult> => run(process.execPath, commandLine(args), { env });
 
 const caches = () => (existsSync(cacheDirectory(env)) ? readdirSync(cacheDirectory(env)) : []);
 
@@ -218,7 +218,7 @@ describe('cached compiled code', () => {
     writeBundle('6 * 7');
     await runBundle();
     const cache = onlyCache();
-    removeFolder(cache);
+    removeTempDir(cache);
     mkdirSync(cache);
     expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
     expect(onlyCache()).toBe(cache);

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { api, jest, vitest } from '../../../src/library.ts';
-import { ownCommands } from '../../support/commands.ts';
+import { ottlaCommandParsers } from '../../support/commands.ts';
 import { linesOf } from '../../support/java.ts';
-import { ottla, removeFolder, repository, run, serve, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir, repository, run, serve } from '../../support/processes.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 describe('schemas', () => {
   let built: Promise<{ all: number; afterLoading: string[]; afterMetadata: string[] }> | undefined;
@@ -47,7 +47,7 @@ test('a plain broker loads neither TLS nor HTTP', async () => {
 });
 
 test('a command in the client bundle finds each Kafka tool to which it passes a line', async () => {
-  const passing = (await ownCommands()).flatMap(({ path, declaration }) =>
+  const passing = (await ottlaCommandParsers()).flatMap(({ path, declaration }) =>
     Object.entries(declaration?.kafkaTools ?? {}).map(([tool, [action]]) => ({ path, tool, action })),
   );
   expect(passing.length).toBeGreaterThan(2);

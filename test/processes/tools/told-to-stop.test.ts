@@ -13,13 +13,13 @@ import { testCertificate, testKey } from '../../client/certificate.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
-  removeFolder,
+  removeTempDir,
   repository,
   run as runProcess,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -39,7 +39,7 @@ const LIMIT_SLACK_MS = 20_000;
 const PROCESSES_AT_A_TIME = 8;
 const LONG_MS = 280_000;
 
-const folder = temporaryFolder();
+const folder = createTempDir();
 const brokers: ServedBroker[] = [];
 const tools: BackgroundProcess[] = [];
 
@@ -62,7 +62,7 @@ afterEach(() => {
 afterAll(async () => {
   // A frozen process reacts to SIGKILL only.
   await Promise.all(brokers.map((broker) => broker.stop('SIGKILL')));
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function file(name: string, text: string): string {

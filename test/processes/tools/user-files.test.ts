@@ -17,13 +17,13 @@ let bench: ToolBench;
 beforeAll(async () => {
   bench = await ToolBench.start([{ name: 't' }]);
   await bench.produce('t', 0, 5);
-  mkdirSync(join(bench.folder, 'folder'));
+  mkdirSync(join(bench.directory, 'folder'));
 });
 afterAll(() => bench.close());
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le');
-const write = (content: string | Buffer, name = 'f'): void => writeFileSync(join(bench.folder, name), content);
-const ottla = ottlaWith(() => ({ cwd: bench.folder }));
+const write = (content: string | Buffer, name = 'f'): void => writeFileSync(join(bench.directory, name), content);
+const ottla = ottlaWith(() => ({ cwd: bench.directory }));
 
 async function tool(line: string): Promise<string> {
   const [name = '', ...words] = line.split(' ');
@@ -37,11 +37,11 @@ describe('a broker', () => {
     'listeners=SASL_PLAINTEXT://localhost:0\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\nsasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\n';
   const JAAS =
     'KafkaServer {\n org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="ä" user_a="ä";\n};\n';
-  const jaasOption = (name: string): string => `-Djava.security.auth.login.config=${join(bench.folder, name)}`;
+  const jaasOption = (name: string): string => `-Djava.security.auth.login.config=${join(bench.directory, name)}`;
 
   /** Starts a broker and stops it again. Returns the exit code and the messages. */
   async function start(config: string, jaas: string): Promise<[number, string]> {
-    const env = { KAFKA_OPTS: jaasOption(jaas), XDG_RUNTIME_DIR: bench.folder };
+    const env = { KAFKA_OPTS: jaasOption(jaas), XDG_RUNTIME_DIR: bench.directory };
     const serving = ottla(['serve', '--ephemeral', '--no-page', '--config', config], { env });
     await until('it is ready or has ended', () => serving.hasEnded || serving.io.stdout.text.includes('ready'));
     serving.io.interrupt('SIGINT');

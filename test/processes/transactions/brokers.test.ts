@@ -7,19 +7,19 @@ import type { DescribeProducersResponse } from '../../../src/protocol/messages/6
 import { errorsIn } from '../../../src/protocol/response-errors.ts';
 import { clusters, settle } from '../../broker/cluster-harness.ts';
 import { brokers } from '../../broker/harness.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../../support/raw-transactions.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const BROKER = 4;
 
 function setConfig(address: string, name: string, value: string) {
-  return untilAnswered(address, [44, 1, { resources: [{ resourceType: BROKER, configs: [{ name, value }] }] }]);
+  return sendUntilSuccess(address, [44, 1, { resources: [{ resourceType: BROKER, configs: [{ name, value }] }] }]);
 }
 
 async function producersOf(address: string) {
-  const response = await answer(address, [61, 0, { topics: [{ name: 't', partitionIndexes: [0] }] }]);
+  const response = await sendRawRequest(address, [61, 0, { topics: [{ name: 't', partitionIndexes: [0] }] }]);
   return (response as DescribeProducersResponse).topics[0]?.partitions[0]?.activeProducers ?? [];
 }
 
@@ -37,7 +37,7 @@ describe('one broker', () => {
     await producer.untilWritten('t', 'x');
     await producer.commitOffset('g', 't', 7);
     expect(await visible()).toEqual([[], 'unstable']);
-    await producer.startToEnd(isCommit);
+    await producer.sendEndTxn(isCommit);
     expect(await visible()).toEqual(isCommit ? [['x'], 7] : [[], -1]);
   });
 
@@ -58,8 +58,8 @@ describe('one broker', () => {
   });
 
   test('an open transaction times out after a restart, although no request asks for transactions', async () => {
-    const dataDir = temporaryFolder();
-    onTestFinished(() => removeFolder(dataDir));
+    const dataDir = createTempDir();
+    onTestFinished(() => removeTempDir(dataDir));
     const interval = 'transaction.abort.timed.out.transaction.cleanup.interval.ms';
     const first = await start({ dataDir, topics: ['t'], config: { [interval]: 3_600_000 } });
     await (await RawProducer.start(first.bootstrapServers, 'id', 1)).untilWritten('t', 'x');
@@ -78,7 +78,7 @@ describe('one broker', () => {
     await until('the write is accepted', async () => (await write()) === 0);
     expect(await producersOf(address)).toMatchObject([{ currentTxnStartOffset: 0 }]);
     expect(await producer.describe()).toMatchObject({ transactionState: 'Empty' });
-    await producer.mark('t');
+    await producer.writeMarker('t');
     expect(await readCommitted(address, 't')).toMatchObject({ values: [], lastStableOffset: 2 });
   });
 
@@ -95,7 +95,7 @@ describe('one broker', () => {
   test('transactions stay open while transaction.version rises from 0 to 2', async () => {
     const { address, producer } = await withProducer();
     const setLevel = (maxVersionLevel: number, upgradeType = 1) =>
-      untilAnswered(address, [
+      sendUntilSuccess(address, [
         57,
         2,
         { featureUpdates: [{ feature: 'transaction.version', maxVersionLevel, upgradeType }] },
@@ -118,7 +118,7 @@ describe('one broker', () => {
     await producer.untilWritten('t', 'x');
     const topics = [{ topic: 't', partitions: [{ fetchOffset: 1, partitionMaxBytes: 1000 }] }];
     const startMs = performance.now();
-    await answer(address, [1, 12, { isolationLevel: 1, minBytes: 1, maxWaitMs: 150, topics }]);
+    await sendRawRequest(address, [1, 12, { isolationLevel: 1, minBytes: 1, maxWaitMs: 150, topics }]);
     expect(performance.now() - startMs).toBeGreaterThan(140);
   });
 
@@ -126,17 +126,17 @@ describe('one broker', () => {
     const { address } = await withProducer();
     const many = Array.from({ length: 5001 }, (_, i) => i);
     const markers = many.map((producerId) => ({ producerId, topics: [{ name: 't', partitionIndexes: [0] }] }));
-    expect(errorsIn(await answer(address, [27, 2, { markers }])).join()).toContain('REQUEST_TIMED_OUT');
+    expect(errorsIn(await sendRawRequest(address, [27, 2, { markers }])).join()).toContain('REQUEST_TIMED_OUT');
     expect((await readCommitted(address, 't')).highWatermark).toBe(5000);
     const transactions = many.map((i) => ({ transactionalId: String(i), topics: [{ name: 't', partitions: [0] }] }));
-    const added = JSON.stringify(await answer(address, [24, 5, { transactions }]));
+    const added = JSON.stringify(await sendRawRequest(address, [24, 5, { transactions }]));
     expect(added).toContain(`"partitionErrorCode":${ErrorCode.COORDINATOR_LOAD_IN_PROGRESS}`);
   });
 
   test('a long pattern is not matched with a very long id', async () => {
     const { address } = await withProducer();
     await RawProducer.start(address, 'a'.repeat(30_000));
-    const list = (transactionalIdPattern: string) => answer(address, [66, 2, { transactionalIdPattern }]);
+    const list = (transactionalIdPattern: string) => sendRawRequest(address, [66, 2, { transactionalIdPattern }]);
     expect(await list('.*d')).toMatchObject({ transactionStates: [{ transactionalId: 'id' }] });
     expect(await list('(a*){900}b')).toMatchObject({ errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION });
   });
@@ -165,7 +165,7 @@ describe('three brokers', () => {
       replicationFactor: -1,
       assignments: [{ partitionIndex: 0, brokerIds }],
     }));
-    await untilAnswered(first.bootstrapServers, [19, 7, { topics, timeoutMs: 30_000 }]);
+    await sendUntilSuccess(first.bootstrapServers, [19, 7, { topics, timeoutMs: 30_000 }]);
     await settle([controller, first, second, third]);
     const leader = third.bootstrapServers;
     await stableOffset(leader, 'g', 't');
@@ -241,8 +241,8 @@ describe('three brokers', () => {
     await producer.untilWritten('t', 'x', { leader });
     const state = second.internals.replicaManager.getOrThrow('__transaction_state', 0);
     const { logEndOffset } = state.log;
-    third.cutOffFrom([1, 2]);
-    const ended = producer.startToEnd(true);
+    third.isolateFrom([1, 2]);
+    const ended = producer.sendEndTxn(true);
     await until('the follower has the decision', () => state.log.logEndOffset > logEndOffset);
     await first.close();
     expect((await ended).errorCode).toBe(ErrorCode.NOT_COORDINATOR);
@@ -250,7 +250,7 @@ describe('three brokers', () => {
     producer.address = second.bootstrapServers;
     expect((await producer.describe())?.errorCode).toBe(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     expect((await readCommitted(leader, 't')).values).toEqual([]);
-    third.cutOffFrom([]);
+    third.isolateFrom([]);
     expect(await producer.settled()).toMatchObject({ transactionState: 'CompleteCommit' });
     expect((await readCommitted(leader, 't')).values).toEqual(['x']);
     expect(await producersOf(leader)).toMatchObject([{ coordinatorEpoch: state.leaderEpoch }]);

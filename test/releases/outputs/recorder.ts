@@ -1,7 +1,7 @@
 /** Plays the scenarios of a release with a build, and collects the exit code and stdout of each command. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Finished, freePort } from '../../support/processes.ts';
+import { type ProcessResult as Finished, freePort } from '../../support/processes.ts';
 import type { Build } from '../builds.ts';
 import { type Machine, onMachine } from '../harness.ts';
 import { differences, LABELS, type Recording, type Result, recordingOf } from './recording.ts';

@@ -5,24 +5,28 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import { isSecretProperty, maskSecrets } from '../../../src/base/text/secret-names.ts';
-import { settingsOf } from '../../../src/control/use/real-kafka.ts';
-import { ADDRESS_NAMES, addressIn, doubtfulAddressIn } from '../../../src/security/client-settings/addresses.ts';
-import { readClientFile } from '../../../src/security/client-settings/client-file.ts';
+import { externalClusterSettings } from '../../../src/control/use/real-kafka.ts';
+import {
+  BOOTSTRAP_PROPERTY_NAMES,
+  bootstrapServersIn,
+  findSuspectedBootstrapProperty,
+} from '../../../src/security/client-settings/addresses.ts';
+import { readClientConfigFile } from '../../../src/security/client-settings/client-file.ts';
 import { kafkaSettings } from '../../../src/security/client-settings/kafka-settings.ts';
-import { commonName, OTHER_NAMES } from '../../../src/security/client-settings/spellings.ts';
+import { canonicalName, THIRD_PARTY_NAMES } from '../../../src/security/client-settings/spellings.ts';
 import { readStores } from '../../../src/security/key-stores/stores.ts';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas.ts';
-import { OF_KAFKA, OF_LIBRDKAFKA } from '../../../src/tools/targeting/settings/unimplemented.ts';
+import { KAFKA_ONLY_SETTINGS, LIBRDKAFKA_ONLY_SETTINGS } from '../../../src/tools/targeting/settings/unimplemented.ts';
 import { EFFECTIVE_NAMES } from '../../../src/tools/targeting/settings/warnings.ts';
-import { login } from '../../support/logins.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { saslProperties } from '../../support/logins.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { AUTHORITY, certificateOf } from '../../support/secured-http.ts';
 import { seedOf } from '../../support/seeds.ts';
 
 type Given = Record<string, string>;
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 function write(name: string, text: string | Buffer): string {
   writeFileSync(join(folder, name), text);
@@ -41,17 +45,20 @@ const SASL = { 'security.protocol': 'sasl_plaintext', 'sasl.mechanisms': 'PLAIN'
 const SSL = { 'security.protocol': 'ssl' };
 
 describe('addresses', () => {
-  test.each(ADDRESS_NAMES)('%s names the brokers', (name) => {
+  test.each(BOOTSTRAP_PROPERTY_NAMES)('%s names the brokers', (name) => {
     const given = { [name]: 'a, b:1 [::1],SSL://c,10.0.0.1' };
-    expect(addressIn(mapOf(given))).toBe('a:9092,b:1,[::1]:9092,SSL://c:9092,10.0.0.1:9092');
-    expect(doubtfulAddressIn(mapOf(given))).toBeUndefined();
+    expect(bootstrapServersIn(mapOf(given))).toBe('a:9092,b:1,[::1]:9092,SSL://c:9092,10.0.0.1:9092');
+    expect(findSuspectedBootstrapProperty(mapOf(given))).toBeUndefined();
     expect(merged({ 'bootstrap.servers': 'lower:1' }, { [name]: 'a:1' })).toEqual({ 'bootstrap.servers': 'a:1' });
   });
 
   test("Kafka's name wins in one layer, an empty address is not a missing one, and a number is no host", () => {
     const both = { brokers: 'a:1', 'bootstrap.servers': 'b:1', 'metadata.broker.list': 'c:1' };
-    expect([addressIn(mapOf(both)), merged(both)['bootstrap.servers']]).toEqual(['b:1', 'b:1']);
-    expect([addressIn(mapOf({ brokers: '' })), addressIn(mapOf({ brokers: '9092' }))]).toEqual(['', '9092']);
+    expect([bootstrapServersIn(mapOf(both)), merged(both)['bootstrap.servers']]).toEqual(['b:1', 'b:1']);
+    expect([bootstrapServersIn(mapOf({ brokers: '' })), bootstrapServersIn(mapOf({ brokers: '9092' }))]).toEqual([
+      '',
+      '9092',
+    ]);
   });
 
   test('every slip of one or two keys in the name of an address is doubtful, whatever its value', () => {
@@ -62,26 +69,31 @@ describe('addresses', () => {
         return [before + after, `${before}x${after}`, before + letter + letter + after, swapped];
       });
     const random = seededRandom(seedOf(1));
-    const once = ADDRESS_NAMES.flatMap(slipsOf);
+    const once = BOOTSTRAP_PROPERTY_NAMES.flatMap(slipsOf);
     const twice = once.filter((name) => name.length > 12).map((name) => slipsOf(name)[random.int(4 * name.length)]);
-    const names = [...once, ...twice].filter((name) => name !== undefined && !ADDRESS_NAMES.includes(name));
-    expect(names.filter((name = '') => doubtfulAddressIn(mapOf({ [name]: 'staging' })) === undefined)).toEqual([]);
+    const names = [...once, ...twice].filter((name) => name !== undefined && !BOOTSTRAP_PROPERTY_NAMES.includes(name));
+    expect(
+      names.filter((name = '') => findSuspectedBootstrapProperty(mapOf({ [name]: 'staging' })) === undefined),
+    ).toEqual([]);
   });
 
   test('other words for an address are doubtful, and no real setting is', () => {
     const words = `BOOTSTRAP.SERVERS bootstrap_servers bootstrapServers bootstrap broker broker.list host hosts server address url
       spring.kafka.bootstrap-servers KAFKA_BROKERS seed_brokers zookeeper.connect bootstrap.controllers port admin.hosts`;
-    for (const name of words.split(/\s+/)) expect(doubtfulAddressIn(mapOf({ [name]: 'staging' }))).toBe(name);
-    expect(doubtfulAddressIn(mapOf({ target: 'staging:9092' }))).toBe('target');
-    expect(doubtfulAddressIn(mapOf({ 'staging.example.com': '9092' }))).toBe('staging.example.com');
+    for (const name of words.split(/\s+/))
+      expect(findSuspectedBootstrapProperty(mapOf({ [name]: 'staging' }))).toBe(name);
+    expect(findSuspectedBootstrapProperty(mapOf({ target: 'staging:9092' }))).toBe('target');
+    expect(findSuspectedBootstrapProperty(mapOf({ 'staging.example.com': '9092' }))).toBe('staging.example.com');
     for (const value of ['a,brokers=staging', 'a bootstrap.servers=staging:9092'])
-      expect(doubtfulAddressIn(mapOf({ 'client.id': value }))).toBe('client.id');
-    const real = [...EFFECTIVE_NAMES, ...OTHER_NAMES, ...OF_KAFKA, ...OF_LIBRDKAFKA];
+      expect(findSuspectedBootstrapProperty(mapOf({ 'client.id': value }))).toBe('client.id');
+    const real = [...EFFECTIVE_NAMES, ...THIRD_PARTY_NAMES, ...KAFKA_ONLY_SETTINGS, ...LIBRDKAFKA_ONLY_SETTINGS];
     const usualValue = (name: string) => (/\.id$|^sasl/.test(name) ? 'app:1234' : name.endsWith('.ms') ? '9090' : '1');
-    const doubted = real.filter((name) => doubtfulAddressIn(mapOf({ [name]: usualValue(name) })) !== undefined);
+    const doubted = real.filter(
+      (name) => findSuspectedBootstrapProperty(mapOf({ [name]: usualValue(name) })) !== undefined,
+    );
     expect(doubted).toEqual(['bootstrap.controllers']);
     for (const name of ['schema.registry.url', 'sasl.oauthbearer.token.endpoint.url', 'registry.hosts', 'pass'])
-      expect(doubtfulAddressIn(mapOf({ [name]: 'http://other:8081' }))).toBeUndefined();
+      expect(findSuspectedBootstrapProperty(mapOf({ [name]: 'http://other:8081' }))).toBeUndefined();
   });
 });
 
@@ -89,7 +101,7 @@ test("a Java client's settings stay as they are, also wrong ones", () => {
   const java = {
     'bootstrap.servers': 'a b',
     'security.protocol': 'sasl_ssl ',
-    ...login('alice', 'x', 'plain'),
+    ...saslProperties('alice', 'x', 'plain'),
     'enable.idempotence': '1',
     acks: 'ALL',
     'delivery.timeout.ms': '0',
@@ -145,7 +157,7 @@ test.each<[Given, Given]>([
 ])('%o means %o', (given, expected) => expect(merged(given)).toEqual(expected));
 
 describe('logins', () => {
-  const java = { 'security.protocol': 'SASL_SSL', ...login('alice', 'old', 'SCRAM-SHA-512') };
+  const java = { 'security.protocol': 'SASL_SSL', ...saslProperties('alice', 'old', 'SCRAM-SHA-512') };
 
   test('any password arrives as it is', () => {
     const random = seededRandom(seedOf(2));
@@ -267,23 +279,23 @@ test("an application's own user in a file switches SASL on only with a password"
 test("a backslash is an escape in Java's file, and not in kcat's, also for OTTLA_USE", () => {
   const lines = 'security.protocol=sasl_plaintext\nsasl.mechanism=PLAIN\n';
   const path = write('kcat.conf', `# kcat\r\n${lines}sasl.username=a\\u\r\n  sasl.password=b\\\nclient.id=c\n`);
-  const { properties } = settingsOf({ OTTLA_USE: 'a:1', OTTLA_COMMAND_CONFIG: path }, folder);
+  const { properties } = externalClusterSettings({ OTTLA_USE: 'a:1', OTTLA_COMMAND_CONFIG: path }, folder);
   expect(optionsOf(Object.fromEntries(properties))).toEqual({ username: 'a\\u', password: 'b\\' });
   for (const more of ['', 'compression.codec=gzip\nssl.truststore.type=PEM\n'])
-    expect(readClientFile(write('java.properties', `${lines + more}client.id=a\\\\b\n`), folder).get('client.id')).toBe(
-      'a\\b',
-    );
+    expect(
+      readClientConfigFile(write('java.properties', `${lines + more}client.id=a\\\\b\n`), folder).get('client.id'),
+    ).toBe('a\\b');
 });
 
 test("kcat's file has the escapes of Java for : and =", () => {
   const path = write('escapes.conf', 'metadata.broker.list=a\\:1\nsasl.password=b\\=\\\\:\\n\n');
-  expect([...readClientFile(path, folder).values()]).toEqual(['a:1', 'b=:\\n']);
+  expect([...readClientConfigFile(path, folder).values()]).toEqual(['a:1', 'b=:\\n']);
 });
 
 test('every spelling of a secret is hidden, and no other setting', () => {
   const isSecret = (name: string) =>
-    /\.(?:password|secret|jaas\.config)$|^ssl\.key\.pem$|^ssl\.keystore\.key$/.test(commonName(name));
-  for (const name of [...EFFECTIVE_NAMES, ...OTHER_NAMES]) {
+    /\.(?:password|secret|jaas\.config)$|^ssl\.key\.pem$|^ssl\.keystore\.key$/.test(canonicalName(name));
+  for (const name of [...EFFECTIVE_NAMES, ...THIRD_PARTY_NAMES]) {
     expect(isSecretProperty(name), name).toBe(isSecret(name));
     for (const word of [`${name}=a=b`, `-X${name}=a=b`, `--command-property=${name}=a=b`])
       expect(maskSecrets(word, '*')).toBe(isSecret(name) ? word.replace('a=b', '*') : word);

@@ -10,18 +10,18 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { systemRandom } from '../../../src/base/random.ts';
-import { makeAuthority } from '../../../src/security/certificates/certificates.ts';
+import { createCa } from '../../../src/security/certificates/certificates.ts';
 import { integer, objectId, octetString, sequence } from '../../../src/security/certificates/der-writer.ts';
 import { Der } from '../../../src/security/key-stores/der-reader.ts';
 import { readStores, storeWarnings } from '../../../src/security/key-stores/stores.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 
 const fixture = (name: string): string => fileURLToPath(new URL(`fixtures/${name}`, import.meta.url));
 const textOf = (name: string): string => readFileSync(fixture(name), 'utf8');
-const other = makeAuthority({ subject: 'CN=other', nowMs: Date.now(), random: systemRandom });
+const other = createCa({ subject: 'CN=other', nowMs: Date.now(), random: systemRandom });
 
 function written(name: string, content: string | Buffer): string {
   writeFileSync(join(folder, name), content);

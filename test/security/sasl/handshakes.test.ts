@@ -9,7 +9,7 @@ import { saslAuthenticateRequest } from '../../../src/protocol/messages/36-sasl-
 import { apis } from '../../../src/protocol/messages/all.ts';
 import type { Credentials } from '../../../src/security/sasl/mechanism.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { bearer, jwt, scramFinal, sendToken, shakeHands } from '../../support/raw-login.ts';
+import { bearer, jwt, saslHandshake, scramFinal, sendToken } from '../../support/raw-login.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { addUsers, CONVERSATIONS, converse, loginConfigs } from './handshakes.ts';
 import { Nodes } from './harness.ts';
@@ -31,7 +31,7 @@ test.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {
 test('the log says once why a client is refused, and has no secrets', async () => {
   const sendPasswords = async (token: string): Promise<void> => {
     const connection = await connectTo(broker.login);
-    await shakeHands(connection, 'PLAIN');
+    await saslHandshake(connection, 'PLAIN');
     await sendToken(connection, token);
     await connection.closed;
   };
@@ -86,7 +86,7 @@ test('no request has an effect in the middle of a login', async () => {
   await Promise.all(
     others.map(async ([apiKey, { request }]) => {
       const connection = await connectTo(broker.login);
-      await shakeHands(connection, 'PLAIN');
+      await saslHandshake(connection, 'PLAIN');
       const body = apiKey === 19 ? { topics } : {};
       connection.socket.write(Buffer.concat(encodeRequest(request, request.versions.max, 7, 'stranger', body)));
       await connection.closed;
@@ -130,7 +130,7 @@ test('damaged logins are refused, and the broker carries on', async () => {
       connection.socket.end(damage(Buffer.concat([...handshake, ...login])));
       return connection.closed;
     }
-    await shakeHands(connection, mechanism);
+    await saslHandshake(connection, mechanism);
     const isSecondToken = token === first && kind > 1;
     const challenge = isSecondToken ? (await sendToken(connection, first)).authBytes.toString() : '';
     await sendToken(

@@ -20,10 +20,10 @@ import {
   bearer,
   jwt,
   type ScramName,
+  saslHandshake,
+  scramAuthenticate,
   scramFinal,
-  scramLogin,
   sendToken,
-  shakeHands,
 } from '../../support/raw-login.ts';
 import { until } from '../../support/wait.ts';
 
@@ -75,7 +75,7 @@ export async function addUsers({ open, login }: Addresses): Promise<void> {
   await addScramUser(open, login, 'SCRAM-SHA-256', 'carol', 'pässword');
   await addScramUser(open, login, 'SCRAM-SHA-512', 'a=b,c', 'pw');
   const connection = await connectTo(login);
-  await scramLogin(connection, 'SCRAM-SHA-256', 'carol', 'pässword');
+  await scramAuthenticate(connection, 'SCRAM-SHA-256', 'carol', 'pässword');
   const body = { ownerPrincipalType: null, ownerPrincipalName: null, renewers: [], maxLifetimeMs: -1 };
   const { tokenId, hmac } = await connection.send(createDelegationTokenRequest, createDelegationTokenResponse, 3, body);
   connection.close();
@@ -110,7 +110,7 @@ const heartbeat: Step = async (connection) =>
 const handshake =
   (mechanism: string, version = 1): Step =>
   (connection) =>
-    shakeHands(connection, mechanism, version).then(({ errorCode, mechanisms }) => `${errorCode} ${mechanisms}`);
+    saslHandshake(connection, mechanism, version).then(({ errorCode, mechanisms }) => `${errorCode} ${mechanisms}`);
 const token =
   (text: string | (() => string)): Step =>
   (connection) =>
@@ -118,7 +118,7 @@ const token =
 const scram =
   (mechanism: ScramName, user: string, password: string, options = {}): Step =>
   (connection) =>
-    scramLogin(connection, mechanism, user, password, options).then(answerText);
+    scramAuthenticate(connection, mechanism, user, password, options).then(answerText);
 const withDelegationToken =
   (mechanism: ScramName, password?: string, extensions = ',tokenauth=true'): Step =>
   (connection) =>

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Clock, systemClock, type Timer } from '../../../src/base/clock.ts';
 import type { BrokerServerOptions } from '../../../src/broker/broker-server.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
 /** The machine's clock, which a test can put forward. Timers of chosen lengths run only when the test says so. */
 export class JumpingClock implements Clock {
@@ -39,7 +39,7 @@ export class JumpingClock implements Clock {
 
 /** Nodes in this process, with a common folder and a common log. */
 export class Nodes {
-  readonly folder = temporaryFolder();
+  readonly folder = createTempDir();
   /** The lines of all levels. */
   readonly log: string[] = [];
   readonly #started: BrokerServer[] = [];
@@ -73,6 +73,6 @@ export class Nodes {
 
   async close(): Promise<void> {
     for (const server of this.#started.splice(0).reverse()) await server.close();
-    removeFolder(this.folder);
+    removeTempDir(this.folder);
   }
 }

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { LOGIN_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
+import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
 import { createDelegationToken } from '../../../src/client/admin/security/delegation-tokens.ts';
 import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../src/client/client.ts';
@@ -15,7 +15,7 @@ import { OAUTH_BEARER_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/se
 import { loadTool } from '../../support/commands.ts';
 import { freePort } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
-import { addScramUser, bearer, jwt, scramLogin, sendToken, shakeHands } from '../../support/raw-login.ts';
+import { addScramUser, bearer, jwt, saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-login.ts';
 import { withSlashes } from '../../support/system.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
@@ -44,7 +44,7 @@ const metadata = (connection: KafkaConnection) =>
 
 async function logIn(address: string, mechanism: string, token: string) {
   const connection = await connectTo(address);
-  await shakeHands(connection, mechanism);
+  await saslHandshake(connection, mechanism);
   return { connection, answer: sendToken(connection, token) };
 }
 
@@ -66,11 +66,11 @@ async function runOwnTool(name: string, ...args: string[]): Promise<void> {
 
 test('a peer that does not log in in time is disconnected, and a refusal waits for its delay', async () => {
   const delayMs = 4321;
-  const clock = new JumpingClock(LOGIN_TIMEOUT_MS, delayMs);
+  const clock = new JumpingClock(AUTHENTICATION_TIMEOUT_MS, delayMs);
   const configs = { ...PLAIN, 'connection.failed.authentication.delay.ms': String(delayMs) };
   const { login } = await nodes.start(configs, { environment: { clock } });
   const [silent, slow] = [await connectTo(login), await connectTo(login)];
-  await shakeHands(slow, 'PLAIN');
+  await saslHandshake(slow, 'PLAIN');
   const good = await logIn(login, 'PLAIN', '\0alice\0secret');
   await good.answer;
   const wrong = await logIn(login, 'PLAIN', '\0alice\0wrong');
@@ -82,7 +82,7 @@ test('a peer that does not log in in time is disconnected, and a refusal waits f
   clock.release(delayMs);
   expect(await wrong.answer).toMatchObject({ errorCode: 58 });
   expect(await secondGuess).toContain('closed');
-  clock.release(LOGIN_TIMEOUT_MS);
+  clock.release(AUTHENTICATION_TIMEOUT_MS);
   await Promise.all([silent.closed, slow.closed]);
   expect((await metadata(good.connection)).brokers).toHaveLength(1);
 });
@@ -108,7 +108,9 @@ test.each(['all', '0'])('a session ends, and our producer with acks=%s renews it
     producer.send('t', { key: null, value: Buffer.from(value) });
     await producer.flush();
     await until('the record has arrived', async () => (await readAll(reader, 't', 0)).includes(value));
-    const writers = [...server.internals.listeners.connections()].filter(({ info }) => info.hasWorked && info.login);
+    const writers = [...server.internals.listeners.connections()].filter(
+      ({ info }) => info.isPastBootstrap && info.saslSession,
+    );
     for (const { info } of writers) seen.add(info.id);
   }
   await producer.close();
@@ -147,7 +149,7 @@ test('users of kafka-storage and kafka-configs log in, and a session ends with i
 
   const logInAs = async (user: string, password: string, extensions = '') => {
     const connection = await connectTo(login);
-    return { connection, ...(await scramLogin(connection, 'SCRAM-SHA-256', user, password, { extensions })) };
+    return { connection, ...(await scramAuthenticate(connection, 'SCRAM-SHA-256', user, password, { extensions })) };
   };
   const alter = ['--bootstrap-server', open, '--alter', '--entity-type', 'users', '--entity-name', 'bob'];
   await runOwnTool('kafka-configs', ...alter, '--add-config', 'SCRAM-SHA-256=[iterations=8192,password=second]');
@@ -205,8 +207,8 @@ test('nodes log in at each other, renew their sessions, and say once when they a
   await until('the follower has logged in', () => nodes.linesWith(/has now logged in/).length > 0);
   await produceBatch(await connectTo(first.open), 't', 0, ['replicated']);
   await new Promise<void>((renewed) => {
-    const stop = first.server.internals.listeners.observe((frame, { hasWorked }) => () => {
-      if (frame.readInt16BE(0) !== 17 || !hasWorked) return;
+    const stop = first.server.internals.listeners.observe((frame, { isPastBootstrap }) => () => {
+      if (frame.readInt16BE(0) !== 17 || !isPastBootstrap) return;
       stop();
       renewed();
     });

@@ -1,11 +1,11 @@
 import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { baseOffset, lastOffset } from '../../../src/records/record-batch.ts';
-import { type Demand, lastNeededOffset } from '../../../src/share/partition/acquisition.ts';
-import type { DeadRecords } from '../../../src/share/partition/dead-letters.ts';
-import { type AbortedStart, LogBatches } from '../../../src/share/partition/log-batches.ts';
+import { type AcquireRequest, lastNeededOffset } from '../../../src/share/partition/acquisition.ts';
+import type { DeadLetterRange } from '../../../src/share/partition/dead-letters.ts';
+import { type AbortedTransactionStart, LogBatches } from '../../../src/share/partition/log-batches.ts';
 import type { DeliverySettings } from '../../../src/share/partition/settings.ts';
 import { SharePartition, type SharePartitionHost } from '../../../src/share/partition/share-partition.ts';
-import { Window } from '../../../src/share/partition/window.ts';
+import { InFlightWindow } from '../../../src/share/partition/window.ts';
 import type { StateBatch } from '../../../src/share/persister.ts';
 import { batchOf } from '../../support/batches.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -25,8 +25,8 @@ export function logOf(...sizes: number[]): Buffer[] {
 export class ShareBench {
   readonly clock = new ManualClock();
   readonly writes: Parameters<SharePartitionHost['write']>[] = [];
-  readonly letters: { records: readonly DeadRecords[]; done: () => void }[] = [];
-  readonly aborted: AbortedStart[] = [];
+  readonly letters: { records: readonly DeadLetterRange[]; done: () => void }[] = [];
+  readonly aborted: AbortedTransactionStart[] = [];
   settings: DeliverySettings;
   share: SharePartition;
   readonly #log: readonly Buffer[];
@@ -53,14 +53,14 @@ export class ShareBench {
       settings: () => this.settings,
       write: (...write) => this.writes.push(write),
       sendDeadLetters: (records, done) => this.letters.push({ records, done }),
-      dropped: () => {},
-      changed: () => {},
+      onDropped: () => {},
+      onStateChanged: () => {},
     };
-    return new SharePartition(host, new Window(startOffset, stored));
+    return new SharePartition(host, new InFlightWindow(startOffset, stored));
   }
 
   /** Acquires from the smallest read that the broker may make. */
-  acquire(memberId: string, wishes: Partial<Demand> = {}) {
+  acquire(memberId: string, wishes: Partial<AcquireRequest> = {}) {
     const demand = { memberId, maxRecords: 500, batchSize: 500, isRecordLimit: false, ...wishes };
     const { fetchOffset = Number.POSITIVE_INFINITY, window } = this.share;
     const needed = lastNeededOffset(window, this.settings, demand);
@@ -71,7 +71,7 @@ export class ShareBench {
   }
 
   /** The acquired ranges as `first-last#deliveryCount`. */
-  fetch(memberId: string, wishes?: Partial<Demand>): string {
+  fetch(memberId: string, wishes?: Partial<AcquireRequest>): string {
     return this.acquire(memberId, wishes)
       .map((range) => `${range.firstOffset}-${range.lastOffset}#${range.deliveryCount}`)
       .join(' ');

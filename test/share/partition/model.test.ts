@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
-import { isDone, type OffsetRange, RECORD_STATES, sizeOf } from '../../../src/share/partition/window.ts';
+import { isTerminal, type OffsetRange, RECORD_STATES, sizeOf } from '../../../src/share/partition/window.ts';
 import type { StateBatch } from '../../../src/share/persister.ts';
 import { seedsOf } from '../../support/seeds.ts';
 import { LOCK_MS, logOf, ShareBench } from './harness.ts';
@@ -104,17 +104,18 @@ class Model {
       record.isDone = type !== release || record.deliveryCount >= LIMIT;
       if (succeeds) assert.equal(this.#isStoredAsDone(offset), record.isDone);
     }
-    const { startOffset, doneCount } = share.window;
+    const { startOffset, deliveryCompleteCount } = share.window;
     assert(
       this.#records.slice(0, startOffset).every((record) => record.isDone),
       'the start skips no record',
     );
-    assert.equal(startOffset + doneCount, this.#records.filter((record) => record.isDone).length);
+    assert.equal(startOffset + deliveryCompleteCount, this.#records.filter((record) => record.isDone).length);
   }
 
   #isStoredAsDone(offset: number): boolean {
     return (
-      offset < this.#storedStart || isDone(RECORD_STATES[this.#stored.get(offset)?.deliveryState ?? 0] ?? 'available')
+      offset < this.#storedStart ||
+      isTerminal(RECORD_STATES[this.#stored.get(offset)?.deliveryState ?? 0] ?? 'available')
     );
   }
 

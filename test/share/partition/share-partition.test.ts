@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { buildControlBatch } from '../../../src/records/control-record.ts';
 import { forEachRecord } from '../../../src/records/record-cursor.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
-import { DeadLetters } from '../../../src/share/partition/dead-letters.ts';
+import { DeadLetterBatchBuilder } from '../../../src/share/partition/dead-letters.ts';
 import { batchOf, T0 } from '../../support/batches.ts';
 import { LOCK_MS, logOf, ShareBench } from './harness.ts';
 
@@ -155,7 +155,9 @@ describe('dead letters', () => {
       partition: 0,
       readBatch: (offset: number) => (offset < 4 ? batch : undefined),
     };
-    const letters = new DeadLetters(source, [{ firstOffset: 0, lastOffset: 4, deliveryCount: 1, isRejected: true }]);
+    const letters = new DeadLetterBatchBuilder(source, [
+      { firstOffset: 0, lastOffset: 4, deliveryCount: 1, isRejected: true },
+    ]);
     const seen: string[] = [];
     for (let next = letters.nextBatch(T0, 1000); next !== undefined; next = letters.nextBatch(T0, 1000)) {
       expect(next.length).toBeLessThanOrEqual(1000);

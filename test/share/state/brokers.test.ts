@@ -10,7 +10,7 @@ import { codecId } from '../../../src/records/compression.ts';
 import { clusters, THREE_COMBINED } from '../../broker/cluster-harness.ts';
 import { brokers } from '../../broker/harness.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
-import { answer, untilAnswered } from '../../support/side-by-side.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
 const { plan, startAll } = clusters();
@@ -48,7 +48,7 @@ test('offsets are set, described and deleted across three brokers, and survive t
   await nodes.get(3)?.close();
   await until('all partitions have their offsets again', hasOffsets);
   expect([...(await deleteGroups(client, ['jobs'])).values()]).toEqual([undefined]);
-  const described = await answer(bootstrap, [
+  const described = await sendRawRequest(bootstrap, [
     90,
     1,
     { groups: [{ groupId: 'jobs', topics: [{ topicName: 'jobs', partitions }] }] },
@@ -75,7 +75,7 @@ test('a pruned and compressed log has the whole state after a restart', async ()
   for (const offset of [0, 2, 3, 5]) await member.acknowledge({}, [offset, offset, ACCEPT]);
   const topics = [{ topic: SHARE_STATE_TOPIC, partitions: [{ fetchOffset: 3, partitionMaxBytes: 1000 }] }];
   const { records } = await until('the log is pruned', async () => {
-    const { responses } = (await answer(queue.bootstrap, [1, 11, { topics }])) as FetchResponse;
+    const { responses } = (await sendRawRequest(queue.bootstrap, [1, 11, { topics }])) as FetchResponse;
     return responses[0]?.partitions.find(({ logStartOffset }) => logStartOffset === 3);
   });
   expect(records?.[CODEC_POSITION]).toBe(codecId('gzip'));
@@ -86,14 +86,14 @@ test('a pruned and compressed log has the whole state after a restart', async ()
 
 test('share groups are refused while share.version is 0', async () => {
   const { bootstrapServers } = await start();
-  await untilAnswered(bootstrapServers, [
+  await sendUntilSuccess(bootstrapServers, [
     57,
     1,
     { featureUpdates: [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }] },
   ]);
   const body = { groupId: 'g', memberId: 'a', groupIds: ['g'], groups: [{ groupId: 'g' }] };
   for (const apiKey of [76, 77, 90, 91, 92]) {
-    expect(JSON.stringify(await answer(bootstrapServers, [apiKey, apiKey < 90 ? 1 : 0, body]))).toContain(
+    expect(JSON.stringify(await sendRawRequest(bootstrapServers, [apiKey, apiKey < 90 ? 1 : 0, body]))).toContain(
       '"errorCode":35',
     );
   }

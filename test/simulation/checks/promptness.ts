@@ -19,8 +19,8 @@ export class Promptness {
     const former = this.#leaderships.get(partition);
     if (former !== leadership) {
       this.#leaderships.set(partition, leadership);
-      for (const { brokerId, resting } of former?.followers.values() ?? []) {
-        if (resting !== undefined)
+      for (const { brokerId, idleFetch } of former?.followers.values() ?? []) {
+        if (idleFetch !== undefined)
           throw new Error(`${partition} on ${node.host} does not tell n${brokerId} of its new leader`);
       }
     }
@@ -51,11 +51,11 @@ export class Promptness {
 
 /** What a fetch of the follower would bring or change, although it rests. */
 function untoldNews({ log, leaderEpoch, isr }: Partition, follower: ReplicaState): string | undefined {
-  const { resting } = follower;
-  if (!(resting instanceof FetchPartition)) return undefined;
-  if (resting.currentLeaderEpoch !== leaderEpoch) return `the leader epoch ${leaderEpoch}`;
-  if (resting.fetchOffset !== log.logEndOffset) return `the records before ${log.logEndOffset}`;
-  if (resting.sentHighWatermark !== log.highWatermark) return `the high watermark ${log.highWatermark}`;
-  if (resting.sentLogStartOffset !== log.logStartOffset) return `the log start ${log.logStartOffset}`;
+  const { idleFetch } = follower;
+  if (!(idleFetch instanceof FetchPartition)) return undefined;
+  if (idleFetch.currentLeaderEpoch !== leaderEpoch) return `the leader epoch ${leaderEpoch}`;
+  if (idleFetch.fetchOffset !== log.logEndOffset) return `the records before ${log.logEndOffset}`;
+  if (idleFetch.sentHighWatermark !== log.highWatermark) return `the high watermark ${log.highWatermark}`;
+  if (idleFetch.sentLogStartOffset !== log.logStartOffset) return `the log start ${log.logStartOffset}`;
   return isr.includes(follower.brokerId) ? undefined : 'its way back into the ISR';
 }

@@ -43,7 +43,7 @@ export class Registries {
         warn: (message) => cluster.trace(`${host} warn ${message}`),
         error: (message, cause) => cluster.fail(`${host} logged "${message}"`, cause),
       },
-      passOn: (nodeId, request) => this.#send(host, clock, nodeId, request, PASS_ON_TIMEOUT_MS),
+      forwardRequest: (nodeId, request) => this.#send(host, clock, nodeId, request, PASS_ON_TIMEOUT_MS),
     });
   }
 

@@ -1,7 +1,7 @@
 /** Goal: every command takes the address forms of Kafka's client, and lists whose commas PowerShell has turned into blanks. */
 import { beforeAll, expect, test } from 'vitest';
 import { parseHostPort } from '../../../src/client/connections/bootstrap.ts';
-import { settingsOf } from '../../../src/control/use/real-kafka.ts';
+import { externalClusterSettings } from '../../../src/control/use/real-kafka.ts';
 import { parseTunnels } from '../../../src/network/tunnels.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottla } from '../../support/ottla.ts';
@@ -39,7 +39,7 @@ test.each([':#', 'PLAINTEXT://:#', WITH_BLANK])('"%s" in a variable, a file and 
   const [address, env] = [filled(form), machine()];
   expect((await ottla('topics', { defaultAddress: address })).stdout).toContain('left');
   expect((await ottla(['topics', '--command-config', file(`bootstrap.servers=${address}`)])).stdout).toContain('left');
-  expect(settingsOf({ OTTLA_USE: address }, '.').address.split(',')[0]).toBe(filled('localhost:#'));
+  expect(externalClusterSettings({ OTTLA_USE: address }, '.').address.split(',')[0]).toBe(filled('localhost:#'));
   await ottla('profile add p --read-only', { address, env });
   await ottla('profile use p', { env });
   expect((await ottla('topics', { env })).stdout).toContain('left');

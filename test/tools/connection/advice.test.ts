@@ -11,10 +11,10 @@ import { type Broker, startBroker } from '../../../src/index.ts';
 import { registerNode } from '../../../src/instances/running-nodes.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';
-import { GuardedBroker } from '../../support/guarded-broker.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { clientOf, settingsFile } from '../../support/secured-http.ts';
-import { withOwnInstances } from '../../support/system.ts';
+import { isolatedInstancesEnv } from '../../support/system.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
 async function runLine(line: string, options: CapturedOptions) {
@@ -29,7 +29,7 @@ describe('a broker with --user, --tls and --acls', () => {
   let broker: Broker;
   let folder: string;
   beforeAll(async () => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     broker = await startBroker({
       users: { admin: 'secret', weak: 'secret', billing: 'secret', writer: 'secret' },
       tls: true,
@@ -45,7 +45,7 @@ describe('a broker with --user, --tls and --acls', () => {
   });
   afterAll(async () => {
     await broker.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
 
   /** `@` stands for the address. */
@@ -129,7 +129,7 @@ describe('a broker with --user, --tls and --acls', () => {
   test("the advice names the local broker's file of settings", async () => {
     const commandConfig = settingsFile(folder, broker.clientOptions('admin').properties);
     const { nodeId, clusterId, bootstrapServers } = broker;
-    const env = withOwnInstances(folder);
+    const env = isolatedInstancesEnv(folder);
     registerNode(env, { nodeId, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0, commandConfig });
     for (const command of ['kafka-topics --list', 'topics', 'consume orders', 'produce orders', 'doctor']) {
       const { text } = await runLine(`${command} --bootstrap-server localhost:${broker.port}`, { env, columns: 300 });
@@ -157,14 +157,14 @@ describe('a broker with --user, --tls and --acls', () => {
 });
 
 describe('a broker with client certificates', () => {
-  let broker: GuardedBroker;
+  let broker: SecuredBroker;
   beforeAll(async () => {
     const settings = {
       ...stores(serverKey),
       'listener.name.mutual.ssl.client.auth': 'required',
       'super.users': 'User:admin',
     };
-    broker = await GuardedBroker.start(settings, ['MUTUAL']);
+    broker = await SecuredBroker.start(settings, ['MUTUAL']);
   });
   afterAll(() => broker.close());
 
@@ -198,7 +198,7 @@ describe('a broker with client certificates', () => {
 });
 
 test('a port that serves only HTTP is recognised at the first attempt', async () => {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const properties = new Map(Object.entries({ 'log.dirs': folder, listeners: 'PLAINTEXT://localhost:0' }));
   const broker = await BrokerServer.start({ properties });
   let connections = 0;
@@ -214,6 +214,6 @@ test('a port that serves only HTTP is recognised at the first attempt', async ()
   } finally {
     registry.close();
     await broker.close();
-    removeFolder(folder);
+    removeTempDir(folder);
   }
 });

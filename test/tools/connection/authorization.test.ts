@@ -8,18 +8,18 @@ import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
 import type { Tool } from '../../../src/tools/kafka/runner/tool.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';
-import { GuardedBroker, loginSettings } from '../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../support/guarded-broker.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 beforeAll(async () => {
   const tls = { ...stores(serverKey), 'listener.name.mutual.ssl.client.auth': 'required' };
   const bearer = {
     'listener.name.login.sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
     'listener.name.login.oauthbearer.sasl.jaas.config': `${OAUTH_BEARER_MODULE} required unsecuredLoginStringClaim_sub=node unsecuredLoginListClaim_scope=",kafka" unsecuredValidatorRequiredScope=kafka;`,
   };
-  broker = await GuardedBroker.start({ ...tls, ...bearer }, ['SSL', 'MUTUAL']);
-  await run('kafka-console-producer @ --topic orders', loginSettings('admin'));
+  broker = await SecuredBroker.start({ ...tls, ...bearer }, ['SSL', 'MUTUAL']);
+  await run('kafka-console-producer @ --topic orders', saslPlainSettings('admin'));
   await broker.allow('carol', '--operation Describe --topic orders --group seen');
   await broker.allow('carol', '--operation Read --group joined --group shared');
   await broker.allow('carol', '--operation Write --topic other');
@@ -58,7 +58,7 @@ describe('OTTLA_COMMAND_CONFIG', () => {
     'ready @ --wait 20s',
     'produce @ orders',
   ])('%s logs in with it', async (line) => {
-    const { code, text } = await run(line, loginSettings('admin'));
+    const { code, text } = await run(line, saslPlainSettings('admin'));
     expect([code, text]).toEqual([0, expect.not.stringMatching(/Exception|ERROR|login/)]);
   });
 
@@ -66,7 +66,7 @@ describe('OTTLA_COMMAND_CONFIG', () => {
     '%s takes nothing from it when an option names a file',
     async (line) => {
       const withOption = line.replace('@', `@ --command-config ${broker.settingsFile({})}`);
-      const { code, text } = await run(withOption, loginSettings('admin'), { listener: 'PLAINTEXT' });
+      const { code, text } = await run(withOption, saslPlainSettings('admin'), { listener: 'PLAINTEXT' });
       expect([code, text]).toEqual([0, expect.not.stringMatching(/Exception|SASL/)]);
     },
   );
@@ -75,7 +75,7 @@ describe('OTTLA_COMMAND_CONFIG', () => {
 describe('a connection that is refused', () => {
   const tls = (more: Record<string, string>) => ({ 'security.protocol': 'SSL', ...more });
   const stranger = certified('CN=stranger', {}, otherAuthority);
-  const wrongPassword = loginSettings('alice', 'wrong-secret');
+  const wrongPassword = saslPlainSettings('alice', 'wrong-secret');
 
   test.each([
     [
@@ -151,8 +151,8 @@ test.each([
   'kafka-consumer-groups @ --list',
   'kafka-share-groups @ --list',
 ])('%s says that ACLs may hide what it does not find', async (line) => {
-  expect((await run(line, loginSettings('bob'), { terminal: true })).text).toContain('or none that you may see.');
-  expect((await run(line, loginSettings('admin'), { terminal: true })).text).not.toContain('may see');
+  expect((await run(line, saslPlainSettings('bob'), { terminal: true })).text).toContain('or none that you may see.');
+  expect((await run(line, saslPlainSettings('admin'), { terminal: true })).text).not.toContain('may see');
 });
 
 test.each([
@@ -188,7 +188,7 @@ describe('a missing permission', () => {
       "groupId `CoordinatorKey(idValue='g', type=GROUP)` failed due to",
     ],
   ])('%s gets the exception of Kafka from %s', async (user, line, exception) => {
-    expect((await run(line, loginSettings(user))).text).toContain(exception);
+    expect((await run(line, saslPlainSettings(user))).text).toContain(exception);
   });
 
   test.each([
@@ -206,7 +206,7 @@ describe('a missing permission', () => {
   ])('%s works after the commands that it advises', async (line, expected) => {
     const advised: string[] = [];
     for (;;) {
-      const { code, stderr } = await run(line, loginSettings('alice'), { terminal: true });
+      const { code, stderr } = await run(line, saslPlainSettings('alice'), { terminal: true });
       const grants = [...stderr.matchAll(/^ {2}ottla acls create .* --allow-principal User:alice (.*)$/gm)];
       if (grants.length === 0 || advised.length > expected.length) {
         expect([code, advised.sort()]).toEqual([0, expected.toSorted()]);
@@ -214,7 +214,7 @@ describe('a missing permission', () => {
       }
       for (const [, grant = ''] of grants) {
         advised.push(grant);
-        await run(`acls create @ --allow-principal User:alice ${grant}`, loginSettings('admin'));
+        await run(`acls create @ --allow-principal User:alice ${grant}`, saslPlainSettings('admin'));
       }
     }
   });
@@ -226,7 +226,7 @@ test.each([
   'kafka-configs @ --alter --broker 1 --add-config listener.name.ssl.ssl.key.password=top-secret',
   'kafka-producer-perf-test @ --topic t --num-records 1 --record-size 1 --throughput -1 --command-property sasl.jaas.config=password="top-secret"',
 ])('the error of %s hides the password', async (line) => {
-  const { text } = await run(line, loginSettings('bob')).catch((error: Error) => ({ text: error.message }));
+  const { text } = await run(line, saslPlainSettings('bob')).catch((error: Error) => ({ text: error.message }));
   expect(text).toContain('=[hidden]');
   expect(text).not.toContain('top-secret');
 });

@@ -2,10 +2,10 @@
 
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
-import type { NodeNews } from '../../../src/client/environment.ts';
-import { silentPeer, wrongProtocol } from '../../../src/network/connection.ts';
+import type { ConnectionEvent } from '../../../src/client/environment.ts';
+import { unresponsivePeerError, wrongProtocolError } from '../../../src/network/connection.ts';
 import { disconnectError } from '../../../src/network/errors.ts';
-import { BrokerWatch } from '../../../src/tools/connection/broker-watch.ts';
+import { BrokerStatusReporter } from '../../../src/tools/connection/broker-watch.ts';
 import { connectionLogger } from '../../../src/tools/connection/connection-logger.ts';
 import type { TerminalFlags } from '../../../src/tools/framework/context.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -20,7 +20,7 @@ class TerminalIo extends TestIo {
   readonly showStatus = (line: string): void => {
     this.status.push(line);
   };
-  readonly end = (code: number): void => {
+  readonly exit = (code: number): void => {
     this.ends.push(code);
   };
 }
@@ -36,8 +36,8 @@ function systemError(code: string): Error {
 const refused = disconnectError('cannot be reached', systemError('ECONNREFUSED'));
 
 function watching(io = new TerminalIo()) {
-  const watch = new BrokerWatch(io);
-  const onConnectionEvent = (state: NodeNews['state'], more: Partial<NodeNews> = {}) =>
+  const watch = new BrokerStatusReporter(io);
+  const onConnectionEvent = (state: ConnectionEvent['state'], more: Partial<ConnectionEvent> = {}) =>
     watch.onConnectionEvent({ host: 'localhost', port: 9092, isTls: false, isBootstrap: true, state, ...more });
   /** Advances the clock in steps and lets promises settle between the steps. */
   const pass = async (ms: number) => {
@@ -103,7 +103,7 @@ describe('before a broker has answered', () => {
   ] as const)('a port that answers in another protocol (%s) ends the tool at once', (reason, expected) => {
     const { io, onConnectionEvent } = watching();
     onConnectionEvent('failed', {
-      error: wrongProtocol({ id: -1, host: 'localhost', port: 9092, rack: null }, reason),
+      error: wrongProtocolError({ id: -1, host: 'localhost', port: 9092, rack: null }, reason),
     });
     expect(io.ends).toEqual([1]);
     expect(io.stderr.text).toMatch(expected);
@@ -160,10 +160,10 @@ test('a broker with an unknown host name is reported with the reason', () => {
 test('a broker that has answered the handshake and keeps a request is not called lost', () => {
   const { io, onConnectionEvent } = watching();
   const node = { id: 1, host: 'localhost', port: 9092, rack: null };
-  const news = { ...node, isTls: false, isBootstrap: false, isBroker: true, error: silentPeer(node) };
+  const news = { ...node, isTls: false, isBootstrap: false, isBroker: true, error: unresponsivePeerError(node) };
   onConnectionEvent('serving');
   onConnectionEvent('failed', news);
   const piped = new TestIo();
-  connectionLogger(piped).nodeNews?.({ ...news, state: 'failed' });
+  connectionLogger(piped).onConnectionEvent?.({ ...news, state: 'failed' });
   expect(io.stderr.text + piped.stderr.text).toBe('');
 });

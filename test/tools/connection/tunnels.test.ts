@@ -9,7 +9,7 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { certified, stores } from '../../broker/tls/harness.ts';
 import { FakeCluster } from '../../client/fake-cluster.ts';
-import { GuardedBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/guarded-broker.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
 const { addressOf, machine, run } = twoBrokers();
@@ -101,11 +101,11 @@ describe('with a tunnel', () => {
 });
 
 describe('TLS through a tunnel', () => {
-  let secured: GuardedBroker;
+  let secured: SecuredBroker;
   beforeAll(async () => {
     const key = certified('CN=server', { hosts: ['kafka.test', 'other.test'] });
     const advertised = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SSL://kafka.test:9093';
-    secured = await GuardedBroker.start({ ...stores(key), 'advertised.listeners': advertised }, ['SSL']);
+    secured = await SecuredBroker.start({ ...stores(key), 'advertised.listeners': advertised }, ['SSL']);
   });
   afterAll(() => secured.close());
   const line = (command: string, name: string): string => {

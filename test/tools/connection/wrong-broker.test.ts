@@ -6,7 +6,7 @@ import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
-import { GUARDED, loginSettings } from '../../support/guarded-broker.ts';
+import { SECURED_CONFIGS, saslPlainSettings } from '../../support/guarded-broker.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 
 const clock = fastForwardClock();
@@ -87,11 +87,11 @@ test('with SASL, the broker is verified after authentication', async () => {
     ...[1, 2].map((id) => ({
       id,
       roles: 'broker',
-      properties: { ...PATIENT, ...GUARDED, listeners },
+      properties: { ...PATIENT, ...SECURED_CONFIGS, listeners },
     })),
   ]);
   const [one, two] = [1, 2].map((id) => `localhost:${nodes.get(id)?.port('LOGIN')}`);
-  const args = Object.entries(loginSettings('alice')).flatMap((pair) => ['-X', pair.join('=')]);
+  const args = Object.entries(saslPlainSettings('alice')).flatMap((pair) => ['-X', pair.join('=')]);
   expect(await run(`ready -b ${one} --connect-to ${two}=${two}`, { args })).toMatchObject({ code: 0 });
   for (const command of ['ready', 'doctor']) {
     const { code, stdout, stderr } = await run(`${command} -b ${one} --connect-to ${two}=${one}`, { args });

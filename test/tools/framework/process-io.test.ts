@@ -2,24 +2,24 @@
 
 import { EventEmitter } from 'node:events';
 import { describe, expect, test, vi } from 'vitest';
-import type { Interrupt } from '../../../src/tools/framework/context.ts';
-import { EndRequest } from '../../../src/tools/framework/end-request.ts';
-import { endSoon, type GuardedProcess, InterruptGuard } from '../../../src/tools/framework/process-io.ts';
+import type { ShutdownSignal } from '../../../src/tools/framework/context.ts';
+import { GracefulShutdown } from '../../../src/tools/framework/end-request.ts';
+import { type GuardedProcess, InterruptGuard, scheduleExit } from '../../../src/tools/framework/process-io.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { KeptOutput, TestIo } from '../../support/tool-io.ts';
+import { CapturedOutput, TestIo } from '../../support/tool-io.ts';
 
 function guarded() {
   const signals = new EventEmitter();
   const ends: number[] = [];
   const clock = new ManualClock();
-  const stderr = new KeptOutput();
+  const stderr = new CapturedOutput();
   const process: GuardedProcess = {
     on: (signal, listener) => signals.on(signal, listener),
     off: (signal, listener) => signals.off(signal, listener),
     end: (code) => ends.push(code),
   };
   const guard = new InterruptGuard(process, clock, stderr);
-  const send = (signal: Interrupt) => signals.emit(signal, signal);
+  const send = (signal: ShutdownSignal) => signals.emit(signal, signal);
   return { guard, clock, stderr, ends, signals, send };
 }
 
@@ -108,7 +108,7 @@ test('clients that do not finish are abandoned before the process would be ended
   const io = Object.assign(new TestIo(), { clock, onInterrupt: (run: () => void) => guard.listen(run, undefined) });
   const events: string[] = [];
   const note = (event: string) => () => void events.push(`${event} after ${ends.length} ends`);
-  new EndRequest(io, note('stopped'), note('abandoned'));
+  new GracefulShutdown(io, note('stopped'), note('abandoned'));
   send('SIGINT');
   clock.advance(2000);
   expect(events).toEqual(['stopped after 0 ends', 'abandoned after 0 ends']);
@@ -117,7 +117,7 @@ test('clients that do not finish are abandoned before the process would be ended
 test('what a finished tool has left open keeps its process for half a second at most', () => {
   const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const clock = new ManualClock();
-  endSoon(Object.assign(new TestIo(), { clock }), 3);
+  scheduleExit(Object.assign(new TestIo(), { clock }), 3);
   expect(exit).not.toHaveBeenCalled();
   clock.advance(500);
   expect(exit.mock.calls).toEqual([[3]]);

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { loadTool, toolNames } from '../../support/commands.ts';
 import { ottla } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import type { ToolResult } from '../../support/tool-io.ts';
 
-const home = temporaryFolder();
+const home = createTempDir();
 let usual: Broker;
 let named: Broker;
 beforeAll(async () => {
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all([usual.close(), named.close()]);
-  removeFolder(home);
+  removeTempDir(home);
 });
 
 /** Splits the line at plain spaces, as a shell does; `␣` is a space in quotes. `NAMED` is the address of the other broker. */

@@ -2,16 +2,16 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool } from '../../../src/tools/kafka/delegation-tokens/command.ts';
-import { GuardedBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/guarded-broker.ts';
 
 const CREATE = '--create --max-life-time-period -1';
 const DATE = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d`;
 const TITLES =
   'TOKENID         HMAC                           OWNER           REQUESTER       RENEWERS                  ISSUEDATE       EXPIRYDATE      MAXDATE        ';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 beforeAll(async () => {
-  broker = await GuardedBroker.start();
+  broker = await SecuredBroker.start();
 });
 afterAll(() => broker.close());
 

@@ -5,16 +5,16 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
 import { COMMANDS } from '../../../src/tools/commands.ts';
 import {
+  LEGACY_CLASSES,
+  LEGACY_OPTIONS,
+  LEGACY_SCRIPTS,
   MAIN_CLASSES,
-  OLD_CLASSES,
-  OLD_OPTIONS,
-  OLD_SCRIPTS,
   REMOVED_TOOLS,
 } from '../../../src/tools/kafka/old-spellings/table.ts';
 import { type OttlaOptions, ottla } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
-const cwd = temporaryFolder();
+const cwd = createTempDir();
 let broker: Awaited<ReturnType<typeof startBroker>>;
 const attempt = (line: string, options: OttlaOptions = {}) =>
   ottla(line.replace(' AT', ' --bootstrap-server BROKER').replace(/BROKER|localhost:9092/g, broker.bootstrapServers), {
@@ -56,7 +56,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await broker.close();
-  removeFolder(cwd);
+  removeTempDir(cwd);
 });
 
 describe('options', () => {
@@ -71,7 +71,7 @@ describe('options', () => {
     'streams-application-reset': '--application-id app',
     topics: '--list',
   };
-  const ignored = OLD_OPTIONS.filter(({ today, subcommand }) => (today ?? subcommand) === undefined);
+  const ignored = LEGACY_OPTIONS.filter(({ replacement, subcommand }) => (replacement ?? subcommand) === undefined);
 
   test.each([...new Set(ignored.flatMap(({ tools }) => tools))])(
     'kafka-%s takes all its ignored options at once',
@@ -89,7 +89,7 @@ describe('options', () => {
     ['kafka-get-offsets AT --topic t --partition 0', 'kafka-get-offsets AT --topic t --partitions 0'],
     [
       'kafka-preferred-replica-election AT',
-      `${OLD_SCRIPTS['kafka-preferred-replica-election']} AT --all-topic-partitions`,
+      `${LEGACY_SCRIPTS['kafka-preferred-replica-election']} AT --all-topic-partitions`,
     ],
   ])('%s prints what its successor prints', async (old, today) => {
     const withoutEpoch = (text: string) => text.replace(/Epoch: \d+/g, '');
@@ -185,15 +185,15 @@ describe('classes in options', () => {
       /^tx::TransactionMetadata\(.* state=Ongoing, pendingState=None, topicPartitions=HashSet\(scratch-0\), /m,
   };
 
-  test.each(OLD_CLASSES)('$today has its old names', async ({ options, names, today, oldOutput }) => {
-    const topic = oldOutput === 'transactions' ? '__transaction_state' : '__consumer_offsets';
+  test.each(LEGACY_CLASSES)('$today has its old names', async ({ options, names, replacement, legacyOutput }) => {
+    const topic = legacyOutput === 'transactions' ? '__transaction_state' : '__consumer_offsets';
     const internal = `kafka-console-consumer AT --topic ${topic} --partition 0 --offset 0 --max-messages 3`;
     for (const option of options) {
-      const line = `${oldOutput ? internal : (LINES[option] ?? DUMP)} --${option}`;
-      const { stdout } = await run(`${line} ${today}`);
+      const line = `${legacyOutput ? internal : (LINES[option] ?? DUMP)} --${option}`;
+      const { stdout } = await run(`${line} ${replacement}`);
       for (const name of names)
         expect(await runOld(`${line} ${name}`)).toEqual(
-          oldOutput ? expect.stringMatching(OLD_OUTPUT[oldOutput]) : stdout,
+          legacyOutput ? expect.stringMatching(OLD_OUTPUT[legacyOutput]) : stdout,
         );
     }
   });

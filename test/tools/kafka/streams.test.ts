@@ -7,7 +7,7 @@ import { tool as features } from '../../../src/tools/kafka/features/command.ts';
 import { tool as resetTool } from '../../../src/tools/kafka/streams-application-reset/command.ts';
 import { tool as groupsTool } from '../../../src/tools/kafka/streams-groups/command.ts';
 import { tool as topicsTool } from '../../../src/tools/kafka/topics/command.ts';
-import { answer } from '../../support/side-by-side.ts';
+import { sendRawRequest } from '../../support/side-by-side.ts';
 import { DESCRIPTION, StreamThread, taskNames, topologyOf } from '../../support/streams.ts';
 import { RemoteGroup, startStreamsFixtures } from '../../support/streams-fixtures.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
@@ -45,7 +45,7 @@ test('a person sees tasks, the lag of a stopped application, and why a group is 
 test('the topology is shown without any setting, once a member has sent it', async () => {
   const missing = await groups('--describe --group app-running --topology', true);
   expect([missing.code, missing.stderr.trim().split('\n').length]).toEqual([1, 1]);
-  await answer(bench.broker.bootstrapServers, [
+  await sendRawRequest(bench.broker.bootstrapServers, [
     93,
     0,
     { groupId: 'app-running', memberId: 'a', topologyDescription: DESCRIPTION },
@@ -92,8 +92,8 @@ test('the broker makes internal topics; a deleted group takes only its own with 
     'a',
     topologyOf({ sourceTopics: ['table-source-changelog'], stateChangelogTopics }),
   );
-  await until('the tasks run', async () => taskNames((await group.beat(thread)).activeTasks).length === 2);
-  await group.beat(thread, { memberEpoch: -1 });
+  await until('the tasks run', async () => taskNames((await group.heartbeat(thread)).activeTasks).length === 2);
+  await group.heartbeat(thread, { memberEpoch: -1 });
   await groups('--delete --group table --delete-all-internal-topics');
   expect((await topics()).match(/^(table|other).*/gm)).toEqual(['other-changelog', 'table-source-changelog']);
 });
@@ -105,7 +105,7 @@ test.each([
   const broker = await startBroker({ config, topics: [{ name: 't' }] });
   onTestFinished(() => broker.close());
   const group = await RemoteGroup.find(broker.bootstrapServers, 'g');
-  const { activeTasks } = await group.beat(new StreamThread('g', 'a', topologyOf({ sourceTopics: ['t'] })));
+  const { activeTasks } = await group.heartbeat(new StreamThread('g', 'a', topologyOf({ sourceTopics: ['t'] })));
   expect(activeTasks).toHaveLength(taskCount);
 });
 
@@ -117,13 +117,15 @@ test('streams groups need their feature and their protocol, and known classes', 
       'group.streams.topology.description.plugin.class': '',
     },
   });
-  expect(await answer(broker.bootstrapServers, [88, 1, {}]).finally(() => broker.close())).toMatchObject(refused);
+  expect(await sendRawRequest(broker.bootstrapServers, [88, 1, {}]).finally(() => broker.close())).toMatchObject(
+    refused,
+  );
   await expect(startBroker({ config: { 'group.streams.assignors': 'my.Assignor' } })).rejects.toThrow(
     'can name sticky',
   );
   await bench.run(features, ['disable', '--feature', 'streams.version']);
   for (const apiKey of [88, 93])
-    expect(await answer(bench.broker.bootstrapServers, [apiKey, 0, {}])).toMatchObject(refused);
+    expect(await sendRawRequest(bench.broker.bootstrapServers, [apiKey, 0, {}])).toMatchObject(refused);
   expect((await groups('--describe --group app-running')).code).toBe(1);
   expect((await reset('unknown')).code).toBe(0);
 });

@@ -9,12 +9,12 @@ import { afterAll, expect, test } from 'vitest';
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { COMMANDS } from '../../../src/tools/commands.ts';
 import { ottla } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 const KAFKA_TEXTS = /Call\(callName=|node assignment|Expiring \d+ record|not present in metadata|Timeout expired after/;
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 writeFileSync(join(folder, 'seed.yaml'), 'topics: [orders]\n');
 writeFileSync(join(folder, 'plan.csv'), 'orders,0,0\nordres,0,0\n');
 // Fault rules pass over the usual client ids of some commands.

@@ -2,12 +2,12 @@
 import { Command } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
-import { plainConfigs } from '../../../src/configs/topic-spec.ts';
+import { normalizeConfigs } from '../../../src/configs/topic-spec.ts';
 import { parseSeed } from '../../../src/control/seeds/reading/parse.ts';
 import { parseQuery } from '../../../src/inspect/search/query.ts';
 import { command as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { readStartValues } from '../../../src/tools/ottla/start-options/start-values.ts';
-import { loadTool, ownCommands } from '../../support/commands.ts';
+import { loadTool, ottlaCommandParsers } from '../../support/commands.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { runTool, TestIo } from '../../support/tool-io.ts';
@@ -75,7 +75,7 @@ const toolOf = async (name: string) => (await loadTool(name))?.tool ?? expect.un
 
 /** The options whose help names one of these values. Those of compose are Docker's, and have no effect. */
 async function optionsWith(value: RegExp): Promise<Place[]> {
-  const commands = (await ownCommands()).filter(({ path }) => !path.startsWith('ottla compose'));
+  const commands = (await ottlaCommandParsers()).filter(({ path }) => !path.startsWith('ottla compose'));
   return commands.flatMap(({ path, options }) => {
     const [, name = '', ...subcommands] = path.split(' ');
     return options
@@ -107,7 +107,7 @@ function placesOfConfig(name: string): Place[] {
   };
   const inLibrary = async (text: string): Promise<Reading> => {
     const warn = vi.fn();
-    return { value: Number(plainConfigs({ [name]: text }, warn)[name]), isWarned: warn.mock.calls.length > 0 };
+    return { value: Number(normalizeConfigs({ [name]: text }, warn)[name]), isWarned: warn.mock.calls.length > 0 };
   };
   return Object.entries({ inSeed, atStart, inLibrary }).map(([at, read]) => [
     at,

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { command as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../src/tools/ottla/produce/command.ts';
-import { ownCommands } from '../../support/commands.ts';
+import { ottlaCommandParsers } from '../../support/commands.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
@@ -32,7 +32,7 @@ const MEANINGS: Record<string, RegExp> = {
 };
 
 test('each letter has one meaning, except where it is that of docker compose or tail', async () => {
-  const commands = (await ownCommands()).filter(({ path }) => !path.startsWith('ottla compose'));
+  const commands = (await ottlaCommandParsers()).filter(({ path }) => !path.startsWith('ottla compose'));
   const all = commands.flatMap(({ path, options }) =>
     options.flatMap(({ short, long, hidden }) =>
       short && !hidden ? `${path.replace('ottla ', '')} ${short} ${long}` : [],

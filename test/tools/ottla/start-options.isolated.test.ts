@@ -18,10 +18,10 @@ import { startBroker, startCluster } from '../../../src/index.ts';
 import {
   flagOf,
   type OptionName,
-  optionsTakenBy,
+  optionsAcceptedBy,
   START_OPTIONS,
   type StartCommand,
-  type Starter,
+  type StartEntryPoint,
   type StartOption,
   type ValueType,
 } from '../../../src/node/options/table.ts';
@@ -30,7 +30,7 @@ import { command as cluster } from '../../../src/tools/ottla/cluster/command.ts'
 import { command as compose } from '../../../src/tools/ottla/compose/command.ts';
 import { command as exec } from '../../../src/tools/ottla/exec/command.ts';
 import { command as serve } from '../../../src/tools/ottla/serve/command.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 vi.mock('../../../src/node/start-node.ts', () => ({ startNode: vi.fn() }));
@@ -39,8 +39,8 @@ vi.mock('../../../src/base/system/processes/signals.ts', async (original) => ({
   stopWithParent: vi.fn(),
 }));
 
-const folder = temporaryFolder();
-afterAll(() => removeFolder(folder));
+const folder = createTempDir();
+afterAll(() => removeTempDir(folder));
 function file(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
@@ -92,12 +92,12 @@ function sampleOf(name: OptionName, option: StartOption): Given {
 }
 
 const COMMANDS = { serve, cluster, exec, compose };
-const STARTERS: readonly Starter[] = ['serve', 'cluster', 'exec', 'compose', 'startBroker', 'startCluster'];
-const isCommand = (starter: Starter): starter is StartCommand => starter in COMMANDS;
+const STARTERS: readonly StartEntryPoint[] = ['serve', 'cluster', 'exec', 'compose', 'startBroker', 'startCluster'];
+const isCommand = (starter: StartEntryPoint): starter is StartCommand => starter in COMMANDS;
 let runCount = 0;
 
 /** Returns what a start prints. */
-async function run(starter: Starter, { object, words }: Given, stored: string): Promise<string> {
+async function run(starter: StartEntryPoint, { object, words }: Given, stored: string): Promise<string> {
   if (!isCommand(starter)) {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     const failure = await (starter === 'startBroker' ? startBroker : startCluster)(object).catch(String);
@@ -114,7 +114,7 @@ async function run(starter: Starter, { object, words }: Given, stored: string): 
 
 /** Runs a start up to its first node. Returns all that the node would get, without the parts that are random. */
 async function firstNodeOf(
-  starter: Starter,
+  starter: StartEntryPoint,
   given: Given,
   stored = join(folder, `run-${runCount++}`),
 ): Promise<string> {
@@ -150,7 +150,7 @@ async function firstNodeOf(
 }
 
 /** These options act after the first node has started. `control/seeds/fronts.test.ts` and the tests of each command run them. */
-const LATER: Partial<Record<Starter, OptionName[]>> = {
+const LATER: Partial<Record<StartEntryPoint, OptionName[]>> = {
   serve: ['seed', 'untilStdinEnds'],
   cluster: ['seed'],
   exec: ['topics', 'seed', 'untilStdinEnds'],
@@ -158,7 +158,10 @@ const LATER: Partial<Record<Starter, OptionName[]>> = {
   startCluster: ['topics', 'seed'],
 };
 /** These options undo a setting that a cluster has stored. They have a test below. */
-const UNDOING: Partial<Record<Starter, OptionName[]>> = { cluster: ['noUsers', 'page'], startCluster: ['noUsers'] };
+const UNDOING: Partial<Record<StartEntryPoint, OptionName[]>> = {
+  cluster: ['noUsers', 'page'],
+  startCluster: ['noUsers'],
+};
 
 /** Options that mean something only beside another one. */
 const BESIDE: Partial<Record<OptionName, Given>> = {
@@ -173,7 +176,7 @@ describe.each(STARTERS)('%s', (starter) => {
     const usual = await firstNodeOf(starter, NOTHING);
     expect(await firstNodeOf(starter, NOTHING)).toBe(usual);
     const withoutEffect: string[] = [];
-    for (const [name, option] of optionsTakenBy(starter)) {
+    for (const [name, option] of optionsAcceptedBy(starter)) {
       const { object, words } = sampleOf(name, option);
       const base = BESIDE[name] ?? NOTHING;
       const before = base === NOTHING ? usual : await firstNodeOf(starter, base);
@@ -186,7 +189,7 @@ describe.each(STARTERS)('%s', (starter) => {
   test('refuses each other option, or warns of it', async () => {
     vi.mocked(startNode).mockRejectedValue(new KafkaError('INVALID_CONFIG', 'the trial ends'));
     vi.spyOn(Cluster, 'create').mockRejectedValue(new ClusterError('the trial ends'));
-    for (const [name, option] of START_OPTIONS.filter(([, { takenBy }]) => !takenBy.includes(starter))) {
+    for (const [name, option] of START_OPTIONS.filter(([, { acceptedBy }]) => !acceptedBy.includes(starter))) {
       // All verbs of these two commands have a --data-dir.
       if (isCommand(starter) && (option.flag === '' || (name === 'dataDir' && starter !== 'exec'))) continue;
       expect(await run(starter, sampleOf(name, option), folder)).toContain(
@@ -198,7 +201,7 @@ describe.each(STARTERS)('%s', (starter) => {
 
 test.each(['serve', 'cluster', 'compose'] as const)('%s gives each flag with --no- an effect', async (starter) => {
   for (const [name, option] of START_OPTIONS.filter(([, { off = {} }]) => starter in off)) {
-    const words = option.takenBy.includes(starter) ? [...(BESIDE[name]?.words ?? []), flagOf(option)] : [];
+    const words = option.acceptedBy.includes(starter) ? [...(BESIDE[name]?.words ?? []), flagOf(option)] : [];
     const before = await firstNodeOf(starter, { object: {}, words });
     const off = flagOf(option).replace('--', '--no-');
     expect(await firstNodeOf(starter, { object: {}, words: [...words, off] }), off).not.toBe(before);
@@ -242,7 +245,7 @@ test('a cluster of release 0.3.0 keeps its --like-kafka, until --no-like-kafka',
 });
 
 test('ottla cluster start NODE refuses each start option, or says that it has no effect', async () => {
-  for (const [name, option] of optionsTakenBy('cluster')) {
+  for (const [name, option] of optionsAcceptedBy('cluster')) {
     const off = option.off?.cluster === undefined ? [] : [[flagOf(option).replace('--', '--no-')]];
     for (const words of [sampleOf(name, option).words, ...off]) {
       const { stderr } = await runCaptured(cluster, ['start', '1', '--data-dir', folder, ...words]);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { batchesIn, computeCrc } from '../../../src/records/record-batch.ts';
 import { ottlaWith } from '../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { connectTo, produceBatch } from '../../support/raw-client.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
@@ -47,13 +47,13 @@ async function fillAndDamage(topic: Topic): Promise<void> {
 }
 
 beforeAll(async () => {
-  dataDir = temporaryFolder();
+  dataDir = createTempDir();
   broker = await startBroker({ dataDir, topics: TOPICS.map((name) => ({ name, partitions: 2 })) });
   for (const topic of TOPICS) await fillAndDamage(topic);
 });
 afterAll(async () => {
   await broker.close();
-  removeFolder(dataDir);
+  removeTempDir(dataDir);
 });
 
 describe.each(TOPICS)('before a damaged batch (%s)', (topic) => {

@@ -1,7 +1,7 @@
 /** Goal: lines typed at a terminal can be edited, recalled from the history and pasted. */
 import { Interface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { TypedLines } from '../../../src/tools/records/typed-lines.ts';
+import { InteractiveLines } from '../../../src/tools/records/typed-lines.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { TypingIo } from '../../support/tool-io.ts';
 
@@ -11,7 +11,7 @@ const [LEFT, UP, HOME, END] = ['\x1b[D', '\x1b[A', '\x1b[H', '\x1b[F'];
 async function typed(pieces: readonly string[], interrupt = () => {}, io = new TypingIo()): Promise<string[]> {
   const lines: string[] = [];
   const reading = (async () => {
-    for await (const some of new TypedLines(io, '> ', interrupt).read()) lines.push(...some);
+    for await (const some of new InteractiveLines(io, '> ', interrupt).read()) lines.push(...some);
   })();
   for (const piece of pieces) {
     io.stdin.write(piece);

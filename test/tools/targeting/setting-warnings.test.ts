@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { OTHER_NAMES } from '../../../src/security/client-settings/spellings.ts';
+import { THIRD_PARTY_NAMES } from '../../../src/security/client-settings/spellings.ts';
 import { clientProperties, librdkafkaProperties } from '../../../src/security/setup/client-settings.ts';
-import { OF_KAFKA, OF_LIBRDKAFKA } from '../../../src/tools/targeting/settings/unimplemented.ts';
+import { KAFKA_ONLY_SETTINGS, LIBRDKAFKA_ONLY_SETTINGS } from '../../../src/tools/targeting/settings/unimplemented.ts';
 import { type ClientUse, EFFECTIVE_NAMES, settingWarnings } from '../../../src/tools/targeting/settings/warnings.ts';
 import { repository } from '../../support/processes.ts';
 
@@ -45,9 +45,10 @@ function namesRead(): Set<string> {
 test('the names that count as effective are exactly those that the client reads', () => {
   const users = (names: Iterable<string>) => [...new Set(names)].filter((name) => !name.startsWith('ottla.')).sort();
   expect(users(EFFECTIVE_NAMES)).toEqual(users(namesRead()));
-  const effective = [...EFFECTIVE_NAMES, ...OTHER_NAMES];
-  expect([...OF_KAFKA, ...OF_LIBRDKAFKA].filter((name) => effective.includes(name))).toEqual([]);
-  for (const name of OTHER_NAMES) expect(onFile({ [name]: 'x' }).join()).not.toMatch(/no client setting|not implement/);
+  const effective = [...EFFECTIVE_NAMES, ...THIRD_PARTY_NAMES];
+  expect([...KAFKA_ONLY_SETTINGS, ...LIBRDKAFKA_ONLY_SETTINGS].filter((name) => effective.includes(name))).toEqual([]);
+  for (const name of THIRD_PARTY_NAMES)
+    expect(onFile({ [name]: 'x' }).join()).not.toMatch(/no client setting|not implement/);
 });
 
 test('a setting without effect in any command is named with its file, and never with its value', () => {

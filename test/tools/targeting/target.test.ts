@@ -20,7 +20,10 @@ describe('naming the target', () => {
     'ottla %s says nothing about the only local broker, however it is named',
     async (line) => {
       for (const more of [{}, { OTTLA_BOOTSTRAP_SERVERS: addressOf('left').replace('localhost', '127.0.0.1') }]) {
-        const { reached, stderr } = await run(words(line), { env: { ...machine('left'), ...more }, isWatched: true });
+        const { reached, stderr } = await run(words(line), {
+          env: { ...machine('left'), ...more },
+          isStderrTerminal: true,
+        });
         expect(reached).toEqual(['left']);
         expect(stderr).not.toContain('Using');
       }
@@ -29,7 +32,9 @@ describe('naming the target', () => {
 
   test('an exported file of the user is named even for the only local broker', async () => {
     const env = { ...machine('left'), OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
-    expect((await run(['topics'], { env, isWatched: true })).stderr).toContain(`Using ${addressOf('left')} (from`);
+    expect((await run(['topics'], { env, isStderrTerminal: true })).stderr).toContain(
+      `Using ${addressOf('left')} (from`,
+    );
   });
 
   test('a script is told when a change has chosen among several brokers, or has taken the chosen profile', async () => {
@@ -273,7 +278,7 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
   test('still serves another address that needs it, with a remark', async () => {
     const { stdout, stderr } = await run(['topics', '-b', guarded.bootstrapServers], {
       env: exported(addressOf('left')),
-      isWatched: true,
+      isStderrTerminal: true,
     });
     expect(stdout).toContain('guarded');
     expect(stderr).toContain(`the credentials in OTTLA_COMMAND_CONFIG are for ${addressOf('left')}`);
@@ -302,13 +307,13 @@ test.each([
   ['produce missing --profile local-right', 'topics create --profile local-right missing'],
   ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
 ])('the command that "%s" offers reaches the same broker', async (line, offered) => {
-  const { stderr } = await run(words(line), { env: machine('right', 'left'), isWatched: true });
+  const { stderr } = await run(words(line), { env: machine('right', 'left'), isStderrTerminal: true });
   expect(stderr).toContain(words(offered).join(' '));
 });
 
 describe('kafka-topics with a verb', () => {
-  const topicsTool = (line: string, isWatched = false) =>
-    run(words(line), { env: machine('left'), program: 'kafka-topics', isWatched });
+  const topicsTool = (line: string, isStderrTerminal = false) =>
+    run(words(line), { env: machine('left'), program: 'kafka-topics', isStderrTerminal });
 
   test('creates and lists, also in a script without an address', async () => {
     expect(await topicsTool('create payments --partitions 2 --replication-factor 1')).toMatchObject({

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
 import { disconnectError } from '../../../src/network/errors.ts';
-import { BrokerWatch } from '../../../src/tools/connection/broker-watch.ts';
+import { BrokerStatusReporter } from '../../../src/tools/connection/broker-watch.ts';
 import type { TerminalFlags } from '../../../src/tools/framework/context.ts';
-import { startProgress, tellProgress, withProgress } from '../../../src/tools/terminal/progress.ts';
+import { printProgress, startProgress, withProgress } from '../../../src/tools/terminal/progress.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
@@ -38,14 +38,14 @@ const CLEAR_LINE = '\x1b[2K';
 
 test('quick work shows nothing', async () => {
   const io = new TerminalIo();
-  await withProgress(io, { what: 'Deleting' }, async () => {});
+  await withProgress(io, { label: 'Deleting' }, async () => {});
   io.passTime();
   expect([io.delaysMs, io.stderr.text, io.stdout.text]).toEqual([[500], '', '']);
 });
 
 test('a bar appears on stderr after half a second, moves, and is cleared at the end', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Reading offsets', unit: 'groups', total: 2000 });
+  const progress = startProgress(io, { label: 'Reading offsets', unit: 'groups', total: 2000 });
   progress.advanceTo(500);
   io.passTime();
   await until('the bar is drawn', () => io.stderr.text.includes('█'));
@@ -59,10 +59,10 @@ test('a bar appears on stderr after half a second, moves, and is cleared at the 
 
 test('a line about the broker does not run into the progress', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Creating topic a' });
+  const progress = startProgress(io, { label: 'Creating topic a' });
   io.passTime();
   await until('the progress is drawn', () => io.stderr.text.includes('Creating topic a'));
-  const watch = new BrokerWatch(io);
+  const watch = new BrokerStatusReporter(io);
   const error = disconnectError('refused', Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
   watch.onConnectionEvent({ host: 'localhost', port: 1, isTls: false, isBootstrap: true, state: 'failed', error });
   watch.end();
@@ -72,7 +72,7 @@ test('a line about the broker does not run into the progress', async () => {
 
 test('without a known total, the count and the rate are shown', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Sent', unit: 'records' });
+  const progress = startProgress(io, { label: 'Sent', unit: 'records' });
   progress.advanceTo(12_345);
   io.passTime();
   await until('the count is drawn', () => /Sent: 12,345 records, [\d,]+\/s/.test(io.stderr.text));
@@ -81,7 +81,7 @@ test('without a known total, the count and the rate are shown', async () => {
 
 test('work that makes no progress has an unknown time left', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Consuming', unit: 'records', total: 10 });
+  const progress = startProgress(io, { label: 'Consuming', unit: 'records', total: 10 });
   io.passTime();
   await until('the bar is drawn', () => io.stderr.text.includes('0 of 10 records'));
   progress.advanceTo(0);
@@ -91,7 +91,7 @@ test('work that makes no progress has an unknown time left', async () => {
 
 test('work with a growing total shows the elapsed time and the new total', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Comparing', unit: 'records', total: 0, isEndless: true });
+  const progress = startProgress(io, { label: 'Comparing', unit: 'records', total: 0, isEndless: true });
   progress.advanceTo(0, 2000);
   io.passTime();
   await until('the bar is drawn', () => io.stderr.text.includes('0%, 0 of 2,000 records, 0s'));
@@ -103,28 +103,28 @@ test('work with a growing total shows the elapsed time and the new total', async
 
 test('the progress of work on the brokers is printed once, on a line that stays', async () => {
   const io = new TerminalIo();
-  await tellProgress(io, { what: 'Moving 2 replicas', unit: 'MB', total: 2500 }, 1249);
+  await printProgress(io, { label: 'Moving 2 replicas', unit: 'MB', total: 2500 }, 1249);
   expect(io.stderr.text).toBe(`Moving 2 replicas ${'█'.repeat(9)}${'░'.repeat(11)} 49%, 1,249 of 2,500 MB\n`);
   const pipe = new TerminalIo({ stdout: false });
-  await tellProgress(pipe, { what: 'Moving 2 replicas', unit: 'MB', total: 2500 }, 1249);
+  await printProgress(pipe, { label: 'Moving 2 replicas', unit: 'MB', total: 2500 }, 1249);
   expect(pipe.stderr.text).toBe('');
 });
 
 test('other output that is printed during the work gets its own line', async () => {
   const io = new TerminalIo();
-  const progress = startProgress(io, { what: 'Deleting' });
-  progress.makeRoom();
+  const progress = startProgress(io, { label: 'Deleting' });
+  progress.clearLine();
   expect(io.stderr.text).toBe('');
   io.passTime();
   await until('the text is drawn', () => io.stderr.text.includes('Deleting …'));
-  progress.makeRoom();
+  progress.clearLine();
   expect(io.stderr.text.endsWith('\r\x1b[K')).toBe(true);
   progress.stop();
 });
 
 test('the bar is cleared when the work fails', async () => {
   const io = new TerminalIo();
-  const failing = withProgress(io, { what: 'Deleting' }, async () => {
+  const failing = withProgress(io, { label: 'Deleting' }, async () => {
     io.passTime();
     await until('the text is drawn', () => io.stderr.text.includes('Deleting …'));
     throw new Error('no');
@@ -141,6 +141,6 @@ test.each<[string, Partial<TerminalFlags>, boolean]>([
   ['no terminal at all', { stdin: false, stdout: false, stderr: false }, false],
 ])('%s', (_what, flags, isShown) => {
   const io = new TerminalIo(flags);
-  startProgress(io, { what: 'Deleting' }).stop();
+  startProgress(io, { label: 'Deleting' }).stop();
   expect(io.delaysMs.length > 0).toBe(isShown);
 });

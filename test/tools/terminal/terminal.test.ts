@@ -1,6 +1,6 @@
 /** Goal: tables at a terminal are easy to read and to copy. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { plainTable, shortenApart, shortenTo, wrapped } from '../../../src/tools/terminal/table-width.ts';
+import { plainTable, shortenDistinctly, shortenTo, wrapText } from '../../../src/tools/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../../../src/tools/terminal/terminal.ts';
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
@@ -26,10 +26,10 @@ test('a table without rows has its heading', async () => {
 describe('in a narrow window', () => {
   const head = [
     { title: 'Topic' },
-    { title: 'Id', leaveOut: 1 },
+    { title: 'Id', dropOrder: 1 },
     'Lag',
-    { title: 'Host', leaveOut: 2 },
-    { title: 'Member', leaveOut: 3, shorten: 'middle' },
+    { title: 'Host', dropOrder: 2 },
+    { title: 'Member', dropOrder: 3, shorten: 'middle' },
   ] as const;
   const rows = [
     [
@@ -74,9 +74,9 @@ describe('in a narrow window', () => {
 test('a column that may be cut gives way before the columns that matter more, at every width', async () => {
   const head = [
     'Topic',
-    { title: 'Size', leaveOut: 3 },
-    { title: 'Kept', leaveOut: 2 },
-    { title: 'Read by', leaveOut: 1, shorten: 'end' },
+    { title: 'Size', dropOrder: 3 },
+    { title: 'Kept', dropOrder: 2 },
+    { title: 'Read by', dropOrder: 1, shorten: 'end' },
   ] as const;
   for (let columns = 10; columns < 100; columns++) {
     const table = plain(await terminalTable(head, [['orders', '12 KB', '7 days', 'billing, '.repeat(7)]], columns));
@@ -86,7 +86,11 @@ test('a column that may be cut gives way before the columns that matter more, at
 });
 
 test('one cell that is cut in any case does not push out other columns', async () => {
-  const head = ['Group', { title: 'Type', leaveOut: 1 }, { title: 'Topics', leaveOut: 2, shorten: 'middle' }] as const;
+  const head = [
+    'Group',
+    { title: 'Type', dropOrder: 1 },
+    { title: 'Topics', dropOrder: 2, shorten: 'middle' },
+  ] as const;
   expect(plain(await terminalTable(head, [['backup', 'classic', 'orders, '.repeat(99)]], 80))).toContain('classic');
 });
 
@@ -138,9 +142,9 @@ describe('colours', () => {
 });
 
 test('a sentence breaks between words, and a long word is not split', () => {
-  expect(wrapped('one two three\nfour', 8)).toBe('one two\nthree\nfour');
-  expect(wrapped('see /a/long/path now', 6)).toBe('see\n/a/long/path\nnow');
-  expect(wrapped('exactly', 7)).toBe('exactly');
+  expect(wrapText('one two three\nfour', 8)).toBe('one two\nthree\nfour');
+  expect(wrapText('see /a/long/path now', 6)).toBe('see\n/a/long/path\nnow');
+  expect(wrapText('exactly', 7)).toBe('exactly');
 });
 
 test('names that differ in two places stay different when they are cut', () => {
@@ -151,7 +155,7 @@ test('names that differ in two places stay different when they are cut', () => {
         ['v1', 'v2'].map((version) => words.toSpliced(second, 0, version).toSpliced(first, 0, region).join('.')),
       );
       for (let width = 20; width < 80; width++) {
-        const shown = shortenApart(names, width, 'middle');
+        const shown = shortenDistinctly(names, width, 'middle');
         expect([new Set(shown).size, shown.every((name) => name.length <= width)], `${shown}`).toEqual([4, true]);
       }
     }

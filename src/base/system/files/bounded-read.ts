@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 const CHUNK_BYTES = 64 * 1024;
 const STDIN = 0;
 /** A pipe such as `<(…)` gives its content once. A second reader in this process must not take it for an empty file. */
-const contentOfPipes = new Map<string, Buffer>();
+const pipeContents = new Map<string, Buffer>();
 
 /** True for a pipe, a device or a socket. Reading one may wait for ever. */
 export function isPipeOrDevice(path: string): boolean {
@@ -38,24 +38,24 @@ function readChunk(descriptor: number, into: Buffer): number {
 
 /** Reads the first `maxBytes` of a file, a pipe or a device. Only a file knows its size beforehand. */
 export function readAtMost(path: string, maxBytes: number): Buffer {
-  const known = contentOfPipes.get(path);
-  if (known !== undefined) return known;
+  const cached = pipeContents.get(path);
+  if (cached !== undefined) return cached;
   const descriptor = openForReading(path);
   try {
     const stats = fstatSync(descriptor);
     const chunks: Buffer[] = [];
     let total = 0;
-    let room = Buffer.allocUnsafe(Math.min(maxBytes, stats.size + 1));
+    let free = Buffer.allocUnsafe(Math.min(maxBytes, stats.size + 1));
     while (total < maxBytes) {
-      if (room.length === 0) room = Buffer.allocUnsafe(Math.min(maxBytes - total, CHUNK_BYTES));
-      const count = readChunk(descriptor, room);
+      if (free.length === 0) free = Buffer.allocUnsafe(Math.min(maxBytes - total, CHUNK_BYTES));
+      const count = readChunk(descriptor, free);
       if (count === 0) break;
-      chunks.push(room.subarray(0, count));
-      room = room.subarray(count);
+      chunks.push(free.subarray(0, count));
+      free = free.subarray(count);
       total += count;
     }
     const content = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, total);
-    if (!stats.isFile() || descriptor === STDIN) contentOfPipes.set(path, content);
+    if (!stats.isFile() || descriptor === STDIN) pipeContents.set(path, content);
     return content;
   } finally {
     if (descriptor !== STDIN) closeSync(descriptor);

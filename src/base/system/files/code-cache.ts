@@ -43,7 +43,7 @@ export function cacheDirectory(env: Environment, platform: NodeJS.Platform = pro
  */
 export class CodeCache {
   readonly #path: string;
-  readonly #origin: string;
+  readonly #cacheKey: string;
 
   /** Returns undefined under Bun and Deno, and when the user has turned the cache off. */
   static open(name: string, digest: string, env: Environment): CodeCache | undefined {
@@ -57,9 +57,9 @@ export class CodeCache {
     }
   }
 
-  private constructor(directory: string, name: string, origin: string) {
-    this.#origin = origin;
-    const id = createHash('sha1').update(origin).digest('hex').slice(0, 16);
+  private constructor(directory: string, name: string, cacheKey: string) {
+    this.#cacheKey = cacheKey;
+    const id = createHash('sha1').update(cacheKey).digest('hex').slice(0, 16);
     this.#path = join(directory, `${name}-${id}-${process.version}.cache`);
   }
 
@@ -94,7 +94,7 @@ export class CodeCache {
 
   /** The checksum only detects accidental corruption; the directory's permissions keep other users out. */
   #checksum(code: Buffer): Buffer {
-    return createHash('sha1').update(this.#origin).update(code).digest();
+    return createHash('sha1').update(this.#cacheKey).update(code).digest();
   }
 }
 

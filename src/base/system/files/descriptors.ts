@@ -49,7 +49,7 @@ export class Descriptors {
   }
 
   /** Tracks a new descriptor. The OS assigns the lowest free number, so a high one shows that few are left. */
-  taken(descriptor: number): void {
+  onOpened(descriptor: number): void {
     if (descriptor >= FIRST_HIGH_DESCRIPTOR && descriptor >= this.limit - RESERVE) this.onShortage?.();
   }
 
@@ -66,10 +66,10 @@ export class Descriptors {
   }
 }
 
-export const ownDescriptors = new Descriptors();
+export const processDescriptors = new Descriptors();
 
 /** Tracks the descriptor of a new socket. It has none on Windows, and other runtimes do not expose it. */
-export function noteSocket(socket: object): void {
+export function trackSocket(socket: object): void {
   const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle');
-  if (typeof handle?.fd === 'number') ownDescriptors.taken(handle.fd);
+  if (typeof handle?.fd === 'number') processDescriptors.onOpened(handle.fd);
 }

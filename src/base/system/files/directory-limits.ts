@@ -4,7 +4,7 @@ import type { FileSystem } from './file-system.ts';
 /** The longest name that common disks allow. Longer names are never used, so data can be copied to any of them. */
 export const MAX_NAME_LENGTH = 255;
 /** More characters than any path below a data directory has. */
-const AMPLE_PATH_LENGTH = 400;
+const MAX_PROBED_PATH_LENGTH = 400;
 /** Windows takes these names for devices, whatever follows the period. `con-0` and `console.x` are ordinary names. */
 const DEVICE = /^(?:con|prn|aux|nul|com\d|lpt\d)(?=\.|$)/i;
 const DEVICE_PROBE = 'nul.ottla-probe';
@@ -18,7 +18,7 @@ export class DirectoryLimits {
   readonly #fileSystem: FileSystem;
   readonly #knownFile: string;
   #ignoresCase: boolean | undefined;
-  #refusesDevices: boolean | undefined;
+  #rejectsDeviceNames: boolean | undefined;
   #maxNameLength: number | undefined;
   #maxPathLength: number | undefined;
 
@@ -39,7 +39,7 @@ export class DirectoryLimits {
   }
 
   /** The existing entry that `name` matches in a different letter case; undefined when there is none. */
-  otherSpellingOf(name: string): string | undefined {
+  caseVariantOf(name: string): string | undefined {
     if (!this.#fileSystem.exists(`${this.path}/${name}`)) return undefined;
     const names = this.#fileSystem.list(this.path);
     return names.includes(name) ? undefined : names.find((other) => other.toLowerCase() === name.toLowerCase());
@@ -50,8 +50,8 @@ export class DirectoryLimits {
     const device = DEVICE.exec(name)?.[0];
     if (device === undefined) return undefined;
     // On Windows Node can make such a directory, but most other programs can neither open nor remove it.
-    this.#refusesDevices ??= process.platform === 'win32' || this.#tryDevice();
-    return this.#refusesDevices === true ? device.toUpperCase() : undefined;
+    this.#rejectsDeviceNames ??= process.platform === 'win32' || this.#tryDevice();
+    return this.#rejectsDeviceNames === true ? device.toUpperCase() : undefined;
   }
 
   // Probes with a file, because Apache Kafka does not start with an unknown directory in a log dir. Undefined =
@@ -75,7 +75,7 @@ export class DirectoryLimits {
 
   /** The greatest length of a path below this directory, without the directory's own path. */
   get maxPathLength(): number {
-    this.#maxPathLength ??= this.#longest(AMPLE_PATH_LENGTH, (length) => `${''.padEnd(length - 1, 'xxxxxxx/')}x`);
+    this.#maxPathLength ??= this.#longest(MAX_PROBED_PATH_LENGTH, (length) => `${''.padEnd(length - 1, 'xxxxxxx/')}x`);
     return this.#maxPathLength;
   }
 

@@ -25,7 +25,7 @@ import { findProcess, identifySelf, type ProcessIdentity } from '../processes/pr
 /** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
 export interface FileLock {
   /** The reason why the system cannot enforce this lock and only other ottla processes respect it; else undefined. */
-  readonly weakness: string | undefined;
+  readonly unenforcedReason: string | undefined;
   /** Unlocks the file, and removes it if it exists only for the lock. May be called more than once. */
   release(): void;
 }
@@ -42,7 +42,7 @@ export class FileInUseError extends Error {
 }
 
 /** The content of a lock file. A process id is only valid within one container and one boot of the machine. */
-interface LockText extends ProcessIdentity {
+interface LockInfo extends ProcessIdentity {
   readonly host: string;
   readonly boot: string;
   readonly pidNamespace: string;
@@ -102,15 +102,15 @@ function tryLockBySystem(descriptor: number): boolean {
 export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
   const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644);
   try {
-    const weakness = takeLock(path, descriptor, tryLock);
+    const unenforcedReason = takeLock(path, descriptor, tryLock);
     if (isStillAt(path, descriptor)) {
-      const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: weakness === undefined })}\n`);
+      const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: unenforcedReason === undefined })}\n`);
       writeSync(descriptor, text, 0, text.length, 0);
       // ext4 would flush the file on close if it had been truncated to zero.
       ftruncateSync(descriptor, text.length);
       let isHeld = true;
       return {
-        weakness,
+        unenforcedReason,
         release: () => {
           if (isHeld) release(path, descriptor);
           isHeld = false;
@@ -130,39 +130,39 @@ export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): File
  * Locks a file that has its own content, and does not change it. The file is not checked for removal, because nobody
  * removes such a file to get past a lock. Throws FileInUseError.
  */
-export function lockFileAsItIs(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
+export function lockExistingFile(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
   const descriptor = openSync(path, constants.O_RDWR);
-  const { isFree, weakness } = tryToLock(descriptor, tryLock);
+  const { isFree, unenforcedReason } = tryToLock(descriptor, tryLock);
   let isOpen = true;
   const release = (): void => {
     if (isOpen) closeSync(descriptor);
     isOpen = false;
   };
-  if (isFree) return { weakness, release };
+  if (isFree) return { unenforcedReason, release };
   release();
   throw new FileInUseError(path, undefined);
 }
 
 /** Tries to lock a file. The file counts as free when the system has no such locks. */
-function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; weakness: string | undefined } {
+function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; unenforcedReason: string | undefined } {
   try {
-    return { isFree: tryLock(descriptor), weakness: undefined };
+    return { isFree: tryLock(descriptor), unenforcedReason: undefined };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EAGAIN' || code === 'EBUSY') return { isFree: false, weakness: undefined };
-    return { isFree: true, weakness: messageOf(error) };
+    if (code === 'EAGAIN' || code === 'EBUSY') return { isFree: false, unenforcedReason: undefined };
+    return { isFree: true, unenforcedReason: messageOf(error) };
   }
 }
 
 /** Takes the lock and returns its {@link FileLock.unenforcedReason}. Throws FileInUseError. */
 function takeLock(path: string, descriptor: number, tryLock: TryLock): string | undefined {
-  const { isFree, weakness } = tryToLock(descriptor, tryLock);
-  const holder = readLockText(descriptor);
+  const { isFree, unenforcedReason } = tryToLock(descriptor, tryLock);
+  const holder = readLockInfo(descriptor);
   const mayHolderRun = holder !== undefined && mayRun(holder);
   if (!isFree) throw new FileInUseError(path, mayHolderRun ? nameOf(holder) : undefined);
-  if (!mayHolderRun || (weakness === undefined && holder.isEnforced)) return weakness;
-  const advice = isHere(holder) ? '' : `; if it has ended, remove ${path}`;
-  throw new FileInUseError(path, nameOf(holder) + advice);
+  if (!mayHolderRun || (unenforcedReason === undefined && holder.isEnforced)) return unenforcedReason;
+  const hint = isLocalHolder(holder) ? '' : `; if it has ended, remove ${path}`;
+  throw new FileInUseError(path, nameOf(holder) + hint);
 }
 
 function isStillAt(path: string, descriptor: number): boolean {
@@ -180,18 +180,18 @@ function release(path: string, descriptor: number): void {
   }
 }
 
-function readLockText(descriptor: number): LockText | undefined {
+function readLockInfo(descriptor: number): LockInfo | undefined {
   try {
-    return parseLockText(readFileSync(descriptor, 'utf8'));
+    return parseLockInfo(readFileSync(descriptor, 'utf8'));
   } catch {
     // On Windows a file that a JVM has locked cannot be read.
     return undefined;
   }
 }
 
-function parseLockText(text: string): LockText | undefined {
+function parseLockInfo(text: string): LockInfo | undefined {
   try {
-    const value = JSON.parse(text) as Partial<LockText>;
+    const value = JSON.parse(text) as Partial<LockInfo>;
     if (typeof value.pid !== 'number' || typeof value.startedAt !== 'string') return undefined;
     const { pid, startedAt, host = '', boot = '', pidNamespace = '', isEnforced = true } = value;
     return { pid, startedAt, host, boot, pidNamespace, isEnforced };
@@ -202,11 +202,11 @@ function parseLockText(text: string): LockText | undefined {
 
 /** The process that a lock file names, if it belongs to this machine and container; it may have ended. */
 export function lockHolder(text: string): ProcessIdentity | undefined {
-  const holder = parseLockText(text);
-  return holder !== undefined && holder.startedAt !== '' && isHere(holder) ? holder : undefined;
+  const holder = parseLockInfo(text);
+  return holder !== undefined && holder.startedAt !== '' && isLocalHolder(holder) ? holder : undefined;
 }
 
-function ownIdentity(): Omit<LockText, 'isEnforced'> {
+function ownIdentity(): Omit<LockInfo, 'isEnforced'> {
   return {
     ...identifySelf(),
     host: hostname(),
@@ -217,19 +217,19 @@ function ownIdentity(): Omit<LockText, 'isEnforced'> {
 }
 
 /** True when the holder's process id is valid on this machine and in this container. */
-function isHere(holder: LockText): boolean {
+function isLocalHolder(holder: LockInfo): boolean {
   const { host, boot, pidNamespace } = ownIdentity();
   return holder.boot === boot && holder.pidNamespace === pidNamespace && (boot !== '' || holder.host === host);
 }
 
 /** True when a holder may still run. A holder in another container or machine counts as running, until a reboot. */
-function mayRun(holder: LockText): boolean {
-  if (isHere(holder)) return findProcess(holder) !== undefined;
+function mayRun(holder: LockInfo): boolean {
+  if (isLocalHolder(holder)) return findProcess(holder) !== undefined;
   const { host, boot, pidNamespace } = ownIdentity();
   const hasRestarted = holder.host === host && holder.pidNamespace === pidNamespace && holder.boot !== boot;
   return !hasRestarted;
 }
 
-function nameOf(holder: LockText): string {
-  return `process ${holder.pid}${isHere(holder) ? '' : ` of another container or machine, ${holder.host}`}`;
+function nameOf(holder: LockInfo): string {
+  return `process ${holder.pid}${isLocalHolder(holder) ? '' : ` of another container or machine, ${holder.host}`}`;
 }

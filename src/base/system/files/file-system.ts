@@ -25,9 +25,9 @@ import {
 import { basename, dirname } from 'node:path';
 import { systemClock } from '../../clock.ts';
 import { readAtMost } from './bounded-read.ts';
-import { type Descriptors, ownDescriptors as descriptors } from './descriptors.ts';
-import { type FileLock, lockFile, lockFileAsItIs } from './file-lock.ts';
-import { HeldFiles } from './held-files.ts';
+import { type Descriptors, processDescriptors as descriptors } from './descriptors.ts';
+import { type FileLock, lockExistingFile, lockFile } from './file-lock.ts';
+import { BusyFileRetrier } from './held-files.ts';
 
 /** An open file. Positions and sizes are bytes. All methods throw Node's system errors (`ENOSPC`, `EIO`, …). */
 export interface FileHandle {
@@ -84,16 +84,16 @@ export interface FileSystem {
   /** Locks a file for this process, and creates it when missing. Throws FileInUseError when another process has the lock. */
   lock(path: string): FileLock;
   /** Does the same as {@link lock} for a file with its own content, which is neither changed nor removed. */
-  lockAsItIs(path: string): FileLock;
+  lockExisting(path: string): FileLock;
   /** Syncs the names in a directory to the disk. */
   syncDirectory(path: string): void;
 }
 
-const heldFiles = new HeldFiles();
+const busyFiles = new BusyFileRetrier();
 
 function openDescriptor(path: string, flags: string | number, fileMode?: number): number {
   const descriptor = descriptors.use(() => openSync(path, flags, fileMode));
-  descriptors.taken(descriptor);
+  descriptors.onOpened(descriptor);
   return descriptor;
 }
 
@@ -119,7 +119,7 @@ class NodeFileHandle implements FileHandle {
 
   write(chunks: readonly Uint8Array[], position: number): number {
     const only = chunks.length === 1 ? chunks[0] : undefined;
-    if (only !== undefined) return this.#writeWhole(only, 0, position);
+    if (only !== undefined) return this.#writeFully(only, 0, position);
     let sizeBytes = 0;
     for (const chunk of chunks) sizeBytes += chunk.length;
     const written = writevSync(this.#descriptor, chunks, position);
@@ -127,7 +127,7 @@ class NodeFileHandle implements FileHandle {
     return sizeBytes;
   }
 
-  #writeWhole(chunk: Uint8Array, from: number, position: number): number {
+  #writeFully(chunk: Uint8Array, from: number, position: number): number {
     let at = from;
     while (at < chunk.length) at += writeSync(this.#descriptor, chunk, at, chunk.length - at, position + at - from);
     return chunk.length - from;
@@ -142,7 +142,7 @@ class NodeFileHandle implements FileHandle {
         skip -= chunk.length;
         continue;
       }
-      at += this.#writeWhole(chunk, skip, at);
+      at += this.#writeFully(chunk, skip, at);
       skip = 0;
     }
   }
@@ -196,13 +196,13 @@ function openFile(path: string, mode: 'read' | 'write'): number {
 
 function removeFile(path: string): void {
   try {
-    heldFiles.outwait(() => unlinkSync(path));
+    busyFiles.retry(() => unlinkSync(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
 }
 
-function replaceWhole(path: string, data: string | Uint8Array, fileMode: number, isSynced: boolean): void {
+function replaceFile(path: string, data: string | Uint8Array, fileMode: number, isSynced: boolean): void {
   const temporary = `${path}.tmp`;
   if (lstatSync(temporary, { throwIfNoEntry: false }) !== undefined) removeFile(temporary);
   const descriptor = openDescriptor(temporary, 'w', fileMode);
@@ -213,7 +213,7 @@ function replaceWhole(path: string, data: string | Uint8Array, fileMode: number,
   } finally {
     closeSync(descriptor);
   }
-  heldFiles.outwait(() => renameSync(temporary, path));
+  busyFiles.retry(() => renameSync(temporary, path));
   if (isSynced) syncDirectory(dirname(path));
 }
 
@@ -242,17 +242,17 @@ export const nodeFileSystem: FileSystem = {
   modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
   readFile: (path, maxBytes) =>
     descriptors.use(() => (maxBytes === undefined ? readFileSync(path) : readAtMost(path, maxBytes))),
-  writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, true),
+  writeFileAtomically: (path, data, fileMode = 0o644) => replaceFile(path, data, fileMode, true),
   makeDirectory: makeDirectoryAndParents,
   restrictToOwner: (path) => {
     const { mode } = statSync(path);
     if ((mode & 0o077) !== 0) chmodSync(path, mode & 0o700);
   },
-  rename: (from, to) => heldFiles.outwait(() => renameSync(from, to)),
+  rename: (from, to) => busyFiles.retry(() => renameSync(from, to)),
   remove: removeFile,
   removeDirectory: (path) => {
     try {
-      heldFiles.outwait(() => rmdirSync(path));
+      busyFiles.retry(() => rmdirSync(path));
     } catch (error) {
       // The directory is not empty, is a link, or does not exist.
       if (!['ENOTEMPTY', 'EEXIST', 'ENOTDIR', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? ''))
@@ -260,7 +260,7 @@ export const nodeFileSystem: FileSystem = {
     }
   },
   lock: (path) => descriptors.use(() => lockFile(path)),
-  lockAsItIs: (path) => descriptors.use(() => lockFileAsItIs(path)),
+  lockExisting: (path) => descriptors.use(() => lockExistingFile(path)),
   syncDirectory,
 };
 
@@ -271,7 +271,7 @@ export const nodeFileSystem: FileSystem = {
 export const unsyncedFileSystem: FileSystem = {
   ...nodeFileSystem,
   open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
-  writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, false),
+  writeFileAtomically: (path, data, fileMode = 0o644) => replaceFile(path, data, fileMode, false),
   syncDirectory: () => {},
 };
 

@@ -8,7 +8,7 @@ const MAX_PAUSED_MS = 250;
 const WINDOW_MS = 2000;
 
 /** True when a rename or a removal may have failed only because another program has a file open, as Windows reports it. */
-export function isHeldByOthers(error: unknown): boolean {
+export function isFileBusy(error: unknown): boolean {
   const code = systemErrorOf(error)?.code;
   return code === 'EPERM' || code === 'EBUSY';
 }
@@ -18,7 +18,7 @@ function block(pauseMs: number): void {
 }
 
 /** Briefly retries renames and removals, because virus scanners and indexers open every new file. */
-export class HeldFiles {
+export class BusyFileRetrier {
   readonly #monotonicMs: () => number;
   readonly #pause: (pauseMs: number) => void;
   #windowEndMs = Number.NEGATIVE_INFINITY;
@@ -30,14 +30,14 @@ export class HeldFiles {
   }
 
   /** Retries `change` while another process has the file open. Throws its error when that takes too long. */
-  outwait(change: () => void): void {
+  retry(change: () => void): void {
     for (let attempt = 0; ; attempt++) {
       try {
         change();
         return;
       } catch (error) {
         const pauseMs = PAUSES_MS[attempt];
-        if (pauseMs === undefined || !isHeldByOthers(error) || !this.#tryToPause(pauseMs)) throw error;
+        if (pauseMs === undefined || !isFileBusy(error) || !this.#tryToPause(pauseMs)) throw error;
       }
     }
   }

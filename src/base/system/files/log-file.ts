@@ -21,16 +21,16 @@ export function readFrom(path: string, position: number): Buffer {
 }
 
 /** The position of the part of a log that is still kept. The logs of earlier releases may have any size. */
-const keptFrom = (path: string): number => Math.max(0, sizeOf(path) - 2 * MAX_LOG_BYTES);
+const retainedStart = (path: string): number => Math.max(0, sizeOf(path) - 2 * MAX_LOG_BYTES);
 
 /**
  * Rotates a full log by copy and truncate. It is not renamed, because a process cannot reopen its stdout. Never throws.
  */
-export function limitLog(path: string, maxBytes = MAX_LOG_BYTES): void {
+export function rotateLogIfFull(path: string, maxBytes = MAX_LOG_BYTES): void {
   try {
     if (sizeOf(path) <= maxBytes) return;
     try {
-      writeFileSync(olderLogOf(path), readFrom(path, keptFrom(path)), { mode: OWNER_ONLY });
+      writeFileSync(olderLogOf(path), readFrom(path, retainedStart(path)), { mode: OWNER_ONLY });
     } finally {
       truncateSync(path);
     }
@@ -44,7 +44,7 @@ export function limitLog(path: string, maxBytes = MAX_LOG_BYTES): void {
  * lines.
  */
 export function openLog(path: string, mode?: number): number {
-  limitLog(path, 0.75 * MAX_LOG_BYTES);
+  rotateLogIfFull(path, 0.75 * MAX_LOG_BYTES);
   return openSync(path, 'a', mode);
 }
 
@@ -66,9 +66,9 @@ export class LogReader {
   /** The whole lines since the last call, at most the last `count` ones. */
   read(count = Number.POSITIVE_INFINITY): string[] {
     const path = this.#path;
-    const isEmptied = this.#position === undefined || sizeOf(path) < this.#position;
-    const older = isEmptied ? [readFrom(olderLogOf(path), this.#position ?? 0)] : [];
-    const position = isEmptied ? keptFrom(path) : (this.#position ?? 0);
+    const wasRotated = this.#position === undefined || sizeOf(path) < this.#position;
+    const older = wasRotated ? [readFrom(olderLogOf(path), this.#position ?? 0)] : [];
+    const position = wasRotated ? retainedStart(path) : (this.#position ?? 0);
     const bytes = readFrom(path, position);
     this.#position = position + bytes.length;
     const lines = (this.#rest + this.#decoder.write(Buffer.concat([...older, bytes]))).split('\n');

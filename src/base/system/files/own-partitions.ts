@@ -91,8 +91,8 @@ export function knownTopics(fileSystem: FileSystem, dataDirs: readonly string[])
   for (const directory of dataDirs.map((dataDir) => join(dataDir, `${METADATA_TOPIC}-0`))) {
     const names = attempt(() => fileSystem.list(directory)) ?? [];
     // A segment may add partitions to a topic that only a later snapshot still names.
-    for (const ending of ['.checkpoint', '.log'])
-      for (const name of names) if (name.endsWith(ending)) attempt(() => readFile(join(directory, name)));
+    for (const extension of ['.checkpoint', '.log'])
+      for (const name of names) if (name.endsWith(extension)) attempt(() => readFile(join(directory, name)));
   }
   return topics;
 }
@@ -105,12 +105,12 @@ function textOf(fileSystem: FileSystem, path: string): string {
  * Returns a predicate for the names in a data directory. It reads the files up front, so they may be removed
  * afterwards.
  */
-export function ownPartitionTest(
+export function ownPartitionFilter(
   fileSystem: FileSystem,
   dataDir: string,
   topics: KnownTopics = knownTopics(fileSystem, [dataDir]),
 ): (name: string) => boolean {
-  const ofMetadata = new Set(
+  const inMetadata = new Set(
     [...topics.values()].flatMap(({ name, partitions }) => [...partitions].map((partition) => `${name}-${partition}`)),
   );
   // The checkpoints list the logs that the broker had open. They help when the metadata log is damaged or gone.
@@ -120,15 +120,15 @@ export function ownPartitionTest(
       .flatMap((line) => /^\S+ \d+(?= )/.exec(line)?.[0].replace(' ', '-') ?? []),
   );
   return (name) => {
-    const [, topic = '', partition, mark] = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|stray|future))?$/.exec(name) ?? [];
+    const [, topic = '', partition, suffix] = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|stray|future))?$/.exec(name) ?? [];
     // Only a broker makes these names. But it marks every directory that it does not know as stray, also a user's copy.
-    if (mark === 'delete' || mark === 'future') return true;
+    if (suffix === 'delete' || suffix === 'future') return true;
     const [, id] = /^topic_id: (\S+)/m.exec(textOf(fileSystem, join(dataDir, name, 'partition.metadata'))) ?? [];
     const owner = topics.get(id ?? '');
     if (owner === undefined)
-      return checkpointed.has(`${topic}-${partition}`) || (id === undefined && ofMetadata.has(`${topic}-${partition}`));
+      return checkpointed.has(`${topic}-${partition}`) || (id === undefined && inMetadata.has(`${topic}-${partition}`));
     // A name with a suffix is truncated to the maximum name length.
-    const isNamed = name.length === MAX_NAME_LENGTH ? owner.name.startsWith(topic) : owner.name === topic;
-    return isNamed && owner.partitions.has(Number(partition));
+    const nameMatches = name.length === MAX_NAME_LENGTH ? owner.name.startsWith(topic) : owner.name === topic;
+    return nameMatches && owner.partitions.has(Number(partition));
   };
 }

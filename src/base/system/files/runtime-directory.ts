@@ -16,7 +16,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A running node renews its entry much more often. */
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60 * 1000;
-const SUBSTITUTE_PREFIX = 'ottla-run-';
+const FALLBACK_PREFIX = 'ottla-run-';
 const SCOPE_NAME = /^[\da-f]{12}$/;
 const RUNTIME_FILE = /^(?:\d+\.json|[\da-f]{16}\.lock|.+\.seeding)(?:\.\d+)?$/;
 
@@ -45,9 +45,9 @@ export function dataHome(env: Environment): string {
 /** The runtime directory, and then its fallbacks for a read-only or missing home directory. They need not exist. */
 function candidates(env: Environment): string[] {
   const parent = defaultDirectory('run', env);
-  const substitute = SUBSTITUTE_PREFIX + shortDigest(processScope(), dataHome(env));
+  const fallback = FALLBACK_PREFIX + shortDigest(processScope(), dataHome(env));
   const temporary = new Set([...(process.platform === 'win32' ? [] : ['/tmp']), env['TMPDIR'] || tmpdir()]);
-  return [parent ? join(parent, processScope()) : [], [...temporary].map((each) => join(each, substitute))].flat();
+  return [parent ? join(parent, processScope()) : [], [...temporary].map((each) => join(each, fallback))].flat();
 }
 
 /** The existing directories to read. Commands send records to the addresses in them, so no other user may write there. */
@@ -80,7 +80,7 @@ export function writeRuntimeState<T>(env: Environment, write: (directory: string
 /** Removes a file, and a fallback directory when that becomes empty. */
 export function removeRuntimeFile(path: string): void {
   rmSync(path, { force: true });
-  if (basename(dirname(path)).startsWith(SUBSTITUTE_PREFIX)) attempt(() => rmdirSync(dirname(path)));
+  if (basename(dirname(path)).startsWith(FALLBACK_PREFIX)) attempt(() => rmdirSync(dirname(path)));
 }
 
 /** Removes the state of earlier boots and of containers that have ended. Never throws. */

@@ -5,19 +5,19 @@ import { attempt } from '../../errors.ts';
 import { isDiskFull } from './disk-error.ts';
 import type { FileLock } from './file-lock.ts';
 import type { FileSystem } from './file-system.ts';
-import { type KnownTopics, ownPartitionTest } from './own-partitions.ts';
+import { type KnownTopics, ownPartitionFilter } from './own-partitions.ts';
 
 /**
  * Returns a predicate for names whose pattern alone does not show that they are ottla's. It is called before anything
  * is removed.
  */
-type Proof = (fileSystem: FileSystem, directory: string, topics?: KnownTopics) => (name: string) => boolean;
+type OwnershipCheck = (fileSystem: FileSystem, directory: string, topics?: KnownTopics) => (name: string) => boolean;
 
 /** Name patterns of the files that ottla creates in a directory, in the order of removal. `inside` lists a subdirectory's files. */
-export type OwnFiles = readonly (readonly [name: RegExp, inside?: OwnFiles, proof?: Proof])[];
+export type FilePatterns = readonly (readonly [name: RegExp, inside?: FilePatterns, check?: OwnershipCheck])[];
 
 /** The files in a partition's directory; the metadata log has such a directory too. */
-export const PARTITION_FILES: OwnFiles = [
+export const PARTITION_FILES: FilePatterns = [
   [/^\d{20}(-\d{10})?\.(log|index|timeindex|txnindex|snapshot|checkpoint)(\.(cleaned|swap|deleted|part|tmp))*$/],
   [/^(leader-epoch-checkpoint|partition\.metadata|quorum-state(\.copy)?)(\.tmp)?$/],
 ];
@@ -36,7 +36,7 @@ export const SECURITY_FILE_NAMES = {
   kcat: 'kcat.conf',
 } as const;
 
-export const SECURITY_FILES: OwnFiles = [
+export const SECURITY_FILES: FilePatterns = [
   [/^ottla-((ca|ca-key|server)\.pem|security\.(json|properties))(\.tmp)?$/],
   [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
 ];
@@ -49,9 +49,9 @@ export const SEED_COPY_PREFIX = 'ottla-seed-';
  * The name prefix of the test API's snapshot files. They are not in a subdirectory, because Kafka rejects one in a log
  * dir.
  */
-export const STATE_FILE_PREFIX = 'ottla-state-';
+export const SNAPSHOT_FILE_PREFIX = 'ottla-state-';
 /** The files of the test API. */
-export const SEEDS_FILES: OwnFiles = [
+export const SEEDS_FILES: FilePatterns = [
   [/^ottla-(seeds|state-\w+)\.json(\.tmp)?$/],
   [/^ottla-seed-([0-9a-f]{64}\.(json|records|held)(\.tmp)?|[\w-]+\.upload)$/],
 ];
@@ -60,18 +60,18 @@ export const SEEDS_FILES: OwnFiles = [
 export const BROKER_SETTINGS_FILE_NAME = 'ottla-brokers.properties';
 
 /** The header of ottla's files that have a common name. A file of that name without it is the user's. */
-export const OWN_FILE_MARK = '# Written by ottla';
+export const GENERATED_FILE_HEADER = '# Written by ottla';
 
-export function isForeignFile(fileSystem: FileSystem, path: string): boolean {
+export function isUserFile(fileSystem: FileSystem, path: string): boolean {
   if (!/(^|[\\/])(client\.properties|kcat\.conf)$/.test(path) || !fileSystem.exists(path)) return false;
-  return fileSystem.isDirectory(path) || !fileSystem.readFile(path).toString().startsWith(OWN_FILE_MARK);
+  return fileSystem.isDirectory(path) || !fileSystem.readFile(path).toString().startsWith(GENERATED_FILE_HEADER);
 }
 
 /** The files in an entry of `log.dirs`. Metadata and identity go first: after a partial removal the entry counts as new. */
-const FILES_BESIDE_LOCK: OwnFiles = [
+const FILES_EXCEPT_LOCK: FilePatterns = [
   [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^meta\.properties(\.tmp)?$/],
-  [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionTest],
+  [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionFilter],
   [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...SECURITY_FILES,
@@ -80,7 +80,7 @@ const FILES_BESIDE_LOCK: OwnFiles = [
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];
 
-export const DATA_DIR_FILES: OwnFiles = [...FILES_BESIDE_LOCK, [/^\.lock$/]];
+export const DATA_DIR_FILES: FilePatterns = [...FILES_EXCEPT_LOCK, [/^\.lock$/]];
 
 /** Finder, Explorer and Dolphin leave view settings and thumbnails in a directory that somebody has looked at. */
 const FILE_MANAGER_FILE = /^(?:(?:\._)?\.DS_Store|(?:eh)?Thumbs\.db|desktop\.ini|\.directory)$/i;
@@ -101,39 +101,39 @@ export function isPartitionDirectory(fileSystem: FileSystem, directory: string):
  * Removes ottla's own files from a directory, and then the directory if it is empty. All other files stay, because people may
  * keep other data in the same place. So do links, since ottla creates none. Returns the remaining paths, relative to the directory.
  */
-export function removeOwnFiles(fileSystem: FileSystem, directory: string, own: OwnFiles): string[] {
+export function removeOwnFiles(fileSystem: FileSystem, directory: string, patterns: FilePatterns): string[] {
   if (!fileSystem.isDirectory(directory)) return [];
-  const kept = removeOwnFilesIn(fileSystem, directory, own);
-  if (kept.length === 0) fileSystem.removeDirectory(directory);
-  return kept;
+  const remaining = removeOwnFilesIn(fileSystem, directory, patterns);
+  if (remaining.length === 0) fileSystem.removeDirectory(directory);
+  return remaining;
 }
 
 function removeOwnFilesIn(
   fileSystem: FileSystem,
   directory: string,
-  own: OwnFiles,
+  patterns: FilePatterns,
   heldLock?: string,
   topics?: KnownTopics,
 ): string[] {
   const names = fileSystem.list(directory).filter((name) => name !== heldLock);
   const others = new Set(names.filter((name) => !isFileManagerFile(fileSystem, directory, name)));
-  const ofFileManagers = names.filter((name) => !others.has(name));
-  const kept: string[] = [];
-  const proofs = own.map(([, , proof]) => proof?.(fileSystem, directory, topics));
-  for (const [i, [pattern, inside]] of own.entries()) {
+  const fileManagerFiles = names.filter((name) => !others.has(name));
+  const remaining: string[] = [];
+  const checks = patterns.map(([, , check]) => check?.(fileSystem, directory, topics));
+  for (const [i, [pattern, inside]] of patterns.entries()) {
     for (const name of [...others].filter((entry) => pattern.test(entry))) {
       const path = join(directory, name);
       if (fileSystem.isLink(path) || fileSystem.isDirectory(path) !== (inside !== undefined)) continue;
-      if (isForeignFile(fileSystem, path) || proofs[i]?.(name) === false) continue;
+      if (isUserFile(fileSystem, path) || checks[i]?.(name) === false) continue;
       others.delete(name);
       if (inside === undefined) fileSystem.remove(path);
-      else kept.push(...removeOwnFiles(fileSystem, path, inside).map((other) => join(name, other)));
+      else remaining.push(...removeOwnFiles(fileSystem, path, inside).map((other) => join(name, other)));
     }
   }
-  kept.push(...others);
+  remaining.push(...others);
   // A directory that stays keeps its view settings.
-  if (kept.length === 0) for (const name of ofFileManagers) fileSystem.remove(join(directory, name));
-  return kept.sort();
+  if (remaining.length === 0) for (const name of fileManagerFiles) fileSystem.remove(join(directory, name));
+  return remaining.sort();
 }
 
 /** On a full disk, the lock file cannot name its holder, or cannot even be created. Then no broker can start there either. */
@@ -142,7 +142,7 @@ function lockForRemoval(fileSystem: FileSystem, path: string): Pick<FileLock, 'r
     return fileSystem.lock(path);
   } catch (error) {
     if (!isDiskFull(error)) throw error;
-    const lock = fileSystem.exists(path) ? fileSystem.lockAsItIs(path) : undefined;
+    const lock = fileSystem.exists(path) ? fileSystem.lockExisting(path) : undefined;
     return {
       release() {
         if (lock !== undefined) fileSystem.remove(path);
@@ -160,15 +160,15 @@ export function removeDataDir(fileSystem: FileSystem, directory: string, topics?
   if (!fileSystem.isDirectory(directory)) return [];
   // The lock is held to the end, because another broker may be about to start on this directory.
   const lock = lockForRemoval(fileSystem, join(directory, '.lock'));
-  let kept: string[];
+  let remaining: string[];
   try {
-    kept = removeOwnFilesIn(fileSystem, directory, FILES_BESIDE_LOCK, '.lock', topics);
+    remaining = removeOwnFilesIn(fileSystem, directory, FILES_EXCEPT_LOCK, '.lock', topics);
   } finally {
     lock.release();
   }
   // On Windows a removed file stays in its directory while it is open. So the directory is removed after the lock has ended.
-  if (kept.length === 0) fileSystem.removeDirectory(directory);
-  return kept;
+  if (remaining.length === 0) fileSystem.removeDirectory(directory);
+  return remaining;
 }
 
 const BLOCK_BYTES = 512;
@@ -177,10 +177,10 @@ const BLOCK_BYTES = 512;
  * The disk space of ottla's files in a directory, as `du` counts it: the indexes of a running broker are sparse files of 10 MiB.
  * Links are not followed, and a file that vanishes meanwhile does not count.
  */
-export function diskUsageBytes(directory: string, own: OwnFiles): number {
+export function diskUsageBytes(directory: string, patterns: FilePatterns): number {
   const usageOf = (name: string): number => {
     const path = join(directory, name);
-    const [pattern, inside] = own.find(([each]) => each.test(name)) ?? [];
+    const [pattern, inside] = patterns.find(([each]) => each.test(name)) ?? [];
     if (pattern === undefined) return 0;
     const stats = lstatSync(path);
     return (
@@ -193,8 +193,8 @@ export function diskUsageBytes(directory: string, own: OwnFiles): number {
 
 const MAX_NAMES_SHOWN = 5;
 
-export function leftAlone(directory: string, kept: readonly string[]): string | undefined {
-  if (kept.length === 0) return undefined;
-  const more = kept.length > MAX_NAMES_SHOWN ? ` and ${kept.length - MAX_NAMES_SHOWN} more` : '';
-  return `${directory} was kept because it also has other files: ${kept.slice(0, MAX_NAMES_SHOWN).join(', ')}${more}`;
+export function remainingFilesMessage(directory: string, remaining: readonly string[]): string | undefined {
+  if (remaining.length === 0) return undefined;
+  const more = remaining.length > MAX_NAMES_SHOWN ? ` and ${remaining.length - MAX_NAMES_SHOWN} more` : '';
+  return `${directory} was kept because it also has other files: ${remaining.slice(0, MAX_NAMES_SHOWN).join(', ')}${more}`;
 }

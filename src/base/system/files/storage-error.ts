@@ -6,7 +6,7 @@ import { systemErrorOf } from './disk-error.ts';
 export function storageError(directory: string, error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   const code = systemErrorOf(error)?.code ?? '';
-  const why =
+  const reason =
     code === 'EACCES' || code === 'EPERM' || code === 'EROFS'
       ? 'is not writable'
       : code === 'ENOSPC' || code === 'EDQUOT'
@@ -14,5 +14,5 @@ export function storageError(directory: string, error: unknown): KafkaError {
         : code === 'ENOTDIR' || code === 'EEXIST'
           ? 'is not a directory'
           : `cannot be used: ${messageOf(error)}`;
-  return new KafkaError('KAFKA_STORAGE_ERROR', `the data directory ${directory} ${why}`, { cause: error });
+  return new KafkaError('KAFKA_STORAGE_ERROR', `the data directory ${directory} ${reason}`, { cause: error });
 }

@@ -14,20 +14,20 @@ export function makeTemporaryDirectory(kind: string): string {
 }
 
 /** The directories of this `kind`, with the ids of the processes that have made them. */
-export function temporaryDirectories(kind: string): { readonly folder: string; readonly pid: number }[] {
+export function temporaryDirectories(kind: string): { readonly directory: string; readonly pid: number }[] {
   const pattern = new RegExp(`^ottla-${kind}-(\\d+)-\\w{6}$`);
   return readdirSync(tmpdir()).flatMap((name) => {
     const pid = pattern.exec(name)?.[1];
-    return pid === undefined ? [] : { folder: join(tmpdir(), name), pid: Number(pid) };
+    return pid === undefined ? [] : { directory: join(tmpdir(), name), pid: Number(pid) };
   });
 }
 
 /**
  * Directories of this `kind` whose process exited without removing them. Directories without `markerFile` are skipped.
  */
-export function abandonedDirectories(kind: string, mark: string): string[] {
-  return temporaryDirectories(kind).flatMap(({ folder, pid }) =>
-    existsSync(join(folder, mark)) && identifyProcess(pid) === undefined ? folder : [],
+export function abandonedDirectories(kind: string, markerFile: string): string[] {
+  return temporaryDirectories(kind).flatMap(({ directory, pid }) =>
+    existsSync(join(directory, markerFile)) && identifyProcess(pid) === undefined ? directory : [],
   );
 }
 

@@ -9,9 +9,9 @@ export const NO_HOME_TEXT = 'this user has no home directory for the data; set H
 
 /** The user's home directory. Undefined when the user has none, as a container's user without an entry in /etc/passwd. */
 export function homeDirectory(env: Environment, platform: NodeJS.Platform = process.platform): string | undefined {
-  const named = (platform === 'win32' && env['USERPROFILE']) || env['HOME'];
+  const fromEnv = (platform === 'win32' && env['USERPROFILE']) || env['HOME'];
   try {
-    return named || userInfo().homedir || undefined;
+    return fromEnv || userInfo().homedir || undefined;
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { inheritableDescriptors } from './proc-files.ts';
 import { identifyChild, type ProcessIdentity } from './process-identity.ts';
-import { MARK_VARIABLE, openMark } from './process-mark.ts';
+import { MARKER_VARIABLE, openMarker } from './process-mark.ts';
 
 export interface DetachedOptions {
   readonly stdin?: 'pipe' | 'ignore';
@@ -25,9 +25,9 @@ export function startDetached(
   args: readonly string[],
   { stdin = 'ignore', output, env = process.env, cwd, ipc = false }: DetachedOptions = {},
 ): { readonly child: ChildProcess; readonly identity: ProcessIdentity | undefined } {
-  const mark = process.platform === 'win32' ? openMark() : undefined;
+  const marker = process.platform === 'win32' ? openMarker() : undefined;
   const stdio: (number | 'pipe' | 'ignore' | 'ipc')[] = [stdin, output ?? 'ignore', output ?? 'ignore'];
-  if (mark !== undefined) stdio.push(mark.descriptor);
+  if (marker !== undefined) stdio.push(marker.descriptor);
   if (ipc) stdio.push('ipc');
   // On Linux, Node passes on the high descriptors that it has inherited, such as the lock of `flock 200`. It cannot close them in
   // the child, but it can replace them. On macOS, libuv closes them itself.
@@ -41,14 +41,14 @@ export function startDetached(
       cwd,
       windowsHide: true,
       stdio,
-      env: { ...env, [MARK_VARIABLE]: mark?.path },
+      env: { ...env, [MARKER_VARIABLE]: marker?.path },
     });
     child.unref();
     const pipe = child.stdin?.on('error', () => {});
     if (pipe !== undefined && 'unref' in pipe && typeof pipe.unref === 'function') pipe.unref();
-    return { child, identity: identifyChild(child, mark?.path) };
+    return { child, identity: identifyChild(child, marker?.path) };
   } finally {
-    if (mark !== undefined) closeSync(mark.descriptor);
+    if (marker !== undefined) closeSync(marker.descriptor);
     if (devNull !== undefined) closeSync(devNull);
   }
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { FileInUseError, lockFileAsItIs } from '../files/file-lock.ts';
+import { FileInUseError, lockExistingFile } from '../files/file-lock.ts';
 
 /**
  * True when a lock file is currently locked and names this process as its holder. Each holder writes its pid into the
@@ -9,7 +9,7 @@ import { FileInUseError, lockFileAsItIs } from '../files/file-lock.ts';
 export function holdsLock(pid: number, path: string): boolean {
   try {
     if ((JSON.parse(readFileSync(path, 'utf8')) as { pid?: unknown }).pid !== pid) return false;
-    lockFileAsItIs(path).release();
+    lockExistingFile(path).release();
     return false;
   } catch (error) {
     return error instanceof FileInUseError;

@@ -7,7 +7,7 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { systemClock } from '../../clock.ts';
 import { commandLineOf, isSuspended, startTicksOf } from './proc-files.ts';
-import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
+import { formatMarker, isMarkerHeld, ownMarker, parseMarker } from './process-mark.ts';
 
 /**
  * A process. `startedAt` distinguishes it from a later process with the same id. It has one of these forms:
@@ -25,7 +25,7 @@ export interface ProcessIdentity {
 /** A process that has the id of an identity and is not known to be a later one. */
 export interface FoundProcess {
   /** True when it is the identified process; false when that cannot be determined. */
-  readonly isProven: boolean;
+  readonly isVerified: boolean;
   /** The program and its arguments, joined by spaces; undefined when unavailable. */
   readonly commandLine: string | undefined;
   /** Set after SIGSTOP or Ctrl-Z. */
@@ -35,7 +35,7 @@ export interface FoundProcess {
 const MAX_PID = 2 ** 31 - 1;
 
 /** True when some process has this id. Zero and negative numbers are no ids: a signal to them goes to many processes. */
-export function isIdInUse(pid: number): boolean {
+export function isPidInUse(pid: number): boolean {
   if (!Number.isInteger(pid) || pid < 1 || pid > MAX_PID) return false;
   try {
     process.kill(pid, 0);
@@ -54,7 +54,7 @@ function startTicksOfSelf(): string | undefined {
 }
 
 /** The identity of the process that had this id at a time. */
-export function seenAt(pid: number, timeMs: number): ProcessIdentity {
+export function identityAt(pid: number, timeMs: number): ProcessIdentity {
   return { pid, startedAt: `seen ${Math.ceil(timeMs)}` };
 }
 
@@ -66,7 +66,9 @@ export function identifySelf(): ProcessIdentity {
   self ??= {
     pid,
     startedAt:
-      process.platform === 'win32' ? markSelf() : (startTicksOfSelf() ?? seenAt(pid, systemClock.nowMs()).startedAt),
+      process.platform === 'win32'
+        ? ownMarker()
+        : (startTicksOfSelf() ?? identityAt(pid, systemClock.nowMs()).startedAt),
   };
   return self;
 }
@@ -78,12 +80,12 @@ const children = new Map<number, string>();
  * The identity of a child that was just started, with its marker file on Windows; undefined when it has exited or
  * failed.
  */
-export function identifyChild(child: ChildProcess, markPath: string | undefined): ProcessIdentity | undefined {
+export function identifyChild(child: ChildProcess, markerPath: string | undefined): ProcessIdentity | undefined {
   const { pid } = child;
   if (pid === undefined) return undefined;
-  if (markPath !== undefined) return { pid, startedAt: markText(pid, markPath) };
+  if (markerPath !== undefined) return { pid, startedAt: formatMarker(pid, markerPath) };
   if (startTicksOfSelf() !== undefined) return identifyProcess(pid);
-  const identity = seenAt(pid, systemClock.nowMs());
+  const identity = identityAt(pid, systemClock.nowMs());
   children.set(pid, identity.startedAt);
   child.once('exit', () => children.delete(pid));
   return identity;
@@ -97,49 +99,50 @@ export function identifyProcess(pid: number): ProcessIdentity | undefined {
     return startedAt === undefined ? undefined : { pid, startedAt };
   }
   if (findProcess({ pid, startedAt: '' }) === undefined) return undefined;
-  return process.platform === 'win32' ? { pid, startedAt: '' } : seenAt(pid, systemClock.nowMs());
+  return process.platform === 'win32' ? { pid, startedAt: '' } : identityAt(pid, systemClock.nowMs());
 }
 
 /** Looks for a process. Undefined when it has ended, also when a later process has its id. */
 export function findProcess({ pid, startedAt }: ProcessIdentity): FoundProcess | undefined {
-  const mark = parseMark(startedAt);
-  if (mark !== undefined) {
-    const isHeld = mark.pid === pid && isMarkHeld(mark.path);
-    return (isHeld ?? isIdInUse(pid)) ? { isProven: isHeld === true, commandLine: undefined } : undefined;
+  const marker = parseMarker(startedAt);
+  if (marker !== undefined) {
+    const isHeld = marker.pid === pid && isMarkerHeld(marker.path);
+    return (isHeld ?? isPidInUse(pid)) ? { isVerified: isHeld === true, commandLine: undefined } : undefined;
   }
-  if (!isIdInUse(pid)) return undefined;
+  if (!isPidInUse(pid)) return undefined;
   const seenMs = Number(/^seen (\d+)$/.exec(startedAt)?.[1]);
   if (Number.isNaN(seenMs) && startTicksOfSelf() !== undefined) {
     const ticks = startTicksOf(pid);
     if (ticks === undefined || (startedAt !== '' && ticks !== startedAt)) return undefined;
     return {
-      isProven: startedAt !== '',
+      isVerified: startedAt !== '',
       commandLine: commandLineOf(pid),
       ...(isSuspended(pid) && { isSuspended: true }),
     };
   }
   const isOwn = children.get(pid) === startedAt || (pid === self?.pid && startedAt === self.startedAt);
-  const listed = isOwn ? undefined : askPs(pid);
-  if (listed === undefined) return isIdInUse(pid) ? { isProven: isOwn, commandLine: commandLineOf(pid) } : undefined;
+  const psEntry = isOwn ? undefined : queryPs(pid);
+  if (psEntry === undefined)
+    return isPidInUse(pid) ? { isVerified: isOwn, commandLine: commandLineOf(pid) } : undefined;
   // An `l` says that other threads of a zombie still run; they hold the process's files and locks.
-  if (/^Z[^l]*$/.test(listed.state) || listed.startMs > seenMs + PS_PRECISION_MS) return undefined;
+  if (/^Z[^l]*$/.test(psEntry.state) || psEntry.startMs > seenMs + PS_PRECISION_MS) return undefined;
   return {
-    isProven: !Number.isNaN(seenMs),
-    commandLine: listed.commandLine,
-    ...(listed.state.startsWith('T') && { isSuspended: true }),
+    isVerified: !Number.isNaN(seenMs),
+    commandLine: psEntry.commandLine,
+    ...(psEntry.state.startsWith('T') && { isSuspended: true }),
   };
 }
 
 /** True when the identified process is verified to be running. */
 export function isSameProcess(identity: ProcessIdentity): boolean {
-  return findProcess(identity)?.isProven === true;
+  return findProcess(identity)?.isVerified === true;
 }
 
 /** `ps` prints whole seconds. */
 const PS_PRECISION_MS = 1000;
 
 /** Undefined when `ps` fails or does not list the process. */
-function askPs(pid: number): { state: string; startMs: number; commandLine: string } | undefined {
+function queryPs(pid: number): { state: string; startMs: number; commandLine: string } | undefined {
   if (process.platform === 'win32') return undefined;
   // The time must have a known format, and the command line must keep its non-ASCII characters.
   const { LC_ALL, LC_CTYPE } = process.env;

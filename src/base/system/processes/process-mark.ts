@@ -14,17 +14,17 @@ const NOT_SHARED = 0x1000_0000;
 const REMOVED_ON_CLOSE = 0x40;
 
 /** The variable with the path of the marker that a process has inherited, already open, from its launcher. */
-export const MARK_VARIABLE = 'OTTLA_PROCESS_MARK';
+export const MARKER_VARIABLE = 'OTTLA_PROCESS_MARK';
 
 /** Creates a marker. It lasts as long as its descriptor is open, in this process or in a child that inherited it. */
-export function openMark(): { readonly path: string; readonly descriptor: number } {
+export function openMarker(): { readonly path: string; readonly descriptor: number } {
   const path = join(tmpdir(), `ottla-process-${randomUUID()}`);
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
   return { path, descriptor: openSync(path, O_CREAT | O_EXCL | O_WRONLY | NOT_SHARED | REMOVED_ON_CLOSE) };
 }
 
 /** Whether a process has this marker open; undefined when this user lacks the permission to check. */
-export function isMarkHeld(path: string): boolean | undefined {
+export function isMarkerHeld(path: string): boolean | undefined {
   try {
     closeSync(openSync(path, 'r'));
     // The file was left by a power failure.
@@ -36,23 +36,23 @@ export function isMarkHeld(path: string): boolean | undefined {
 }
 
 /** The `startedAt` of the process `pid` that holds a marker. */
-export function markText(pid: number, path: string): string {
+export function formatMarker(pid: number, path: string): string {
   return `mark ${pid} ${path}`;
 }
 
 /** The inverse of {@link formatMarker}; undefined for any other text. */
-export function parseMark(text: string): { readonly pid: number; readonly path: string } | undefined {
+export function parseMarker(text: string): { readonly pid: number; readonly path: string } | undefined {
   const [, pid, path] = /^mark (\d+) (.*ottla-process-[\da-f-]{36})$/s.exec(text) ?? [];
   return path === undefined ? undefined : { pid: Number(pid), path };
 }
 
 /** The `startedAt` of this process: the marker from its launcher, or a new one. Empty when no marker can be created. */
-export function markSelf(): string {
-  const inherited = process.env[MARK_VARIABLE];
-  delete process.env[MARK_VARIABLE];
+export function ownMarker(): string {
+  const inherited = process.env[MARKER_VARIABLE];
+  delete process.env[MARKER_VARIABLE];
   try {
-    const path = inherited ?? openMark().path;
-    return isMarkHeld(path) === true ? markText(process.pid, path) : '';
+    const path = inherited ?? openMarker().path;
+    return isMarkerHeld(path) === true ? formatMarker(process.pid, path) : '';
   } catch {
     return '';
   }

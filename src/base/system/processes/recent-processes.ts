@@ -6,7 +6,7 @@ import { startTicksOf } from './proc-files.ts';
 export interface RecentProcess {
   readonly pid: number;
   /** Where only `ps` provides it, an argument with a space is split. */
-  readonly words: readonly string[];
+  readonly argv: readonly string[];
 }
 
 /** Linux counts in hundredths of a second in /proc, on all platforms (USER_HZ). */
@@ -17,16 +17,16 @@ function fromProc(ownTicks: number, maxAgeMs: number): RecentProcess[] {
   return readdirSync('/proc')
     .map(Number)
     .filter((pid) => pid > 0 && Number(startTicksOf(pid)) >= fromTicks)
-    .map((pid) => ({ pid, words: attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [] }));
+    .map((pid) => ({ pid, argv: attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [] }));
 }
 
 function fromPs(maxAgeMs: number): RecentProcess[] {
   const args = ['-A', '-ww', '-o', 'pid=', '-o', 'etime=', '-o', 'command='];
   const text = execFileSync('ps', args, { encoding: 'utf8', maxBuffer: 2 ** 26, stdio: ['ignore', 'pipe', 'ignore'] });
   return text.split('\n').flatMap((line) => {
-    const [pid, age = '', ...words] = line.trim().split(/ +/);
+    const [pid, age = '', ...argv] = line.trim().split(/ +/);
     const [, minutes, seconds] = /^(\d+):(\d+)$/.exec(age) ?? [];
-    return (Number(minutes) * 60 + Number(seconds)) * 1000 <= maxAgeMs ? { pid: Number(pid), words } : [];
+    return (Number(minutes) * 60 + Number(seconds)) * 1000 <= maxAgeMs ? { pid: Number(pid), argv } : [];
   });
 }
 

@@ -5,8 +5,8 @@
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { type Clock, systemClock, type Timer } from '../../clock.ts';
-import { findProcess, identifySelf, isIdInUse, type ProcessIdentity } from './process-identity.ts';
-import { parseMark } from './process-mark.ts';
+import { findProcess, identifySelf, isPidInUse, type ProcessIdentity } from './process-identity.ts';
+import { parseMarker } from './process-mark.ts';
 
 const POLL_MS = 250;
 const KILL_WAIT_MS = 2000;
@@ -17,19 +17,19 @@ export const CAN_PAUSE = process.platform !== 'win32';
 /** Sends a signal. A process that has ended is no error. */
 function send({ pid }: ProcessIdentity, signal: NodeJS.Signals): void {
   try {
-    if (isIdInUse(pid)) process.kill(pid, signal);
+    if (isPidInUse(pid)) process.kill(pid, signal);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
 }
 
 function stopFileOf({ startedAt }: ProcessIdentity): string | undefined {
-  const mark = parseMark(startedAt);
-  return mark === undefined ? undefined : `${mark.path}.stop`;
+  const marker = parseMarker(startedAt);
+  return marker === undefined ? undefined : `${marker.path}.stop`;
 }
 
 /** Requests a clean shutdown. On Windows a broker without a marker file is killed instead. */
-export function askToStop(identity: ProcessIdentity): void {
+export function requestStop(identity: ProcessIdentity): void {
   const path = stopFileOf(identity);
   if (path === undefined) send(identity, 'SIGTERM');
   else writeFileSync(path, '');
@@ -46,8 +46,8 @@ export function killProcess(identity: ProcessIdentity): void {
 export function blockUntilReleased(identity: ProcessIdentity): void {
   if (process.platform !== 'win32') return;
   const deadlineMs = systemClock.monotonicMs() + KILL_WAIT_MS;
-  const nothing = new Int32Array(new SharedArrayBuffer(4));
-  do Atomics.wait(nothing, 0, 0, 20);
+  const waitBuffer = new Int32Array(new SharedArrayBuffer(4));
+  do Atomics.wait(waitBuffer, 0, 0, 20);
   while (findProcess(identity) !== undefined && systemClock.monotonicMs() < deadlineMs);
 }
 
@@ -93,7 +93,7 @@ export function stopWithParent(clock: Clock): void {
   const parent = process.ppid;
   const poll = (): void => {
     // An orphaned process gets another parent, except on Windows, where the old parent's id stays.
-    const hasEnded = process.ppid !== parent || (parent > 0 && !isIdInUse(parent));
+    const hasEnded = process.ppid !== parent || (parent > 0 && !isPidInUse(parent));
     if (hasEnded) signalSelf('SIGTERM');
     else clock.schedule(POLL_MS, poll, true);
   };

@@ -20,7 +20,7 @@ interface SocketOwner {
 /** Finds the owners of sockets. Those of other users, and all on an unsupported OS, are missing. Never rejects. */
 export type FindOwners = <S extends LocalSocket>(sockets: readonly S[]) => Promise<Map<S, SocketOwner>>;
 
-const PATIENCE_MS = 3000;
+const COMMAND_TIMEOUT_MS = 3000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
 
 const keyOf = ({ port, peerPort }: LocalSocket): string => `${port} ${peerPort}`;
@@ -44,10 +44,10 @@ const ownersInProc: FindOwners = async <S extends LocalSocket>(sockets: readonly
     if (owners.size === byLink.size) break;
     const directory = `/proc/${pid}/fd`;
     const links = (await namesIn(directory)).map((name) => promises.readlink(`${directory}/${name}`).catch(() => ''));
-    const own = (await Promise.all(links)).flatMap((link) => byLink.get(link) ?? []);
-    if (own.length === 0) continue;
+    const ownedSockets = (await Promise.all(links)).flatMap((link) => byLink.get(link) ?? []);
+    if (ownedSockets.length === 0) continue;
     const command = (await textOf(`/proc/${pid}/cmdline`)).split('\0').filter((word) => word !== '');
-    for (const socket of own) owners.set(socket, { pid, command });
+    for (const socket of ownedSockets) owners.set(socket, { pid, command });
   }
   return owners;
 };
@@ -55,7 +55,9 @@ const ownersInProc: FindOwners = async <S extends LocalSocket>(sockets: readonly
 /** The output of a program, also when it fails: lsof does so when it may not look at some process. */
 function outputOf(program: string, args: readonly string[]): Promise<string> {
   return new Promise<string>((resolve) => {
-    execFile(program, args, { timeout: PATIENCE_MS, maxBuffer: MAX_OUTPUT_BYTES }, (_, stdout) => resolve(stdout));
+    execFile(program, args, { timeout: COMMAND_TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES }, (_, stdout) =>
+      resolve(stdout),
+    );
   }).catch(() => '');
 }
 
@@ -71,8 +73,8 @@ export const ownersByLsof: FindOwners = async <S extends LocalSocket>(sockets: r
     if (socket !== undefined) pids.set(socket, pid);
   }
   if (pids.size === 0) return new Map<S, SocketOwner>();
-  const listed = await outputOf('ps', ['-ww', '-o', 'pid=,args=', '-p', [...new Set(pids.values())].join(',')]);
-  const lines = listed.split('\n').map((line) => line.trim().split(/\s+/));
+  const psOutput = await outputOf('ps', ['-ww', '-o', 'pid=,args=', '-p', [...new Set(pids.values())].join(',')]);
+  const lines = psOutput.split('\n').map((line) => line.trim().split(/\s+/));
   const commands = new Map(lines.map(([id, ...command]) => [Number(id), command]));
   return new Map([...pids].map(([socket, id]) => [socket, { pid: id, command: commands.get(id) ?? [] }]));
 };

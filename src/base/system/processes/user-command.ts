@@ -28,8 +28,8 @@ export function startCommand(
     exitCode,
     forward(signal, isAtTerminal) {
       // A terminal sends Ctrl-C to the command as well. On Windows every signal comes from the console, to all its processes.
-      const hasGotIt = process.platform === 'win32' || (signal === 'SIGINT' && isAtTerminal);
-      if (!hasGotIt) child?.kill(signal);
+      const isAlreadySignaled = process.platform === 'win32' || (signal === 'SIGINT' && isAtTerminal);
+      if (!isAlreadySignaled) child?.kill(signal);
     },
   };
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { hasMarkAt, TextError, TextStreamDecoder } from '../decode.ts';
+import { hasBomAt, TextError, TextStreamDecoder } from '../decode.ts';
 import { CARRIAGE_RETURN, LINE_FEED } from './ascii.ts';
 import { type EntryHandler, JsonSplitter } from './json-splitter.ts';
 import { LineError, LineScanner } from './line-scanner.ts';
@@ -23,16 +23,16 @@ export interface InputSettings {
    * Called with each line as a range of a buffer, unless the line is inside a JSON value or comment. Returns true when
    * it has consumed the line as one entry, which avoids allocating the entry.
    */
-  readonly takesLine?: ((source: Buffer, start: number, end: number, lineNumber: number) => boolean) | undefined;
+  readonly tryFastPath?: ((source: Buffer, start: number, end: number, lineNumber: number) => boolean) | undefined;
 }
 
-const UTF8_MARK = Buffer.from('\uFEFF');
+const UTF8_BOM = Buffer.from('\uFEFF');
 
 /**
  * Splits the input of `ottla produce`, or a seed file, into the entries that become records. Its methods throw
  * LineError and TextError.
  */
-export class Input {
+export class RecordInput {
   readonly #encoding: InputEncoding;
   readonly #decoder: TextStreamDecoder;
   readonly #scanner: LineScanner;
@@ -40,12 +40,12 @@ export class Input {
   #onNotUtf8: InputSettings['onNotUtf8'];
   #onNul: InputSettings['onNul'];
   /** True when the lines that come next must be looked at one by one. Whole chunks are checked much faster. */
-  #isSuspect = false;
+  #needsLineCheck = false;
   /** True while the input is JSON whose lines may end with a carriage return alone, because it has shown no line feed. */
-  #mayHaveReturns: boolean;
+  #mayHaveCrLineEnds: boolean;
 
   constructor(
-    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, mayHaveNul, takesLine }: InputSettings,
+    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, mayHaveNul, tryFastPath }: InputSettings,
     onEntry: EntryHandler,
   ) {
     this.#encoding = encoding;
@@ -54,16 +54,15 @@ export class Input {
     this.#onNul = encoding === 'binary' ? undefined : onNul;
     const splitter = entries === 'lines' ? undefined : new JsonSplitter(onEntry, entries, maxBytes);
     this.#splitter = splitter;
-    this.#mayHaveReturns = (entries === 'items' || entries === 'records') && encoding !== 'binary';
+    this.#mayHaveCrLineEnds = (entries === 'items' || entries === 'records') && encoding !== 'binary';
     const isText = encoding !== 'binary';
     const onLine = (source: Buffer, from: number, to: number): void => {
       const { lineCount } = this.#scanner;
       // Lines of Windows files end with a carriage return.
       const end = isText && to > from && source[to - 1] === CARRIAGE_RETURN ? to - 1 : to;
-      const start =
-        isText && end - from >= UTF8_MARK.length && hasMarkAt(source, from) ? from + UTF8_MARK.length : from;
-      if (this.#isSuspect) this.#check(source.subarray(start, end), lineCount);
-      if (splitter?.isWithin !== true && takesLine?.(source, start, end, lineCount)) return;
+      const start = isText && end - from >= UTF8_BOM.length && hasBomAt(source, from) ? from + UTF8_BOM.length : from;
+      if (this.#needsLineCheck) this.#check(source.subarray(start, end), lineCount);
+      if (splitter?.isIncomplete !== true && tryFastPath?.(source, start, end, lineCount)) return;
       const line = source.subarray(start, end);
       if (splitter) splitter.push(line, lineCount);
       else onEntry(line, lineCount);
@@ -85,8 +84,8 @@ export class Input {
     if (this.#onNul && line.includes(0)) {
       // Only the first such line is checked: among many binary ones, some end like this by chance.
       if (line.at(-2) === CARRIAGE_RETURN && line.at(-1) === 0) {
-        const remedy = 'save it as UTF-8 (--encoding binary sends bytes as they are)';
-        throw new LineError(lineNumber, `it is UTF-16, but the input as a whole is not; ${remedy}`);
+        const hint = 'save it as UTF-8 (--encoding binary sends bytes as they are)';
+        throw new LineError(lineNumber, `it is UTF-16, but the input as a whole is not; ${hint}`);
       }
       this.#onNul(lineNumber);
       this.#onNul = undefined;
@@ -109,21 +108,21 @@ export class Input {
     if (this.#encoding === 'latin1' && this.#decoder.encoding?.startsWith('UTF-16')) {
       throw new TextError('the input', 'not text', 'is UTF-16, not Latin-1; omit --encoding');
     }
-    if (this.#encoding === 'latin1' && (this.#decoder.hadMark || bytes.includes(UTF8_MARK))) {
+    if (this.#encoding === 'latin1' && (this.#decoder.hadBom || bytes.includes(UTF8_BOM))) {
       throw new TextError(
         'the input',
         'not text',
         'has the byte order mark of UTF-8, so it is not Latin-1; omit --encoding',
       );
     }
-    const isWrong =
+    const isInvalid =
       (this.#onNotUtf8 !== undefined && !isUtf8(bytes)) || (this.#onNul !== undefined && bytes.includes(0));
     const { lineCount } = this.#scanner;
-    this.#isSuspect ||= isWrong;
-    this.#mayHaveReturns &&= !bytes.includes(LINE_FEED);
-    const lines = this.#mayHaveReturns ? this.#withLineFeeds(bytes) : bytes;
+    this.#needsLineCheck ||= isInvalid;
+    this.#mayHaveCrLineEnds &&= !bytes.includes(LINE_FEED);
+    const lines = this.#mayHaveCrLineEnds ? this.#withLineFeeds(bytes) : bytes;
     this.#scanner.push(this.#encoding === 'latin1' ? fromLatin1(lines) : lines);
-    if (this.#scanner.lineCount > lineCount) this.#isSuspect = isWrong;
+    if (this.#scanner.lineCount > lineCount) this.#needsLineCheck = isInvalid;
   }
 }
 

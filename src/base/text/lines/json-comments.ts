@@ -1,4 +1,4 @@
-import { BACKSLASH, BLANK, QUOTE } from './ascii.ts';
+import { BACKSLASH, QUOTE, SPACE } from './ascii.ts';
 import { LineError } from './line-scanner.ts';
 
 const STAR = 0x2a;
@@ -22,7 +22,7 @@ export class JsonComments {
         while (at < line.length && line[at] !== QUOTE) at += line[at] === BACKSLASH ? 2 : 1;
         at++;
       } else if (byte === SLASH && line[at] === SLASH) {
-        line.fill(BLANK, at - 1);
+        line.fill(SPACE, at - 1);
         return;
       } else if (byte === SLASH && line[at] === STAR) {
         this.#openLine = lineNumber;
@@ -41,7 +41,7 @@ export class JsonComments {
     const found = line.indexOf('*/', textStart);
     const end = found < 0 ? line.length : found + 2;
     if (found >= 0) this.#openLine = undefined;
-    line.fill(BLANK, start, end);
+    line.fill(SPACE, start, end);
     return end;
   }
 }

@@ -1,4 +1,4 @@
-import { BACKSLASH, BLANK, COMMA, QUOTE } from './ascii.ts';
+import { BACKSLASH, COMMA, QUOTE, SPACE } from './ascii.ts';
 import { JsonComments } from './json-comments.ts';
 import { LineError } from './line-scanner.ts';
 
@@ -12,11 +12,11 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const LINE_FEED = Buffer.from('\n');
 
-const isBlank = (byte: number | undefined): boolean => byte === BLANK || byte === 0x09 || byte === 0x0d;
+const isWhitespace = (byte: number | undefined): boolean => byte === SPACE || byte === 0x09 || byte === 0x0d;
 
-function skipBlanks(line: Buffer, from: number): number {
+function skipWhitespace(line: Buffer, from: number): number {
   let at = from;
-  while (at < line.length && isBlank(line[at])) at++;
+  while (at < line.length && isWhitespace(line[at])) at++;
   return at;
 }
 
@@ -29,7 +29,7 @@ export class JsonSplitter {
   readonly #splitsArrays: boolean;
   readonly #maxBytes: number;
   /** The earlier lines of the value that is open. */
-  #pieces: Buffer[] = [];
+  #chunks: Buffer[] = [];
   #sizeBytes = 0;
   #firstLine = 0;
   #depth = 0;
@@ -52,15 +52,15 @@ export class JsonSplitter {
   }
 
   /** True when the next line continues a value, an array or a comment. */
-  get isWithin(): boolean {
-    return this.#pieces.length > 0 || this.#arrayLine !== undefined || this.#comments?.isOpen === true;
+  get isIncomplete(): boolean {
+    return this.#chunks.length > 0 || this.#arrayLine !== undefined || this.#comments?.isOpen === true;
   }
 
   /** Throws LineError. */
   push(line: Buffer, lineNumber: number): void {
     this.#comments?.blank(line, lineNumber);
-    let at = this.#pieces.length > 0 ? this.#readValue(line, 0) : 0;
-    for (at = skipBlanks(line, at); at < line.length; at = skipBlanks(line, at)) {
+    let at = this.#chunks.length > 0 ? this.#readValue(line, 0) : 0;
+    for (at = skipWhitespace(line, at); at < line.length; at = skipWhitespace(line, at)) {
       const byte = line[at];
       const isInArray = this.#arrayLine !== undefined;
       const isAfterItem = isInArray && this.#last !== COMMA && this.#last !== OPEN_ARRAY;
@@ -86,7 +86,7 @@ export class JsonSplitter {
   /** Throws LineError when the input ends within the array. */
   end(): void {
     this.#comments?.end();
-    if (this.#pieces.length > 0) this.#emit(Buffer.alloc(0));
+    if (this.#chunks.length > 0) this.#emit(Buffer.alloc(0));
     if (this.#arrayLine !== undefined) throw new LineError(this.#arrayLine, 'it begins an array that has no end');
   }
 
@@ -96,7 +96,7 @@ export class JsonSplitter {
     let end = -1;
     for (let at = start; at < length && end < 0; at++) {
       const byte = line[at];
-      if (isBlank(byte)) continue;
+      if (isWhitespace(byte)) continue;
       if (this.#depth === 0 && (byte === COMMA || byte === CLOSE_ARRAY)) {
         end = at;
         break;
@@ -108,9 +108,9 @@ export class JsonSplitter {
         const last = this.#last;
         if (this.#depth++ > 0 && last !== COLON && last !== COMMA && last !== OPEN_ARRAY) end = length;
       } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
-        if (this.#last === COMMA && this.#commaLine !== undefined) this.#commaLine[this.#commaAt] = BLANK;
+        if (this.#last === COMMA && this.#commaLine !== undefined) this.#commaLine[this.#commaAt] = SPACE;
         if (--this.#depth <= 0) {
-          const isFollowed = this.#arrayLine !== undefined || line[skipBlanks(line, at + 1)] === OPEN_OBJECT;
+          const isFollowed = this.#arrayLine !== undefined || line[skipWhitespace(line, at + 1)] === OPEN_OBJECT;
           end = isFollowed ? at + 1 : length;
         }
       } else if (byte === COMMA && this.#comments !== undefined) {
@@ -124,7 +124,7 @@ export class JsonSplitter {
       this.#emit(end - start === length ? line : line.subarray(start, end));
       return end;
     }
-    this.#pieces.push(line.subarray(start), LINE_FEED);
+    this.#chunks.push(line.subarray(start), LINE_FEED);
     // Count the overhead of each line's Buffer object too.
     this.#sizeBytes += length - start + 32;
     if (this.#sizeBytes > this.#maxBytes)
@@ -133,8 +133,8 @@ export class JsonSplitter {
   }
 
   #emit(last: Buffer): void {
-    const value = this.#pieces.length === 0 ? last : Buffer.concat([...this.#pieces, last]);
-    if (this.#pieces.length > 0) this.#pieces = [];
+    const value = this.#chunks.length === 0 ? last : Buffer.concat([...this.#chunks, last]);
+    if (this.#chunks.length > 0) this.#chunks = [];
     this.#sizeBytes = 0;
     this.#depth = 0;
     this.#commaLine = undefined;

@@ -7,14 +7,14 @@ export interface KeyAndValue {
 }
 
 /** True when `source` has the `expected` bytes at a position, and they end before `end`. */
-export function hasBytesAt(source: Uint8Array, at: number, end: number, piece: Uint8Array): boolean {
-  if (at + piece.length > end) return false;
-  for (let index = 0; index < piece.length; index++) if (source[at + index] !== piece[index]) return false;
+export function hasBytesAt(source: Uint8Array, at: number, end: number, expected: Uint8Array): boolean {
+  if (at + expected.length > end) return false;
+  for (let index = 0; index < expected.length; index++) if (source[at + index] !== expected[index]) return false;
   return true;
 }
 
 /** Finds the key and the value in a line. Its fields describe the last line, so a line needs no object and no copy. */
-export class LineCutter implements KeyAndValue {
+export class KeyValueSplitter implements KeyAndValue {
   keyStart = 0;
   keyLength = -1;
   valueStart = 0;
@@ -32,7 +32,7 @@ export class LineCutter implements KeyAndValue {
   }
 
   /** Returns false when the line has no separator. */
-  cut(source: Uint8Array, start: number, end: number): boolean {
+  split(source: Uint8Array, start: number, end: number): boolean {
     const separator = this.#separator;
     let at = start;
     if (separator !== undefined) {

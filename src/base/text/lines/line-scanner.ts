@@ -46,8 +46,8 @@ export class LineScanner {
   readonly #onLine: LineHandler;
   readonly #isExact: boolean;
   readonly #maxBytes: number;
-  #pieces: Buffer[] = [];
-  #piecesBytes = 0;
+  #fragments: Buffer[] = [];
+  #fragmentBytes = 0;
   /** The number of lines that were passed on, with the one that is being passed on. */
   lineCount = 0;
   /** True when the last chunk ended with `\r`. A `\n` at the start of the next chunk then belongs to the same line end. */
@@ -70,43 +70,43 @@ export class LineScanner {
       if (chunk[0] === LINE_FEED) start = 1;
     }
     const hasCarriageReturn = !this.#isExact && chunk.includes(CARRIAGE_RETURN, start);
-    if (this.#pieces.length > 0) start = this.#finishPieces(chunk, start, hasCarriageReturn);
+    if (this.#fragments.length > 0) start = this.#finishFragments(chunk, start, hasCarriageReturn);
     if (start < 0) return;
     const end = hasCarriageReturn ? this.#scanBoth(chunk, start) : this.#scan(chunk, start);
-    if (end < chunk.length) this.#keep(chunk.subarray(end));
+    if (end < chunk.length) this.#bufferFragment(chunk.subarray(end));
   }
 
-  #keep(piece: Buffer): void {
-    this.#piecesBytes += piece.length;
-    if (this.#piecesBytes > this.#maxBytes) throw LineError.tooLong(this.lineCount + 1, this.#maxBytes);
-    this.#pieces.push(Buffer.from(piece));
+  #bufferFragment(fragment: Buffer): void {
+    this.#fragmentBytes += fragment.length;
+    if (this.#fragmentBytes > this.#maxBytes) throw LineError.tooLong(this.lineCount + 1, this.#maxBytes);
+    this.#fragments.push(Buffer.from(fragment));
   }
 
   /** Ends the stream and passes on a last line without an end. */
   end(): void {
-    if (this.#pieces.length > 0) this.#emitPieces();
+    if (this.#fragments.length > 0) this.#emitFragments();
   }
 
   // Completes the line that earlier chunks began; returns -1 when this chunk does not end it either.
-  #finishPieces(chunk: Buffer, from: number, hasCarriageReturn: boolean): number {
+  #finishFragments(chunk: Buffer, from: number, hasCarriageReturn: boolean): number {
     const lineFeed = chunk.indexOf(LINE_FEED, from);
     const carriageReturn = hasCarriageReturn ? chunk.indexOf(CARRIAGE_RETURN, from) : -1;
     const isCarriageReturn = carriageReturn >= 0 && (lineFeed < 0 || carriageReturn < lineFeed);
     const end = isCarriageReturn ? carriageReturn : lineFeed;
     if (end < 0) {
-      if (from < chunk.length) this.#keep(chunk.subarray(from));
+      if (from < chunk.length) this.#bufferFragment(chunk.subarray(from));
       return -1;
     }
-    this.#pieces.push(chunk.subarray(from, end));
-    this.#emitPieces();
+    this.#fragments.push(chunk.subarray(from, end));
+    this.#emitFragments();
     return isCarriageReturn ? this.#afterCarriageReturn(chunk, end) : end + 1;
   }
 
-  #emitPieces(): void {
-    const bytes = this.#pieces.length === 1 ? (this.#pieces[0] ?? EMPTY_BUFFER) : Buffer.concat(this.#pieces);
+  #emitFragments(): void {
+    const bytes = this.#fragments.length === 1 ? (this.#fragments[0] ?? EMPTY_BUFFER) : Buffer.concat(this.#fragments);
     const line = this.#isExact ? bytes : validUtf8(bytes);
-    this.#pieces = [];
-    this.#piecesBytes = 0;
+    this.#fragments = [];
+    this.#fragmentBytes = 0;
     this.lineCount++;
     this.#onLine(line, 0, line.length);
   }

@@ -37,7 +37,7 @@ interface Item {
   readonly done: (outcome: AlterPartitionOutcome) => void;
 }
 
-type PartitionAnswer = NonNullable<
+type PartitionResult = NonNullable<
   NonNullable<NonNullable<AlterPartitionResponseInput['topics']>[number]['partitions']>[number]
 >;
 
@@ -96,20 +96,21 @@ export class AlterPartitionSender {
 
   // Reports the results. True when the response has a result for each change.
   #handleResponse(sent: readonly Item[], response: AlterPartitionResponseInput): boolean {
-    const answers = new Map<string, PartitionAnswer>();
+    const results = new Map<string, PartitionResult>();
     for (const { topicId = '', partitions = [] } of response.topics ?? []) {
-      for (const answer of partitions) answers.set(keyOf(topicId, answer.partitionIndex ?? -1), answer);
+      for (const partitionResult of partitions)
+        results.set(keyOf(topicId, partitionResult.partitionIndex ?? -1), partitionResult);
     }
     let isComplete = true;
     for (const item of sent) {
       const key = keyOf(item.topicId, item.partition);
-      const answer = answers.get(key);
-      if (answer === undefined) {
+      const partitionResult = results.get(key);
+      if (partitionResult === undefined) {
         isComplete = false;
         continue;
       }
       this.#items.delete(key);
-      const { errorCode = 0, isr = [], leaderEpoch = -1, partitionEpoch = -1 } = answer;
+      const { errorCode = 0, isr = [], leaderEpoch = -1, partitionEpoch = -1 } = partitionResult;
       if (errorCode !== ErrorCode.NONE) item.done({ error: errorNameOf(errorCode) });
       else item.done({ isr, leaderEpoch, partitionEpoch });
     }

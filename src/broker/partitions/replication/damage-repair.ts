@@ -19,13 +19,13 @@ const CONSUMER = -1;
 const NO_SESSION = -1;
 const FETCH_BYTES = 8 * 1024 * 1024;
 /** The found batches are written when they reach this size. */
-const MAX_HELD_BYTES = 32 * 1024 * 1024;
+const MAX_BUFFERED_BYTES = 32 * 1024 * 1024;
 const RETRY_MS = 30_000;
 
-type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number];
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The batches from another replica that replace the damaged ones. */
-class FoundBatches {
+class ReplacementBatches {
   readonly batches: Buffer[] = [];
   readonly #firstOffset: number;
   readonly #endOffset: number;
@@ -40,12 +40,12 @@ class FoundBatches {
     this.#endOffset = damage.nextOffset;
   }
 
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.nextOffset >= this.#endOffset;
   }
 
   add(records: Buffer): void {
-    for (let at = 0; !this.isWhole && records.length - at >= recordBatch.BATCH_HEADER_SIZE; ) {
+    for (let at = 0; !this.isComplete && records.length - at >= recordBatch.BATCH_HEADER_SIZE; ) {
       const sizeBytes = recordBatch.batchSizeBytes(records, at);
       if (sizeBytes < recordBatch.BATCH_HEADER_SIZE || sizeBytes > records.length - at) return;
       const baseOffset = recordBatch.baseOffset(records, at);
@@ -77,14 +77,14 @@ export class DamageRepair {
   }
 
   /** Repairs the partition's log if it is damaged. Called when the partition's role is known, and when damage is found. */
-  consider(partition: Partition): void {
+  maybeRepair(partition: Partition): void {
     if (partition.log.damage.length === 0) return;
     this.#damaged.add(partition);
-    this.#wakeIn(0);
+    this.#schedule(0);
   }
 
   /** Called when the partition is no longer on this broker. */
-  forget(partition: Partition): void {
+  remove(partition: Partition): void {
     this.#damaged.delete(partition);
   }
 
@@ -94,7 +94,7 @@ export class DamageRepair {
     this.#damaged.clear();
   }
 
-  #wakeIn(delayMs: number): void {
+  #schedule(delayMs: number): void {
     if (this.#isClosed || this.#isBusy) return;
     this.#timer?.cancel();
     this.#timer = this.#options.clock.schedule(delayMs, () => this.#next(), true);
@@ -113,11 +113,11 @@ export class DamageRepair {
         this.#isBusy = false;
         // Moves the partition to the end, so that it does not block the others if it cannot be repaired.
         if (this.#damaged.delete(partition)) this.#damaged.add(partition);
-        this.#wakeIn(isRepaired ? 0 : RETRY_MS / Math.max(1, this.#damaged.size));
+        this.#schedule(isRepaired ? 0 : RETRY_MS / Math.max(1, this.#damaged.size));
       });
       return;
     }
-    if (this.#damaged.size > 0) this.#wakeIn(RETRY_MS);
+    if (this.#damaged.size > 0) this.#schedule(RETRY_MS);
   }
 
   // The replicas in the ISR have all records below the high watermark.
@@ -135,22 +135,22 @@ export class DamageRepair {
     }
     const { nodeId, logger } = this.#options;
     const link = this.#options.link(`broker-${nodeId}-repair`, source);
-    const found = new FoundBatches(damage, partition.log.logStartOffset);
-    this.#fetch(partition, link, found, (refusal) => {
-      if (refusal === 'OFFSET_OUT_OF_RANGE') {
-        this.#followLogStart(partition, damage, link, (isGone) => {
+    const replacement = new ReplacementBatches(damage, partition.log.logStartOffset);
+    this.#fetch(partition, link, replacement, (failure) => {
+      if (failure === 'OFFSET_OUT_OF_RANGE') {
+        this.#followLogStart(partition, damage, link, (isDeleted) => {
           link.close();
           if (this.#isClosed) return;
-          if (isGone) done(true);
+          if (isDeleted) done(true);
           else this.#repair(partition, damage, sources, done);
         });
         return;
       }
       link.close();
       if (this.#isClosed) return;
-      if (refusal !== undefined) {
-        logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${refusal}`);
-      } else if (this.#replaceDamage(partition, damage, found, source)) {
+      if (failure !== undefined) {
+        logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
+      } else if (this.#replaceDamage(partition, damage, replacement, source)) {
         done(true);
         return;
       }
@@ -162,17 +162,17 @@ export class DamageRepair {
   #fetch(
     partition: Partition,
     link: Pick<NodeLink, 'send'>,
-    found: FoundBatches,
-    done: (refusal: string | undefined) => void,
+    replacement: ReplacementBatches,
+    done: (failure: string | undefined) => void,
   ): void {
-    this.#fetchOnce(partition, link, found.nextOffset, ({ answer, error }) => {
-      const before = found.nextOffset;
-      if (answer?.errorCode === ErrorCode.NONE) found.add(answer.records ?? EMPTY_BUFFER);
-      if (answer === undefined) done(error?.message ?? 'the answer is empty');
-      else if (answer.errorCode !== ErrorCode.NONE) done(errorNameOf(answer.errorCode));
-      else if (found.nextOffset === before) done(`it has nothing at offset ${before}`);
-      else if (found.isWhole || found.sizeBytes >= MAX_HELD_BYTES) done(undefined);
-      else this.#fetch(partition, link, found, done);
+    this.#fetchOnce(partition, link, replacement.nextOffset, ({ data, error }) => {
+      const before = replacement.nextOffset;
+      if (data?.errorCode === ErrorCode.NONE) replacement.add(data.records ?? EMPTY_BUFFER);
+      if (data === undefined) done(error?.message ?? 'the answer is empty');
+      else if (data.errorCode !== ErrorCode.NONE) done(errorNameOf(data.errorCode));
+      else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
+      else if (replacement.isComplete || replacement.sizeBytes >= MAX_BUFFERED_BYTES) done(undefined);
+      else this.#fetch(partition, link, replacement, done);
     });
   }
 
@@ -180,7 +180,7 @@ export class DamageRepair {
     partition: Partition,
     link: Pick<NodeLink, 'send'>,
     fetchOffset: number,
-    done: (result: { answer: PartitionAnswer | undefined; error: Error | undefined }) => void,
+    done: (result: { data: PartitionData | undefined; error: Error | undefined }) => void,
   ): void {
     const { topic, topicId, partition: index } = partition;
     const requestedPartition = { partition: index, fetchOffset, partitionMaxBytes: FETCH_BYTES };
@@ -195,7 +195,7 @@ export class DamageRepair {
         topics: [{ topicId, topic, partitions: [requestedPartition] }],
       },
       this.#options.requestTimeoutMs,
-      ({ response, error }) => done({ answer: response?.responses[0]?.partitions[0], error }),
+      ({ response, error }) => done({ data: response?.responses[0]?.partitions[0], error }),
       FIRST_VERSION_WITH_ANY_REPLICA,
     );
   }
@@ -208,31 +208,31 @@ export class DamageRepair {
     partition: Partition,
     damage: LogDamage,
     link: Pick<NodeLink, 'send'>,
-    done: (isGone: boolean) => void,
+    done: (isDeleted: boolean) => void,
   ): void {
-    this.#fetchOnce(partition, link, partition.log.highWatermark, ({ answer }) => {
-      const { logStartOffset = -1, errorCode } = answer ?? {};
-      const isGone = errorCode === ErrorCode.NONE && logStartOffset > damage.firstOffset;
+    this.#fetchOnce(partition, link, partition.log.highWatermark, ({ data }) => {
+      const { logStartOffset = -1, errorCode } = data ?? {};
+      const isDeleted = errorCode === ErrorCode.NONE && logStartOffset > damage.firstOffset;
       try {
-        if (isGone) partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
+        if (isDeleted) partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
       } catch (error) {
         this.#options.logger.error(`${partition}: the new log start cannot be written`, error);
       }
-      done(isGone);
+      done(isDeleted);
     });
   }
 
-  #replaceDamage(partition: Partition, damage: LogDamage, found: FoundBatches, source: number): boolean {
+  #replaceDamage(partition: Partition, damage: LogDamage, replacement: ReplacementBatches, source: number): boolean {
     const { logger } = this.#options;
     try {
-      if (!partition.log.replaceDamaged(damage, found.batches, found.nextOffset)) return true;
+      if (!partition.log.replaceDamaged(damage, replacement.batches, replacement.nextOffset)) return true;
     } catch (error) {
       logger.error(`${partition}: the records from broker ${source} cannot be written`, error);
       return false;
     }
-    const last = found.nextOffset - 1;
+    const last = replacement.nextOffset - 1;
     logger.info(`${partition}: offsets ${damage.firstOffset} to ${last} were repaired from broker ${source}`);
-    partition.moved();
+    partition.onOffsetsChanged();
     return true;
   }
 }

@@ -1,7 +1,7 @@
 import type { Timer } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import type { Uuid } from '../../../base/uuid.ts';
-import { parseLines, replaceFile } from '../../../log/directories/text-file.ts';
+import { parseCheckpointRows, replaceFile } from '../../../log/directories/text-file.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
 import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
@@ -89,7 +89,7 @@ export class DataLossTracker {
       const key = keyOf({ topicId, partition });
       const { leader, leaderEpoch } = after;
       const known = this.#elections.get(key);
-      if (known !== undefined && [before, after].some((state) => this.#isOver(known, state))) {
+      if (known !== undefined && [before, after].some((state) => this.#isResolved(known, state))) {
         this.#elections.delete(key);
         this.#saveSoon();
       }
@@ -191,7 +191,7 @@ export class DataLossTracker {
   }
 
   /** True when no replica will report a truncation for an election any more. A replica truncates before it rejoins the ISR. */
-  #isOver(election: UncleanElection, { leaderEpoch, replicas, isr }: PartitionRegistration): boolean {
+  #isResolved(election: UncleanElection, { leaderEpoch, replicas, isr }: PartitionRegistration): boolean {
     const { nodeId } = this.#options;
     if (leaderEpoch < election.leaderEpoch || (replicas.includes(nodeId) && !isr.includes(nodeId))) return false;
     const awaited = election.formerIsr.filter((id) => replicas.includes(id));
@@ -205,7 +205,7 @@ export class DataLossTracker {
       const current = image.partition(entry.topicId, entry.partition);
       if (current === undefined || entry.kind === 'acks') return current !== undefined;
       return entry.kind === 'election'
-        ? !this.#isOver(entry, current)
+        ? !this.#isResolved(entry, current)
         : clock.nowMs() - entry.timeMs <= LOSS_RETENTION_MS;
     });
   }
@@ -240,7 +240,7 @@ export class DataLossTracker {
     const { fileSystem, logger } = this.#options;
     try {
       const text = fileSystem.exists(this.#path) ? fileSystem.readFile(this.#path).toString() : '';
-      for (const entry of (parseLines(text, COLUMNS) ?? []).flatMap(entryOf)) {
+      for (const entry of (parseCheckpointRows(text, COLUMNS) ?? []).flatMap(entryOf)) {
         if (entry.kind === 'election') this.#elections.set(keyOf(entry), entry);
         else if (entry.kind === 'acks') this.#earlyAcks.set(keyOf(entry), entry);
         else this.#truncations.push(entry);

@@ -43,7 +43,7 @@ export class DirectoryAssignments {
   }
 
   /** Drops a report: the metadata is already correct, or the replica is gone. */
-  forget(topicId: Uuid, partition: number): void {
+  cancel(topicId: Uuid, partition: number): void {
     if (this.#assignments.size > 0) this.#assignments.delete(`${topicId}-${partition}`);
   }
 

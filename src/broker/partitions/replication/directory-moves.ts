@@ -12,7 +12,7 @@ import { ReplicationQuota } from './replication-quota.ts';
 
 export interface DirectoryMovesOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly logManager: LogManager;
-  readonly assignments: Pick<DirectoryAssignments, 'assign' | 'forget'>;
+  readonly assignments: Pick<DirectoryAssignments, 'assign' | 'cancel'>;
   /** True while a replica lacks records that it had. The controller must not learn its data dir then. */
   isLost(partition: Partition): boolean;
 }
@@ -88,18 +88,18 @@ export class DirectoryMoves {
     if (this.#moves.get(partition)?.path === path) return;
     this.#moves.delete(partition);
     this.report(partition);
-    logManager.futures.cancel(partition.log);
+    logManager.futureLogs.cancel(partition.log);
     if (path === this.#pathOf(partition)) return;
     if (logManager.hasOfflineDirectories) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `an offline log directory may hold another replica of ${partition}`);
     }
     const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS && !this.#hasFormerCopy(partition);
-    this.#add(partition, path, isImmediate ? logManager.futures.start(partition.log, path) : undefined);
+    this.#add(partition, path, isImmediate ? logManager.futureLogs.start(partition.log, path) : undefined);
   }
 
   /** Starts a move again that the last process did not finish. Its copy is not used: the log may have changed since. */
   resume(partition: Partition): void {
-    const path = this.#options.logManager.futures.interruptedTarget(partition.log.topicPartition);
+    const path = this.#options.logManager.futureLogs.interruptedTarget(partition.log.topicPartition);
     if (path !== undefined && path !== this.#pathOf(partition)) this.#add(partition, path, undefined);
   }
 
@@ -118,16 +118,16 @@ export class DirectoryMoves {
     return this.#moves.get(partition)?.path;
   }
 
-  forget(partition: Partition): void {
+  remove(partition: Partition): void {
     this.#moves.delete(partition);
-    this.#options.assignments.forget(partition.topicId, partition.partition);
+    this.#options.assignments.cancel(partition.topicId, partition.partition);
   }
 
   /** Ends the moves to a data dir that has failed. */
   directoryFailed(path: string): void {
     for (const { partition } of [...this.#moves.values()].filter((move) => move.path === path)) {
       this.#moves.delete(partition);
-      this.#options.logManager.futures.forget(partition.log);
+      this.#options.logManager.futureLogs.unregister(partition.log);
       this.report(partition);
     }
   }
@@ -144,7 +144,7 @@ export class DirectoryMoves {
     if (directoryId === undefined) return false;
     const { topicId, partition: index, registration } = partition;
     const isKnown = registration.directories[registration.replicas.indexOf(nodeId)] === directoryId;
-    if (isKnown) assignments.forget(topicId, index);
+    if (isKnown) assignments.cancel(topicId, index);
     else assignments.assign(topicId, index, directoryId);
     return isKnown;
   }
@@ -181,7 +181,7 @@ export class DirectoryMoves {
       move.nextMs = nowMs + POLL_MS;
       return;
     }
-    move.future ??= logManager.futures.start(partition.log, path);
+    move.future ??= logManager.futureLogs.start(partition.log, path);
     const { copy } = move.future;
     if (copy.unsyncedBytes > (move.phase === 'syncing' ? 0 : MAX_UNSYNCED_BYTES)) {
       move.nextMs = Number.POSITIVE_INFINITY;
@@ -197,7 +197,7 @@ export class DirectoryMoves {
     this.#quota.record(copy.step(Math.min(MAX_STEP_BYTES, Math.floor(config.number(RATE) / 10) + 1)));
     if (!copy.isComplete) return;
     if (move.phase === 'copying') move.phase = 'syncing';
-    else if (this.report(partition) && logManager.futures.complete(partition.log)) {
+    else if (this.report(partition) && logManager.futureLogs.complete(partition.log)) {
       this.#moves.delete(partition);
       logger.info(`${partition} has moved to ${path}`);
     } else move.nextMs = nowMs + POLL_MS;

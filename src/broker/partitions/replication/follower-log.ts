@@ -65,10 +65,10 @@ export function truncationOffset(log: PartitionLog, { epoch, endOffset }: Diverg
   // The leader does not know that epoch. Only the records below the high watermark are certain to be the same.
   if (endOffset < 0) return Math.min(log.highWatermark, logEndOffset);
   if (epoch < 0) return Math.min(endOffset, logEndOffset);
-  const own = log.endOffsetForEpoch(epoch);
-  if (own === undefined) return Math.min(endOffset, logEndOffset);
-  if (own.leaderEpoch !== epoch) return Math.min(own.endOffset, logEndOffset);
-  return Math.min(own.endOffset, endOffset, logEndOffset);
+  const local = log.endOffsetForEpoch(epoch);
+  if (local === undefined) return Math.min(endOffset, logEndOffset);
+  if (local.leaderEpoch !== epoch) return Math.min(local.endOffset, logEndOffset);
+  return Math.min(local.endOffset, endOffset, logEndOffset);
 }
 
 /**

@@ -3,7 +3,7 @@ import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
 import type { FromNode } from '../../config/node-context.ts';
-import type { RestingPlace } from '../resting-fetches.ts';
+import type { IdleFetchSet } from '../resting-fetches.ts';
 import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';
@@ -16,7 +16,7 @@ export interface LeadershipEnvironment extends FromNode<'nodeId' | 'clock' | 'lo
   broker(id: number): BrokerRegistration | undefined;
 }
 
-export interface LedPartition {
+export interface LeaderPartition {
   readonly topic: string;
   readonly log: PartitionLog;
   readonly traffic: Traffic;
@@ -24,7 +24,7 @@ export interface LedPartition {
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark or the ISR has changed. */
-  moved(): void;
+  onOffsetsChanged(): void;
 }
 
 /** An ISR change that awaits the controller's response. */
@@ -35,9 +35,9 @@ interface PendingIsr {
 }
 
 /** Errors that drop the change; our state of the partition is still correct. */
-const REFUSED: ReadonlySet<string> = new Set(['OPERATION_NOT_ATTEMPTED', 'INELIGIBLE_REPLICA']);
+const REJECTION_ERRORS: ReadonlySet<string> = new Set(['OPERATION_NOT_ATTEMPTED', 'INELIGIBLE_REPLICA']);
 /** Errors that show that our state is outdated. The change stays pending until new metadata arrives. */
-const OUTDATED: ReadonlySet<string> = new Set([
+const STALE_STATE_ERRORS: ReadonlySet<string> = new Set([
   'UNKNOWN_TOPIC_OR_PARTITION',
   'UNKNOWN_TOPIC_ID',
   'FENCED_LEADER_EPOCH',
@@ -56,7 +56,7 @@ const RETRY_MS = 50;
  * acknowledged in between.
  */
 export class Leadership {
-  readonly #partition: LedPartition;
+  readonly #partition: LeaderPartition;
   readonly #environment: LeadershipEnvironment;
   readonly #followers = new Map<number, ReplicaState>();
   #isr: readonly number[] = [];
@@ -66,7 +66,7 @@ export class Leadership {
   #epochStartOffset = 0;
   #isEnded = false;
 
-  constructor(partition: LedPartition, environment: LeadershipEnvironment) {
+  constructor(partition: LeaderPartition, environment: LeadershipEnvironment) {
     this.#partition = partition;
     this.#environment = environment;
   }
@@ -112,7 +112,7 @@ export class Leadership {
   }
 
   /** Applies a partition's metadata; true when it starts a new leader epoch. Throws KAFKA_STORAGE_ERROR. */
-  adopt(registration: PartitionRegistration): boolean {
+  applyRegistration(registration: PartitionRegistration): boolean {
     const { log } = this.#partition;
     const isNewEpoch = registration.leaderEpoch > this.#leaderEpoch;
     // Followers may have records of epochs that this log does not know. The start of the new epoch tells them where to
@@ -150,7 +150,7 @@ export class Leadership {
   #resetFollowers(registration: PartitionRegistration): void {
     const nowMs = this.#environment.clock.nowMs();
     for (const follower of this.#followers.values()) {
-      follower.epochBegan(registration.isr.includes(follower.brokerId), nowMs, this.#epochStartOffset);
+      follower.onNewLeaderEpoch(registration.isr.includes(follower.brokerId), nowMs, this.#epochStartOffset);
     }
   }
 
@@ -165,12 +165,12 @@ export class Leadership {
    * Where to register a follower's fetch as idle, so that its session can skip the partition; undefined when repeating
    * the fetch would change state here or return records.
    */
-  restingPlace(
+  idleSetFor(
     replicaId: number,
     fetchOffset: number,
     logStartOffset: number,
     brokerEpoch: number,
-  ): RestingPlace | undefined {
+  ): IdleFetchSet | undefined {
     const follower = this.#followers.get(replicaId);
     if (follower === undefined || !this.#isr.includes(replicaId)) return undefined;
     const { logEndOffset, highWatermark } = this.#partition.log;
@@ -182,7 +182,7 @@ export class Leadership {
   }
 
   wakeFollowers(): void {
-    if (this.#followers.size > 0) for (const follower of this.#followers.values()) follower.resting?.wake();
+    if (this.#followers.size > 0) for (const follower of this.#followers.values()) follower.idleFetch?.wake();
   }
 
   /**
@@ -209,7 +209,7 @@ export class Leadership {
     follower.update(fetchOffset, logStartOffset, clock.nowMs(), this.#partition.log.logEndOffset, brokerEpoch);
     this.#maybeExpandIsr(follower);
     const moved = this.advanceHighWatermark();
-    if (moved || hasLostRecords || this.lowWatermark !== lowWatermarkBefore) this.#partition.moved();
+    if (moved || hasLostRecords || this.lowWatermark !== lowWatermarkBefore) this.#partition.onOffsetsChanged();
   }
 
   #aliveBrokerEpoch(id: number): number | undefined {
@@ -307,7 +307,7 @@ export class Leadership {
       // New metadata or a new leader may have replaced this change.
       if (this.#isEnded || this.#pending !== pending) return;
       if (outcome.error === undefined) this.#isrChanged(outcome.isr, outcome.leaderEpoch, outcome.partitionEpoch);
-      else this.#isrRefused(pending, outcome.error);
+      else this.#isrRejected(pending, outcome.error);
     });
   }
 
@@ -320,13 +320,13 @@ export class Leadership {
     this.#pending = undefined;
     this.#environment.logger.info(`${this.#partition}: the ISR is now [${isr}], partition epoch ${partitionEpoch}`);
     this.advanceHighWatermark();
-    this.#partition.moved();
+    this.#partition.onOffsetsChanged();
   }
 
-  #isrRefused(pending: PendingIsr, errorName: string): void {
+  #isrRejected(pending: PendingIsr, errorName: string): void {
     const { logger, clock } = this.#environment;
-    if (OUTDATED.has(errorName)) return;
-    if (REFUSED.has(errorName)) {
+    if (STALE_STATE_ERRORS.has(errorName)) return;
+    if (REJECTION_ERRORS.has(errorName)) {
       this.#pending = undefined;
       return;
     }

@@ -10,7 +10,7 @@ import type { NodeLink } from '../../../network/node-network.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DirectoryAssignments } from './directory-assignments.ts';
-import { askReplicaEnds, type ReplicaEnd } from './replica-ends.ts';
+import { queryReplicaLogEnds, type ReplicaLogEnd } from './replica-ends.ts';
 
 export interface LostReplicasOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'image'> {
   readonly logManager: LogManager;
@@ -36,25 +36,25 @@ export interface ReplicaLoss {
   readonly awaited: readonly number[];
 }
 
-interface Case {
+interface Recovery {
   /** `doubtful`: it is empty after an unclean stop, and may always have been. After `lost` it may lead again. */
   phase: 'doubtful' | 'lost' | 'restored' | 'gone';
   /** True for a newly detected loss; false for a LOST directory assignment left by an earlier recovery. */
   isReported: boolean;
   readonly formerEndOffset: number | undefined;
   /** True when the controller has had its chance to elect another replica. */
-  hasStoodBack: boolean;
+  hasResigned: boolean;
   /** True when the replica was outside the ISR since it was last elected. A leader adds it only when it has caught up. */
   wasOutsideIsr: boolean;
   /** The monotonic time at which a suspected loss is dismissed even if some replicas have not responded. */
-  doubtEndMs: number | undefined;
+  verifyDeadlineMs: number | undefined;
   awaited: readonly number[];
 }
 
 /** The log ends that one broker reported. Its epoch proves that it has not restarted since. */
-interface Answers {
+interface BrokerLogEnds {
   readonly brokerEpoch: number;
-  readonly ends: ReadonlyMap<Partition, ReplicaEnd>;
+  readonly ends: ReadonlyMap<Partition, ReplicaLogEnd>;
 }
 
 const RETRY_MS = 200;
@@ -71,12 +71,12 @@ export class LostReplicas {
   /** Called when a blocked replica may lead again. */
   onReleased: (partition: Partition) => void = () => {};
   readonly #options: LostReplicasOptions;
-  readonly #cases = new Map<Partition, Case>();
+  readonly #recoveries = new Map<Partition, Recovery>();
   /** Kept for the doctor. */
-  readonly #closed = new Map<Partition, Case>();
+  readonly #finished = new Map<Partition, Recovery>();
   readonly #links = new Map<number, Pick<NodeLink, 'send' | 'close'>>();
   #timer: Timer | undefined;
-  #isAsking = false;
+  #isQuerying = false;
   #isClosed = false;
 
   constructor(options: LostReplicasOptions) {
@@ -88,64 +88,65 @@ export class LostReplicas {
    * @param wasMissing true when it had no directory
    * @param existedAtStartup true when the metadata had the replica before this process started
    */
-  examine(partition: Partition, wasMissing: boolean, isFromBefore: boolean): void {
+  detectLoss(partition: Partition, wasMissing: boolean, existedAtStartup: boolean): void {
     const { logManager, logger } = this.#options;
     const directory = this.#directoryOf(partition);
     const isReserved = [UNASSIGNED_DIRECTORY, MIGRATING_DIRECTORY, LOST_DIRECTORY].includes(directory);
     const isGone = !isReserved && ![...logManager.directoryIds.values()].includes(directory);
     const { log, registration } = partition;
-    if (logManager.lost.endOffsetOf(log.topicPartition) !== undefined) this.#open(partition, 'lost', true);
-    else if (!isFromBefore || log.logEndOffset > 0) return;
+    if (logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined) this.#startRecovery(partition, 'lost', true);
+    else if (!existedAtStartup || log.logEndOffset > 0) return;
     else if (isGone) {
       const effect = 'only another replica can bring its records back';
       if (wasMissing) logger.error(`${partition} was in a log directory that is gone: ${effect}`);
-      this.#open(partition, 'lost', wasMissing);
+      this.#startRecovery(partition, 'lost', wasMissing);
     } else if (registration.replicas.length > 1 && logManager.previousBrokerEpoch < 0) {
       // The checkpoints are some seconds behind, so they may not know the first records.
-      this.#open(partition, 'doubtful', true);
+      this.#startRecovery(partition, 'doubtful', true);
     }
   }
 
-  #open(partition: Partition, phase: Case['phase'], isReported: boolean): Case {
-    const formerEndOffset = this.#options.logManager.lost.endOffsetOf(partition.log.topicPartition);
-    const progress = { hasStoodBack: false, wasOutsideIsr: false, doubtEndMs: undefined, awaited: [] };
-    const opened = { phase, isReported, formerEndOffset, ...progress };
-    this.#cases.set(partition, opened);
-    return opened;
+  #startRecovery(partition: Partition, phase: Recovery['phase'], isReported: boolean): Recovery {
+    const formerEndOffset = this.#options.logManager.lostLogs.endOffsetOf(partition.log.topicPartition);
+    const progress = { hasResigned: false, wasOutsideIsr: false, verifyDeadlineMs: undefined, awaited: [] };
+    const recovery = { phase, isReported, formerEndOffset, ...progress };
+    this.#recoveries.set(partition, recovery);
+    return recovery;
   }
 
   /** True while the replica must not lead, whatever the metadata says. */
-  holdsBack(partition: Partition): boolean {
-    const phase = this.#cases.get(partition)?.phase;
+  blocksLeadership(partition: Partition): boolean {
+    const phase = this.#recoveries.get(partition)?.phase;
     return phase === 'lost' || phase === 'doubtful';
   }
 
   /** True while this class decides which data dir is reported to the controller. */
-  decidesDirectory(partition: Partition): boolean {
-    return this.#cases.get(partition)?.phase === 'lost';
+  ownsDirectoryAssignment(partition: Partition): boolean {
+    return this.#recoveries.get(partition)?.phase === 'lost';
   }
 
   /** Takes the next step for a replica; called when it has its new metadata. */
-  consider(partition: Partition): void {
+  advance(partition: Partition): void {
     const isMarked = this.#directoryOf(partition) === LOST_DIRECTORY;
-    const known = this.#cases.get(partition) ?? (isMarked ? this.#open(partition, 'lost', false) : undefined);
-    if (known === undefined) return;
+    const recovery =
+      this.#recoveries.get(partition) ?? (isMarked ? this.#startRecovery(partition, 'lost', false) : undefined);
+    if (recovery === undefined) return;
     const { nodeId } = this.#options;
     const { leader, isr, replicas } = partition.registration;
     const hasOtherLeader = leader >= 0 && leader !== nodeId;
-    if (known.phase === 'doubtful') {
-      if (isMarked) Object.assign(known, { phase: 'lost', isReported: false });
-      else if (hasOtherLeader) this.#cases.delete(partition);
-      else if (leader === nodeId) this.#askIn(0);
+    if (recovery.phase === 'doubtful') {
+      if (isMarked) Object.assign(recovery, { phase: 'lost', isReported: false });
+      else if (hasOtherLeader) this.#recoveries.delete(partition);
+      else if (leader === nodeId) this.#scheduleQuery(0);
     }
-    if (known.phase === 'lost') {
-      known.wasOutsideIsr = leader !== nodeId && (known.wasOutsideIsr || !isr.includes(nodeId));
-      known.hasStoodBack ||= isMarked || !supportsDirectoryAssignment(this.#options.image.metadataVersion);
-      if (hasOtherLeader && isr.includes(nodeId) && known.wasOutsideIsr) this.#release(partition, known, true);
-      else if (replicas.length === 1) this.#release(partition, known, false);
-      else if (!hasOtherLeader && known.hasStoodBack && this.#isHeir(partition)) this.#askIn(0);
+    if (recovery.phase === 'lost') {
+      recovery.wasOutsideIsr = leader !== nodeId && (recovery.wasOutsideIsr || !isr.includes(nodeId));
+      recovery.hasResigned ||= isMarked || !supportsDirectoryAssignment(this.#options.image.metadataVersion);
+      if (hasOtherLeader && isr.includes(nodeId) && recovery.wasOutsideIsr) this.#release(partition, recovery, true);
+      else if (replicas.length === 1) this.#release(partition, recovery, false);
+      else if (!hasOtherLeader && recovery.hasResigned && this.#isLastCandidate(partition)) this.#scheduleQuery(0);
       else if (!hasOtherLeader || isr.includes(nodeId)) this.#assign(partition, LOST_DIRECTORY);
-    } else if (known.phase !== 'doubtful') this.#comeBack(partition, known);
+    } else if (recovery.phase !== 'doubtful') this.#finishRecovery(partition, recovery);
   }
 
   #directoryOf({ registration: { directories, replicas } }: Partition): Uuid {
@@ -153,7 +154,7 @@ export class LostReplicas {
   }
 
   // True when the controller has elected this replica and nobody can take over, or would elect it if its data dir were online.
-  #isHeir({ registration: { leader, isr, elr, lastKnownElr } }: Partition): boolean {
+  #isLastCandidate({ registration: { leader, isr, elr, lastKnownElr } }: Partition): boolean {
     const { nodeId } = this.#options;
     if (leader >= 0) return leader === nodeId && isr.length === 1;
     return [isr, elr, lastKnownElr].find((candidates) => candidates.length > 0)?.includes(nodeId) === true;
@@ -167,32 +168,32 @@ export class LostReplicas {
   }
 
   // A controller elects by the data dir that a replica had before the request. So only a second request gets it elected.
-  #standForElection(partition: Partition): void {
+  #requestElection(partition: Partition): void {
     const { logManager } = this.#options;
     const path = logManager.directoryOf(partition.topic, partition.partition) ?? '';
     this.#assign(partition, logManager.directoryIds.get(path));
   }
 
-  #comeBack(partition: Partition, known: Case): void {
-    const isLeaderless = partition.registration.leader < 0 && this.#isHeir(partition);
+  #finishRecovery(partition: Partition, recovery: Recovery): void {
+    const isLeaderless = partition.registration.leader < 0 && this.#isLastCandidate(partition);
     if (isLeaderless || this.#directoryOf(partition) === LOST_DIRECTORY) {
-      this.#standForElection(partition);
-      this.#askIn(RETRY_MS);
+      this.#requestElection(partition);
+      this.#scheduleQuery(RETRY_MS);
       return;
     }
-    this.#cases.delete(partition);
-    if (known.isReported) this.#closed.set(partition, known);
+    this.#recoveries.delete(partition);
+    if (recovery.isReported) this.#finished.set(partition, recovery);
   }
 
-  #release(partition: Partition, known: Case, hasCaughtUp: boolean): void {
+  #release(partition: Partition, recovery: Recovery, hasCaughtUp: boolean): void {
     const { logger, logManager } = this.#options;
     const { logEndOffset, sizeBytes, topicPartition } = partition.log;
-    const { formerEndOffset } = known;
+    const { formerEndOffset } = recovery;
     const isRestored = formerEndOffset === undefined ? hasCaughtUp || sizeBytes > 0 : logEndOffset >= formerEndOffset;
-    known.phase = isRestored ? 'restored' : 'gone';
-    logManager.forgetLoss(topicPartition);
-    if (known.isReported && isRestored) logger.warn(`${partition} is in sync again after the loss of its records`);
-    else if (known.isReported) {
+    recovery.phase = isRestored ? 'restored' : 'gone';
+    logManager.clearDataLoss(topicPartition);
+    if (recovery.isReported && isRestored) logger.warn(`${partition} is in sync again after the loss of its records`);
+    else if (recovery.isReported) {
       const message = `${partition} goes on at offset ${logEndOffset}, because no replica has the lost records`;
       logManager.damage.report(partition, {
         kind: 'truncated',
@@ -204,39 +205,39 @@ export class LostReplicas {
     this.onReleased(partition);
   }
 
-  #askIn(delayMs: number): void {
-    if (this.#isClosed || this.#isAsking) return;
+  #scheduleQuery(delayMs: number): void {
+    if (this.#isClosed || this.#isQuerying) return;
     if (delayMs === 0) this.#timer?.cancel();
     else if (this.#timer !== undefined) return;
     this.#timer = this.#options.clock.schedule(delayMs, () => {
       this.#timer = undefined;
-      this.#ask();
+      this.#queryReplicas();
     });
   }
 
-  #needsAnswers(partition: Partition, { phase, hasStoodBack }: Case): boolean {
+  #needsLogEnds(partition: Partition, { phase, hasResigned }: Recovery): boolean {
     if (phase === 'doubtful') return partition.registration.leader === this.#options.nodeId;
-    return phase === 'lost' && hasStoodBack && this.#isHeir(partition);
+    return phase === 'lost' && hasResigned && this.#isLastCandidate(partition);
   }
 
   // A broker that was unregistered does not come back.
-  #othersOf({ registration }: Partition): number[] {
+  #otherReplicas({ registration }: Partition): number[] {
     const { nodeId, image } = this.#options;
     return registration.replicas.filter((id) => id !== nodeId && image.brokers.has(id));
   }
 
-  #ask(): void {
+  #queryReplicas(): void {
     const { nodeId, image, timeoutMs, link } = this.#options;
     const leaderEpochs = new Map<Partition, number>();
     const byBroker = new Map<number, Partition[]>();
-    for (const [partition, known] of [...this.#cases]) {
-      if (!this.holdsBack(partition)) this.#comeBack(partition, known);
-      if (!this.#needsAnswers(partition, known) || leaderEpochs.size >= MAX_PER_REQUEST) continue;
+    for (const [partition, recovery] of [...this.#recoveries]) {
+      if (!this.blocksLeadership(partition)) this.#finishRecovery(partition, recovery);
+      if (!this.#needsLogEnds(partition, recovery) || leaderEpochs.size >= MAX_PER_REQUEST) continue;
       leaderEpochs.set(partition, partition.leaderEpoch);
       // The next round begins with the others.
-      this.#cases.delete(partition);
-      this.#cases.set(partition, known);
-      for (const id of this.#othersOf(partition)) {
+      this.#recoveries.delete(partition);
+      this.#recoveries.set(partition, recovery);
+      for (const id of this.#otherReplicas(partition)) {
         if (isActive(image.brokers.get(id))) getOrInsert(byBroker, id, () => []).push(partition);
       }
     }
@@ -244,53 +245,53 @@ export class LostReplicas {
       this.#closeLinks();
       return;
     }
-    this.#isAsking = true;
-    collectEach<[number, Partition[]], [number, Answers]>(
+    this.#isQuerying = true;
+    collectEach<[number, Partition[]], [number, BrokerLogEnds]>(
       [...byBroker],
-      ([id, partitions], answer) => {
+      ([id, partitions], done) => {
         const brokerEpoch = image.brokers.get(id)?.epoch ?? -1;
-        const toBroker = getOrInsert(this.#links, id, () => link(`broker-${nodeId}-repair`, id));
-        askReplicaEnds(toBroker, partitions, timeoutMs, (ends) => answer([id, { brokerEpoch, ends }]));
+        const brokerLink = getOrInsert(this.#links, id, () => link(`broker-${nodeId}-repair`, id));
+        queryReplicaLogEnds(brokerLink, partitions, timeoutMs, (ends) => done([id, { brokerEpoch, ends }]));
       },
-      (answers) => this.#decideAll(leaderEpochs, new Map(answers)),
+      (logEnds) => this.#decideAll(leaderEpochs, new Map(logEnds)),
     );
   }
 
-  #decideAll(leaderEpochs: ReadonlyMap<Partition, number>, answers: ReadonlyMap<number, Answers>): void {
-    this.#isAsking = false;
+  #decideAll(leaderEpochs: ReadonlyMap<Partition, number>, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
+    this.#isQuerying = false;
     if (this.#isClosed) return;
-    this.#askIn(RETRY_MS);
+    this.#scheduleQuery(RETRY_MS);
     for (const [partition, leaderEpoch] of leaderEpochs) {
-      const known = this.#cases.get(partition);
-      if (known === undefined || !this.#needsAnswers(partition, known)) continue;
+      const recovery = this.#recoveries.get(partition);
+      if (recovery === undefined || !this.#needsLogEnds(partition, recovery)) continue;
       // Another leader may have changed the logs meanwhile.
-      if (partition.leaderEpoch === leaderEpoch) this.#decide(partition, known, answers);
-      else this.#askIn(0);
+      if (partition.leaderEpoch === leaderEpoch) this.#decide(partition, recovery, logEnds);
+      else this.#scheduleQuery(0);
     }
   }
 
-  #decide(partition: Partition, known: Case, answers: ReadonlyMap<number, Answers>): void {
+  #decide(partition: Partition, recovery: Recovery, logEnds: ReadonlyMap<number, BrokerLogEnds>): void {
     const { nodeId, clock, logger, timeoutMs } = this.#options;
-    const endOf = (id: number): ReplicaEnd | undefined => answers.get(id)?.ends.get(partition);
-    const others = this.#othersOf(partition);
+    const endOf = (id: number): ReplicaLogEnd | undefined => logEnds.get(id)?.ends.get(partition);
+    const others = this.#otherReplicas(partition);
     const awaited = others.filter((id) => endOf(id) === undefined);
-    if (known.phase === 'doubtful') {
-      known.doubtEndMs ??= clock.monotonicMs() + timeoutMs;
+    if (recovery.phase === 'doubtful') {
+      recovery.verifyDeadlineMs ??= clock.monotonicMs() + timeoutMs;
       const holder = others.find((id) => (endOf(id)?.endOffset ?? 0) > 0);
       if (holder !== undefined) {
         logger.error(`${partition} was found empty here, though broker ${holder} has records of it`);
-        known.phase = 'lost';
-        this.consider(partition);
-      } else if (awaited.length === 0 || clock.monotonicMs() >= known.doubtEndMs) {
-        this.#cases.delete(partition);
+        recovery.phase = 'lost';
+        this.advance(partition);
+      } else if (awaited.length === 0 || clock.monotonicMs() >= recovery.verifyDeadlineMs) {
+        this.#recoveries.delete(partition);
         this.onReleased(partition);
       }
       return;
     }
-    if (awaited.length > 0 && known.awaited.length === 0) {
+    if (awaited.length > 0 && recovery.awaited.length === 0) {
       logger.warn(`${partition} has no leader until it is known which records the brokers [${awaited}] have`);
     }
-    known.awaited = awaited;
+    recovery.awaited = awaited;
     if (awaited.length > 0) {
       this.#assign(partition, LOST_DIRECTORY);
       return;
@@ -299,14 +300,14 @@ export class LostReplicas {
     let best = { id: nodeId, endOffset: logEndOffset, latestEpoch };
     for (const id of others) {
       const end = endOf(id);
-      if (end !== undefined && isBetter(end, best, known.formerEndOffset ?? 0)) best = { id, ...end };
+      if (end !== undefined && isBetter(end, best, recovery.formerEndOffset ?? 0)) best = { id, ...end };
     }
-    if (best.id === nodeId) this.#release(partition, known, false);
-    else if (partition.registration.leader !== nodeId) this.#standForElection(partition);
-    else this.#handOver(partition, best.id, answers.get(best.id)?.brokerEpoch ?? -1);
+    if (best.id === nodeId) this.#release(partition, recovery, false);
+    else if (partition.registration.leader !== nodeId) this.#requestElection(partition);
+    else this.#handOver(partition, best.id, logEnds.get(best.id)?.brokerEpoch ?? -1);
   }
 
-  // When the metadata has the new ISR, `consider` takes this replica out of it. After an error, the next round tries again.
+  // When the metadata has the new ISR, `advance` takes this replica out of it. After an error, the next round tries again.
   #handOver(partition: Partition, successor: number, successorEpoch: number): void {
     const { nodeId, logger, brokerEpoch } = this.#options;
     const { leaderEpoch, partitionEpoch } = partition;
@@ -324,19 +325,21 @@ export class LostReplicas {
 
   /** The losses since the start of this process, in partitions that still exist. */
   list(): ReplicaLoss[] {
-    return [...this.#closed, ...this.#cases].flatMap(([replica, { phase, isReported, formerEndOffset, awaited }]) => {
-      if (phase === 'doubtful' || (!isReported && phase !== 'lost')) return [];
-      const { topic, partition, registration } = replica;
-      const follows = registration.leader >= 0 && registration.leader !== this.#options.nodeId;
-      const state = phase !== 'lost' ? phase : follows ? 'copying' : 'waiting';
-      return { topic, partition, formerEndOffset, state, awaited: state === 'waiting' ? awaited : [] };
-    });
+    return [...this.#finished, ...this.#recoveries].flatMap(
+      ([replica, { phase, isReported, formerEndOffset, awaited }]) => {
+        if (phase === 'doubtful' || (!isReported && phase !== 'lost')) return [];
+        const { topic, partition, registration } = replica;
+        const follows = registration.leader >= 0 && registration.leader !== this.#options.nodeId;
+        const state = phase !== 'lost' ? phase : follows ? 'copying' : 'waiting';
+        return { topic, partition, formerEndOffset, state, awaited: state === 'waiting' ? awaited : [] };
+      },
+    );
   }
 
   /** Called when the partition is no longer on this broker. */
-  forget(partition: Partition): void {
-    this.#cases.delete(partition);
-    this.#closed.delete(partition);
+  remove(partition: Partition): void {
+    this.#recoveries.delete(partition);
+    this.#finished.delete(partition);
   }
 
   #closeLinks(): void {
@@ -352,8 +355,8 @@ export class LostReplicas {
 }
 
 /** A log with a newer epoch is better than a longer one, which may end with records that were never committed (KIP-966). */
-function isBetter(one: ReplicaEnd, other: ReplicaEnd, formerEndOffset: number): boolean {
-  const reaches = ({ endOffset }: ReplicaEnd): number => Number(endOffset >= Math.max(1, formerEndOffset));
+function isBetter(one: ReplicaLogEnd, other: ReplicaLogEnd, formerEndOffset: number): boolean {
+  const reaches = ({ endOffset }: ReplicaLogEnd): number => Number(endOffset >= Math.max(1, formerEndOffset));
   const difference =
     reaches(one) - reaches(other) || one.latestEpoch - other.latestEpoch || one.endOffset - other.endOffset;
   return difference > 0;

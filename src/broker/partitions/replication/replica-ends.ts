@@ -6,7 +6,7 @@ import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messa
 import type { Partition } from '../partition.ts';
 
 /** The end of a log on another broker. */
-export interface ReplicaEnd {
+export interface ReplicaLogEnd {
   readonly endOffset: number;
   /** The newest leader epoch of the log; -1 when it has none. */
   readonly latestEpoch: number;
@@ -31,21 +31,21 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
  * Queries the log ends of a broker's replicas. It need not lead them, and may be an Apache Kafka broker. Partitions
  * that fail are omitted from the result.
  */
-export function askReplicaEnds(
+export function queryReplicaLogEnds(
   link: Pick<NodeLink, 'send'>,
   partitions: readonly Partition[],
   timeoutMs: number,
-  done: (ends: ReadonlyMap<Partition, ReplicaEnd>) => void,
+  done: (ends: ReadonlyMap<Partition, ReplicaLogEnd>) => void,
 ): void {
-  const topics = [...groupBy(partitions, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+  const topics = [...groupBy(partitions, ({ topic }) => topic)].map(([name, topicEntries]) => ({
     name,
-    partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition, timestamp: LATEST_TIMESTAMP })),
+    partitions: topicEntries.map(({ partition }) => ({ partitionIndex: partition, timestamp: LATEST_TIMESTAMP })),
   }));
   const request = { replicaId: DEBUGGING_CONSUMER, topics };
   link.send(listOffsetsRequest, listOffsetsResponse, request, timeoutMs, ({ response }) => {
     const endOffsets = new Map<string, number>();
-    for (const { name, partitions: answers } of response?.topics ?? []) {
-      for (const { partitionIndex, errorCode, offset } of answers) {
+    for (const { name, partitions: results } of response?.topics ?? []) {
+      for (const { partitionIndex, errorCode, offset } of results) {
         if (errorCode === ErrorCode.NONE) endOffsets.set(`${name}-${partitionIndex}`, offset);
       }
     }
@@ -64,7 +64,7 @@ function searchEpochs(
   link: Pick<NodeLink, 'send'>,
   searches: readonly EpochSearch[],
   timeoutMs: number,
-  done: (ends: ReadonlyMap<Partition, ReplicaEnd>) => void,
+  done: (ends: ReadonlyMap<Partition, ReplicaLogEnd>) => void,
 ): void {
   const open = searches.filter(({ lowest, highest }) => lowest < highest);
   if (open.length === 0) {
@@ -72,9 +72,9 @@ function searchEpochs(
     return;
   }
   const middleOf = ({ lowest, highest }: EpochSearch): number => Math.ceil((lowest + highest) / 2);
-  const topics = [...groupBy(open, ({ partition }) => partition.topicId)].map(([topicId, ofTopic]) => ({
+  const topics = [...groupBy(open, ({ partition }) => partition.topicId)].map(([topicId, topicEntries]) => ({
     topicId,
-    partitions: ofTopic.map((search) => ({
+    partitions: topicEntries.map((search) => ({
       partition: search.partition.partition,
       fetchOffset: search.endOffset + 1,
       lastFetchedEpoch: middleOf(search),
@@ -93,7 +93,7 @@ function searchEpochs(
         for (const { partitionIndex, errorCode } of partitions)
           errorCodes.set(`${topicId}-${partitionIndex}`, errorCode);
       }
-      const answered = searches.filter((search) => {
+      const remaining = searches.filter((search) => {
         if (search.lowest === search.highest) return true;
         const errorCode = errorCodes.get(`${search.partition.topicId}-${search.partition.partition}`);
         if (errorCode === ErrorCode.NONE) search.lowest = middleOf(search);
@@ -101,7 +101,7 @@ function searchEpochs(
         else return false;
         return true;
       });
-      searchEpochs(link, answered, timeoutMs, done);
+      searchEpochs(link, remaining, timeoutMs, done);
     },
     FIRST_VERSION_WITH_TOPIC_IDS,
   );

@@ -33,7 +33,7 @@ export interface ReplicaFetcherOptions extends FromNode<'nodeId' | 'clock' | 'lo
   brokerEpoch(): number;
 }
 
-interface Followed {
+interface PartitionFetchState {
   readonly leaderEpoch: number;
   /** The partition is not fetched before this monotonic time, after an error. */
   notBeforeMs: number;
@@ -43,7 +43,7 @@ interface Followed {
   isInSync: boolean;
 }
 
-type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number];
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** Fetch with the follower's broker epoch (KIP-903). Without it, no leader adds the follower to the ISR. */
 const FIRST_VERSION_WITH_BROKER_EPOCH = 15;
@@ -62,10 +62,10 @@ const THROTTLED_MS = 100;
  */
 export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
-  readonly #followed = new Map<Partition, Followed>();
+  readonly #states = new Map<Partition, PartitionFetchState>();
   readonly #byTopicId = new Map<string, Map<number, Partition>>();
   /** The partitions whose entry in the session may have to change. A request skips all others. */
-  readonly #unsettled = new Set<Partition>();
+  readonly #dirty = new Set<Partition>();
   readonly #session = new FetchSession<Partition>();
   #isInFlight = false;
   #isClosed = false;
@@ -76,13 +76,13 @@ export class ReplicaFetcher {
   }
 
   get isEmpty(): boolean {
-    return this.#followed.size === 0;
+    return this.#states.size === 0;
   }
 
   /** Starts to fetch the partition in its current leader epoch. Throws KAFKA_STORAGE_ERROR. */
   add(partition: Partition): void {
     beginFollowing(partition.log);
-    this.#followed.set(partition, {
+    this.#states.set(partition, {
       leaderEpoch: partition.leaderEpoch,
       notBeforeMs: 0,
       isSuspended: false,
@@ -92,18 +92,18 @@ export class ReplicaFetcher {
     if (topicPartitions === undefined)
       this.#byTopicId.set(partition.topicId, new Map([[partition.partition, partition]]));
     else topicPartitions.set(partition.partition, partition);
-    this.#unsettled.add(partition);
-    this.#wakeIn(0);
+    this.#dirty.add(partition);
+    this.#scheduleFetch(0);
   }
 
   /** Reports that the offsets of a partition's log may have changed. The next request has them. */
-  moved(partition: Partition): void {
-    this.#unsettled.add(partition);
+  markDirty(partition: Partition): void {
+    this.#dirty.add(partition);
   }
 
   remove(partition: Partition): void {
-    if (!this.#followed.delete(partition)) return;
-    this.#unsettled.add(partition);
+    if (!this.#states.delete(partition)) return;
+    this.#dirty.add(partition);
     const topicPartitions = this.#byTopicId.get(partition.topicId);
     if (topicPartitions?.get(partition.partition) !== partition) return;
     topicPartitions.delete(partition.partition);
@@ -113,12 +113,12 @@ export class ReplicaFetcher {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#followed.clear();
+    this.#states.clear();
     this.#byTopicId.clear();
     this.#options.link.close();
   }
 
-  #wakeIn(delayMs: number): void {
+  #scheduleFetch(delayMs: number): void {
     if (this.#isClosed || this.#isInFlight) return;
     this.#timer?.cancel();
     this.#timer = this.#options.clock.schedule(delayMs, () => this.#fetch());
@@ -132,7 +132,7 @@ export class ReplicaFetcher {
     const nextMs = this.#updateSession();
     const request = this.#session.next(settings.fetchMaxBytes);
     if (request === undefined) {
-      if (Number.isFinite(nextMs)) this.#wakeIn(Math.max(1, nextMs - this.#options.clock.monotonicMs()));
+      if (Number.isFinite(nextMs)) this.#scheduleFetch(Math.max(1, nextMs - this.#options.clock.monotonicMs()));
       return;
     }
     this.#isInFlight = true;
@@ -166,25 +166,25 @@ export class ReplicaFetcher {
     const nowMs = clock.monotonicMs();
     const isQuotaExceeded = quota.isExceeded;
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const partition of this.#unsettled) {
-      const followed = this.#followed.get(partition);
-      if (followed === undefined || followed.isSuspended) {
+    for (const partition of this.#dirty) {
+      const state = this.#states.get(partition);
+      if (state === undefined || state.isSuspended) {
         this.#session.forget(partition);
-        this.#unsettled.delete(partition);
+        this.#dirty.delete(partition);
         continue;
       }
-      const isDelayed = followed.notBeforeMs > nowMs;
+      const isDelayed = state.notBeforeMs > nowMs;
       if (
         isDelayed ||
-        (isQuotaExceeded && !followed.isInSync && quota.isThrottled(partition.topic, partition.partition))
+        (isQuotaExceeded && !state.isInSync && quota.isThrottled(partition.topic, partition.partition))
       ) {
         this.#session.forget(partition);
-        nextMs = Math.min(nextMs, isDelayed ? followed.notBeforeMs : nowMs + THROTTLED_MS);
+        nextMs = Math.min(nextMs, isDelayed ? state.notBeforeMs : nowMs + THROTTLED_MS);
         continue;
       }
-      this.#session.set(partition, positionOf(partition, followed));
+      this.#session.set(partition, positionOf(partition, state));
       // A replica that lags may be throttled at any time.
-      if (followed.isInSync) this.#unsettled.delete(partition);
+      if (state.isInSync) this.#dirty.delete(partition);
     }
     return nextMs;
   }
@@ -195,18 +195,18 @@ export class ReplicaFetcher {
     logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
     this.#session.failed(false);
     this.#delayAll();
-    this.#wakeIn(settings.fetchBackoffMs);
+    this.#scheduleFetch(settings.fetchBackoffMs);
   }
 
   #delayAll(): void {
-    for (const [partition, followed] of this.#followed) {
-      this.#delay(followed);
-      this.#unsettled.add(partition);
+    for (const [partition, state] of this.#states) {
+      this.#delay(state);
+      this.#dirty.add(partition);
     }
   }
 
-  #delay(followed: Followed): void {
-    followed.notBeforeMs = this.#options.clock.monotonicMs() + this.#options.settings.fetchBackoffMs;
+  #delay(state: PartitionFetchState): void {
+    state.notBeforeMs = this.#options.clock.monotonicMs() + this.#options.settings.fetchBackoffMs;
   }
 
   #handleResponse(response: FetchResponse): void {
@@ -225,42 +225,42 @@ export class ReplicaFetcher {
     for (const { topicId, partitions } of response.responses) {
       const topicPartitions = this.#byTopicId.get(topicId);
       if (topicPartitions === undefined) continue;
-      for (const answer of partitions) {
-        const partition = topicPartitions.get(answer.partitionIndex);
-        if (partition !== undefined) this.#handlePartition(partition, answer);
+      for (const data of partitions) {
+        const partition = topicPartitions.get(data.partitionIndex);
+        if (partition !== undefined) this.#handlePartition(partition, data);
       }
     }
     this.#fetch();
   }
 
-  #handlePartition(partition: Partition, answer: PartitionAnswer): void {
-    const followed = this.#followed.get(partition);
+  #handlePartition(partition: Partition, data: PartitionData): void {
+    const state = this.#states.get(partition);
     const sent = this.#session.sentPosition(partition);
     // The partition may have been removed and added again, or have a new leader epoch, since the request was sent.
-    if (followed === undefined || followed.isSuspended || sent === undefined) return;
-    if (sent.currentLeaderEpoch !== followed.leaderEpoch || sent.fetchOffset !== partition.log.logEndOffset) return;
-    const { errorCode } = answer;
-    this.#unsettled.add(partition);
+    if (state === undefined || state.isSuspended || sent === undefined) return;
+    if (sent.currentLeaderEpoch !== state.leaderEpoch || sent.fetchOffset !== partition.log.logEndOffset) return;
+    const { errorCode } = data;
+    this.#dirty.add(partition);
     try {
-      if (errorCode !== ErrorCode.NONE) this.#handleError(partition, followed, errorCode);
-      else if (answer.divergingEpoch.endOffset >= 0) this.#truncate(partition, answer.divergingEpoch);
-      else this.#append(partition, followed, answer);
+      if (errorCode !== ErrorCode.NONE) this.#handleError(partition, state, errorCode);
+      else if (data.divergingEpoch.endOffset >= 0) this.#truncate(partition, data.divergingEpoch);
+      else this.#append(partition, state, data);
     } catch (error) {
-      this.#appendFailed(partition, followed, error);
+      this.#appendFailed(partition, state, error);
     }
   }
 
-  #append(partition: Partition, followed: Followed, answer: PartitionAnswer): void {
-    const { sizeBytes, isHighWatermarkMoved } = appendFetched(partition.log, followed.leaderEpoch, answer);
-    followed.isInSync = partition.log.logEndOffset >= answer.highWatermark;
+  #append(partition: Partition, state: PartitionFetchState, data: PartitionData): void {
+    const { sizeBytes, isHighWatermarkMoved } = appendFetched(partition.log, state.leaderEpoch, data);
+    state.isInSync = partition.log.logEndOffset >= data.highWatermark;
     if (sizeBytes > 0) {
       const { quota } = this.#options;
       if (quota.isThrottled(partition.topic, partition.partition)) quota.record(sizeBytes);
-    } else if ((answer.records?.length ?? 0) > 0) {
+    } else if ((data.records?.length ?? 0) > 0) {
       // The records have a leader epoch that is not yet in the metadata of this broker.
-      this.#delay(followed);
+      this.#delay(state);
     }
-    if (isHighWatermarkMoved) partition.moved();
+    if (isHighWatermarkMoved) partition.onOffsetsChanged();
   }
 
   #truncate(partition: Partition, diverging: { epoch: number; endOffset: number }): void {
@@ -271,10 +271,10 @@ export class ReplicaFetcher {
     logger.info(
       `${partition}: truncated from ${before} to ${logEndOffset}, the leader's epoch ${diverging.epoch} ends at ${diverging.endOffset}`,
     );
-    partition.moved();
+    partition.onOffsetsChanged();
   }
 
-  #appendFailed(partition: Partition, followed: Followed, error: unknown): void {
+  #appendFailed(partition: Partition, state: PartitionFetchState, error: unknown): void {
     const { logger } = this.#options;
     if (
       error instanceof KafkaError &&
@@ -282,63 +282,63 @@ export class ReplicaFetcher {
     ) {
       // The leader may have truncated its log during the read; the next fetch may succeed.
       logger.error(`${partition}: the records from the leader cannot be appended`, error);
-      this.#delay(followed);
+      this.#delay(state);
       return;
     }
     if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR') {
       // A full disk may get free space again. A failed disk takes its partitions offline anyway.
       if (!isDiskFailure(error))
         logger.error(`${partition}: the records from the leader cannot be written, trying again later`, error);
-      followed.isSuspended = false;
-      followed.notBeforeMs = this.#options.clock.monotonicMs() + STORAGE_BACKOFF_MS;
-      this.#wakeIn(this.#options.settings.fetchBackoffMs);
+      state.isSuspended = false;
+      state.notBeforeMs = this.#options.clock.monotonicMs() + STORAGE_BACKOFF_MS;
+      this.#scheduleFetch(this.#options.settings.fetchBackoffMs);
       return;
     }
     logger.error(`${partition}: replication has stopped until its leader changes`, error);
-    followed.isSuspended = true;
+    state.isSuspended = true;
   }
 
-  #handleError(partition: Partition, followed: Followed, errorCode: number): void {
+  #handleError(partition: Partition, state: PartitionFetchState, errorCode: number): void {
     const { logger } = this.#options;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      this.#reset(partition, followed);
+      this.#reset(partition, state);
       return;
     }
     // The partition is added again when the metadata has the newer epoch.
     if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) {
-      logger.info(`${partition}: the leader has a newer epoch than ${followed.leaderEpoch}`);
-      followed.isSuspended = true;
+      logger.info(`${partition}: the leader has a newer epoch than ${state.leaderEpoch}`);
+      state.isSuspended = true;
       return;
     }
     logger.info(`${partition}: broker ${this.#options.leaderId} answered ${errorNameOf(errorCode)}, trying again`);
-    this.#delay(followed);
+    this.#delay(state);
   }
 
-  #reset(partition: Partition, followed: Followed): void {
-    followed.isSuspended = true;
+  #reset(partition: Partition, state: PartitionFetchState): void {
+    state.isSuspended = true;
     const retry = (error: unknown): void => {
       this.#options.logger.warn(`${partition}: the leader's offsets are unknown: ${String(error)}`);
-      followed.isSuspended = false;
-      this.#delay(followed);
-      this.#wakeIn(this.#options.settings.fetchBackoffMs);
+      state.isSuspended = false;
+      this.#delay(state);
+      this.#scheduleFetch(this.#options.settings.fetchBackoffMs);
     };
     // Both requests are sent at once. A later one would wait behind a fetch on the same connection.
     let latest: number | undefined;
     let earliest: number | undefined;
     const resetWhenKnown = (): void => {
-      if (latest !== undefined && earliest !== undefined) this.#resetTo(partition, followed, latest, earliest);
+      if (latest !== undefined && earliest !== undefined) this.#resetTo(partition, state, latest, earliest);
     };
-    this.#listOffset(partition, followed, LATEST, retry, (offset) => {
+    this.#listOffset(partition, state, LATEST, retry, (offset) => {
       latest = offset;
       resetWhenKnown();
     });
-    this.#listOffset(partition, followed, EARLIEST, retry, (offset) => {
+    this.#listOffset(partition, state, EARLIEST, retry, (offset) => {
       earliest = offset;
       resetWhenKnown();
     });
   }
 
-  #resetTo(partition: Partition, followed: Followed, latest: number, earliest: number): void {
+  #resetTo(partition: Partition, state: PartitionFetchState, latest: number, earliest: number): void {
     try {
       const before = partition.log.logEndOffset;
       resetToLeader(partition.log, latest, earliest, (offset) => this.#options.dataLoss.truncate(partition, offset));
@@ -346,17 +346,17 @@ export class ReplicaFetcher {
       this.#options.logger.warn(
         `${partition}: offset ${before} is out of the leader's range ${earliest} to ${latest}, fetching from ${logEndOffset}`,
       );
-      followed.isSuspended = false;
-      partition.moved();
-      this.#wakeIn(0);
+      state.isSuspended = false;
+      partition.onOffsetsChanged();
+      this.#scheduleFetch(0);
     } catch (error) {
-      this.#appendFailed(partition, followed, error);
+      this.#appendFailed(partition, state, error);
     }
   }
 
   #listOffset(
     partition: Partition,
-    followed: Followed,
+    state: PartitionFetchState,
     timestamp: number,
     failed: (error: unknown) => void,
     done: (offset: number) => void,
@@ -364,7 +364,7 @@ export class ReplicaFetcher {
     const { link, nodeId, settings } = this.#options;
     const requestedPartition = {
       partitionIndex: partition.partition,
-      currentLeaderEpoch: followed.leaderEpoch,
+      currentLeaderEpoch: state.leaderEpoch,
       timestamp,
     };
     link.send(
@@ -373,19 +373,19 @@ export class ReplicaFetcher {
       { replicaId: nodeId, topics: [{ name: partition.topic, partitions: [requestedPartition] }] },
       settings.socketTimeoutMs,
       ({ response, error }) => {
-        if (this.#isClosed || this.#followed.get(partition) !== followed) return;
-        this.#unsettled.add(partition);
-        const answer = response?.topics[0]?.partitions[0];
-        if (answer === undefined) failed(error ?? 'the answer is empty');
-        else if (answer.errorCode !== ErrorCode.NONE) failed(errorNameOf(answer.errorCode));
-        else done(answer.offset);
+        if (this.#isClosed || this.#states.get(partition) !== state) return;
+        this.#dirty.add(partition);
+        const data = response?.topics[0]?.partitions[0];
+        if (data === undefined) failed(error ?? 'the answer is empty');
+        else if (data.errorCode !== ErrorCode.NONE) failed(errorNameOf(data.errorCode));
+        else done(data.offset);
       },
       FIRST_VERSION_WITH_LEADER_EPOCHS,
     );
   }
 }
 
-function positionOf({ log }: Partition, { leaderEpoch }: Followed): FetchPosition {
+function positionOf({ log }: Partition, { leaderEpoch }: PartitionFetchState): FetchPosition {
   const { logStartOffset, logEndOffset, latestEpoch = -1 } = log;
   return { fetchOffset: logEndOffset, logStartOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch: latestEpoch };
 }

@@ -51,13 +51,13 @@ export class ReplicaFetchers {
     const key = `${leader}-${fetcherId}`;
     if (known !== undefined && known.key === key && known.leaderEpoch === leaderEpoch) return;
     this.unfollow(partition);
-    const fetcher = this.#fetchers.get(key) ?? this.#make(leader, fetcherId);
+    const fetcher = this.#fetchers.get(key) ?? this.#createFetcher(leader, fetcherId);
     this.#fetchers.set(key, fetcher);
     fetcher.add(partition);
     this.#assignments.set(partition, { fetcher, key, leaderEpoch });
   }
 
-  #make(leaderId: number, fetcherId: number): ReplicaFetcher {
+  #createFetcher(leaderId: number, fetcherId: number): ReplicaFetcher {
     const { nodeId, clock, logger, settings, quota, dataLoss, brokerEpoch, link } = this.#options;
     return new ReplicaFetcher({
       nodeId,
@@ -81,8 +81,8 @@ export class ReplicaFetchers {
   }
 
   /** Reports that the offsets of a partition's log may have changed. */
-  moved(partition: Partition): void {
-    this.#assignments.get(partition)?.fetcher.moved(partition);
+  markDirty(partition: Partition): void {
+    this.#assignments.get(partition)?.fetcher.markDirty(partition);
   }
 
   /** Applies a new value of `num.replica.fetchers`. */

@@ -37,7 +37,7 @@ function isBetter(a: ReplicaView, b: ReplicaView): boolean {
   return a.id > b.id;
 }
 
-export interface PreferredReplicaQuestion {
+export interface PreferredReplicaQuery {
   readonly leaderId: number;
   readonly rackId: string;
   readonly fetchOffset: number;
@@ -46,7 +46,7 @@ export interface PreferredReplicaQuestion {
   reachable(brokerId: number): { readonly rack: string | null } | undefined;
 }
 
-interface Led {
+interface LeaderState {
   readonly isr: readonly number[];
   readonly followers: ReadonlyMap<number, ReplicaState>;
 }
@@ -57,15 +57,21 @@ interface Led {
  */
 export function preferredReadReplica(
   select: ReplicaSelector,
-  led: Led,
+  leaderState: LeaderState,
   logEndOffset: number,
-  question: PreferredReplicaQuestion,
+  query: PreferredReplicaQuery,
 ): number | undefined {
-  const { leaderId, rackId, fetchOffset, nowMs, reachable } = question;
+  const { leaderId, rackId, fetchOffset, nowMs, reachable } = query;
   const replicas: ReplicaView[] = [];
-  for (const { brokerId: id, logEndOffset: end, logStartOffset, lastCaughtUpTimeMs } of led.followers.values()) {
+  for (const {
+    brokerId: id,
+    logEndOffset: end,
+    logStartOffset,
+    lastCaughtUpTimeMs,
+  } of leaderState.followers.values()) {
     const broker = reachable(id);
-    if (broker === undefined || !led.isr.includes(id) || end < fetchOffset || logStartOffset > fetchOffset) continue;
+    if (broker === undefined || !leaderState.isr.includes(id) || end < fetchOffset || logStartOffset > fetchOffset)
+      continue;
     replicas.push({ id, rack: broker.rack, logEndOffset: end, msSinceCaughtUp: nowMs - lastCaughtUpTimeMs });
   }
   const leader = { id: leaderId, rack: reachable(leaderId)?.rack ?? null, logEndOffset, msSinceCaughtUp: 0 };

@@ -1,10 +1,10 @@
-import type { RestingFetch, RestingPlace } from '../resting-fetches.ts';
+import type { IdleFetch, IdleFetchSet } from '../resting-fetches.ts';
 
 /**
  * The state of one follower on the leader. It comes from the follower's fetches. While the partition is idle at the log
  * end in the follower's fetch session, each request of that session counts as a fetch from there.
  */
-export class ReplicaState implements RestingPlace {
+export class ReplicaState implements IdleFetchSet {
   readonly brokerId: number;
   /** The follower has all records below this offset; -1 until its first fetch. */
   logEndOffset = -1;
@@ -14,7 +14,7 @@ export class ReplicaState implements RestingPlace {
   #lastCaughtUpTimeMs: number;
   #lastFetchTimeMs = 0;
   #leaderEndOffsetAtLastFetch = 0;
-  #resting: RestingFetch | undefined;
+  #idleFetch: IdleFetch | undefined;
 
   constructor(brokerId: number, lastCaughtUpTimeMs = 0) {
     this.brokerId = brokerId;
@@ -23,27 +23,27 @@ export class ReplicaState implements RestingPlace {
 
   /** The last time at which the follower had reached the leader's log end of that time. */
   get lastCaughtUpTimeMs(): number {
-    return Math.max(this.#lastCaughtUpTimeMs, this.#resting?.lastFetchMs ?? 0);
+    return Math.max(this.#lastCaughtUpTimeMs, this.#idleFetch?.lastFetchMs ?? 0);
   }
 
-  get resting(): RestingFetch | undefined {
-    return this.#resting;
+  get idleFetch(): IdleFetch | undefined {
+    return this.#idleFetch;
   }
 
-  add(fetch: RestingFetch): void {
+  add(fetch: IdleFetch): void {
     // A follower that has lost its connection may have left an older session behind.
-    this.#resting?.wake();
-    this.#resting = fetch;
+    this.#idleFetch?.wake();
+    this.#idleFetch = fetch;
   }
 
-  remove(fetch: RestingFetch): void {
+  remove(fetch: IdleFetch): void {
     this.#lastCaughtUpTimeMs = this.lastCaughtUpTimeMs;
     this.#lastFetchTimeMs = fetch.lastFetchMs;
-    this.#resting = undefined;
+    this.#idleFetch = undefined;
   }
 
   /** Called when the same leader starts a new epoch. The ISR counts as caught up now, which gives it time to fetch. */
-  epochBegan(isInSync: boolean, nowMs: number, leaderEndOffset: number): void {
+  onNewLeaderEpoch(isInSync: boolean, nowMs: number, leaderEndOffset: number): void {
     this.#lastCaughtUpTimeMs = isInSync ? nowMs : 0;
     this.#lastFetchTimeMs = this.#lastCaughtUpTimeMs;
     this.#leaderEndOffsetAtLastFetch = leaderEndOffset;
@@ -57,7 +57,7 @@ export class ReplicaState implements RestingPlace {
     leaderEndOffset: number,
     brokerEpoch: number,
   ): void {
-    this.#resting?.wake();
+    this.#idleFetch?.wake();
     if (fetchOffset >= leaderEndOffset) this.#lastCaughtUpTimeMs = Math.max(this.#lastCaughtUpTimeMs, timeMs);
     else if (fetchOffset >= this.#leaderEndOffsetAtLastFetch) {
       // The follower has all records that the leader had at the previous fetch, so it was caught up then.

@@ -50,10 +50,10 @@ export class ReplicationQuota {
     const last = this.#windows.at(-1);
     if (last !== undefined && nowMs - last.startMs < this.#options.windowSizeMs) last.bytes += bytes;
     else this.#windows.push({ startMs: nowMs, bytes });
-    this.#forgetOld(nowMs);
+    this.#expireWindows(nowMs);
   }
 
-  #forgetOld(nowMs: number): void {
+  #expireWindows(nowMs: number): void {
     const { windowSizeMs, windowCount } = this.#options;
     const oldestMs = nowMs - windowSizeMs * windowCount;
     const first = this.#windows.findIndex(({ startMs }) => startMs >= oldestMs);
@@ -65,7 +65,7 @@ export class ReplicationQuota {
     const rate = this.#options.rateBytesPerSecond();
     if (!Number.isFinite(rate) || rate >= Number.MAX_SAFE_INTEGER) return false;
     const nowMs = this.#options.clock.monotonicMs();
-    this.#forgetOld(nowMs);
+    this.#expireWindows(nowMs);
     const first = this.#windows[0];
     if (first === undefined) return false;
     let bytes = 0;

@@ -83,7 +83,7 @@ export class Replication {
       image,
       logManager,
       assignments: this.directories,
-      isLost: (partition) => this.lost.decidesDirectory(partition),
+      isLost: (partition) => this.lost.ownsDirectoryAssignment(partition),
     });
     this.repair = new DamageRepair({
       nodeId,
@@ -127,7 +127,7 @@ export class Replication {
 
   /** Called when a partition's offsets or leadership change. Marks it for the next fetch or ISR check. */
   partitionChanged(partition: Partition): void {
-    if (!partition.isLeader) this.fetchers.moved(partition);
+    if (!partition.isLeader) this.fetchers.markDirty(partition);
     else if (partition.isr.length > 1) this.#mayLag.add(partition);
   }
 

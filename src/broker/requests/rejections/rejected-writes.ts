@@ -1,15 +1,15 @@
 import type { Timer } from '../../../base/clock.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import type { Uuid } from '../../../base/uuid.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
 import type { ErrorName } from '../../../protocol/error-codes.ts';
 import { crc32c } from '../../../records/crc32c.ts';
 import { BATCH_HEADER_SIZE, hasProducerId } from '../../../records/record-batch.ts';
 import { forEachRecord, type RecordCursor } from '../../../records/record-cursor.ts';
 import type { FromNode } from '../../config/node-context.ts';
-import { quoted } from '../../listeners/client-problems.ts';
+import { quoteName } from '../../listeners/client-problems.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 import { LOSS_RETENTION_MS } from '../../partitions/replication/data-loss.ts';
 import type { BrokerChannel } from '../../peers/broker-channel.ts';
@@ -115,26 +115,26 @@ export class RejectedWrites {
     const { clock, image, replicaManager } = this.#options;
     if (image.topic(topic)?.partitions[partition] === undefined) return;
     const nowMs = clock.nowMs();
-    const own = this.#rejectionsOf(topic);
+    const rejections = this.#rejectionsOf(topic);
     const replica = replicaManager.get(topic, partition);
-    if (!replica?.isLeader) expectRetries(own, nowMs + NEW_LEADER_MS);
-    const limit = Math.min(MAX_RECORDS_PER_TOPIC, own.records.size + MAX_RECORDS - this.#recordCount);
+    if (!replica?.isLeader) expectRetries(rejections, nowMs + NEW_LEADER_MS);
+    const limit = Math.min(MAX_RECORDS_PER_TOPIC, rejections.records.size + MAX_RECORDS - this.#recordCount);
     const rejected = { partition, endOffset: replica?.log.logEndOffset, firstMs: nowMs, lastMs: nowMs, producer };
     const keepsTimestamps = KEEPS_TIMESTAMPS.test(producer.software ?? '');
     // An idempotent retry is dropped as a duplicate if an earlier attempt, with an older timestamp, was written.
     const isIdempotent = batch.length >= BATCH_HEADER_SIZE && hasProducerId(batch, 0);
     const lookBackMs = isIdempotent && !keepsTimestamps ? 2 * MAX_BACKOFF_MS : 0;
     for (const [key, { fingerprint, timestamp, count }] of recordsIn(batch, keepsTimestamps)) {
-      const known = own.records.get(key);
+      const known = rejections.records.get(key);
       if (known !== undefined) {
         // This is a retry. The producer backs off exponentially, and its later batches wait behind this one.
-        expectRetries(own, nowMs + Math.min(MAX_BACKOFF_MS, FIRST_RETRY_MS + 2 * (nowMs - known.firstMs)));
+        expectRetries(rejections, nowMs + Math.min(MAX_BACKOFF_MS, FIRST_RETRY_MS + 2 * (nowMs - known.firstMs)));
         Object.assign(known, { lastMs: nowMs, producer, count: Math.max(count, known.count) });
         if (known.state === 'lost') known.state = 'missing';
-      } else if (own.records.size < limit) {
+      } else if (rejections.records.size < limit) {
         // With LogAppendTime, a retry gets the broker's time.
         const minTimestamp = Math.min(timestamp, nowMs) - lookBackMs;
-        own.records.set(key, {
+        rejections.records.set(key, {
           ...rejected,
           fingerprint,
           minTimestamp,
@@ -142,8 +142,8 @@ export class RejectedWrites {
           state: 'unchecked',
           isRepeatedPayload: false,
         });
-        own.scan.rewindTo(minTimestamp);
-      } else own.isLowerBound = true;
+        rejections.scan.rewindTo(minTimestamp);
+      } else rejections.isLowerBound = true;
     }
     this.#changed();
     this.#checkLater();
@@ -153,20 +153,21 @@ export class RejectedWrites {
     const { clock, image } = this.#options;
     for (const { name } of deletedTopics.values()) if (this.#topics.delete(name)) this.#changed();
     for (const { topicId, before, after } of partitionChanges) {
-      const own = this.#topics.get(image.topicById(topicId)?.name ?? '');
-      if (own !== undefined && after.leader !== before.leader) expectRetries(own, clock.nowMs() + NEW_LEADER_MS);
+      const rejections = this.#topics.get(image.topicById(topicId)?.name ?? '');
+      if (rejections !== undefined && after.leader !== before.leader)
+        expectRetries(rejections, clock.nowMs() + NEW_LEADER_MS);
     }
   }
 
   /** Searches the topics again and returns the records that are not there. A topic that cannot be read keeps its last result. */
   async unwritten(): Promise<UnwrittenRecords[]> {
-    const checks = Array.from(this.#topics, async ([topic, own]) => {
+    const checks = Array.from(this.#topics, async ([topic, rejections]) => {
       // A search that is under way may have passed the latest retries.
-      await own.running;
-      await this.#check(topic, own);
+      await rejections.running;
+      await this.#check(topic, rejections);
     });
-    if (checks.length > 0) await within(this.#options.clock, CHECK_INTERVAL_MS, Promise.all(checks));
-    return [...this.#topics].flatMap(([topic, own]) => summarize(topic, own));
+    if (checks.length > 0) await withTimeout(this.#options.clock, CHECK_INTERVAL_MS, Promise.all(checks));
+    return [...this.#topics].flatMap(([topic, rejections]) => summarize(topic, rejections));
   }
 
   clear(): void {
@@ -181,12 +182,12 @@ export class RejectedWrites {
     this.#file.load(({ topicId, isLowerBound, records }) => {
       const topic = image.topicById(topicId);
       if (topic === undefined) return;
-      const own = Object.assign(this.#rejectionsOf(topic.name), { isLowerBound });
-      expectRetries(own, clock.nowMs() + NEW_LEADER_MS);
+      const rejections = Object.assign(this.#rejectionsOf(topic.name), { isLowerBound });
+      expectRetries(rejections, clock.nowMs() + NEW_LEADER_MS);
       for (const [key, record] of records) {
         if (clock.nowMs() - record.lastMs > LOSS_RETENTION_MS) continue;
-        own.scan.rewindTo(record.minTimestamp);
-        own.records.set(key, record.state === 'lost' ? record : { ...record, state: 'unchecked' });
+        rejections.scan.rewindTo(record.minTimestamp);
+        rejections.records.set(key, record.state === 'lost' ? record : { ...record, state: 'unchecked' });
       }
       this.#checkLater();
     });
@@ -216,41 +217,42 @@ export class RejectedWrites {
   #checkLater(): void {
     const checkAll = (): void => {
       this.#timer = undefined;
-      for (const [topic, own] of this.#topics) {
-        if (own.records.size > 0 && [...own.records.values()].every(({ state }) => state === 'lost')) continue;
-        void this.#check(topic, own);
+      for (const [topic, rejections] of this.#topics) {
+        if (rejections.records.size > 0 && [...rejections.records.values()].every(({ state }) => state === 'lost'))
+          continue;
+        void this.#check(topic, rejections);
         this.#checkLater();
       }
     };
     this.#timer ??= this.#options.clock.schedule(CHECK_INTERVAL_MS, checkAll, true);
   }
 
-  #check(topic: string, own: TopicRejections): Promise<void> {
-    if (own.running !== undefined) return own.running;
+  #check(topic: string, rejections: TopicRejections): Promise<void> {
+    if (rejections.running !== undefined) return rejections.running;
     const progress = () =>
-      `${own.records.size} ${[...own.records.values()].filter(({ state }) => state === 'lost').length}`;
+      `${rejections.records.size} ${[...rejections.records.values()].filter(({ state }) => state === 'lost').length}`;
     const before = progress();
-    own.running = this.#search(topic, own)
+    rejections.running = this.#search(topic, rejections)
       // A leader is unavailable. The next check tries again.
       .catch(() => {})
       .finally(() => {
-        own.running = undefined;
+        rejections.running = undefined;
         if (progress() !== before) this.#changed();
-        if (own.records.size === 0 && this.#topics.get(topic) === own) this.#topics.delete(topic);
+        if (rejections.records.size === 0 && this.#topics.get(topic) === rejections) this.#topics.delete(topic);
       });
-    return own.running;
+    return rejections.running;
   }
 
-  async #search(name: string, own: TopicRejections): Promise<void> {
+  async #search(name: string, rejections: TopicRejections): Promise<void> {
     const { clock, image, replicaManager, logger } = this.#options;
-    const { records, scan } = own;
+    const { records, scan } = rejections;
     const startMs = clock.nowMs();
     for (const [key, { lastMs }] of records) if (startMs - lastMs > LOSS_RETENTION_MS) records.delete(key);
     const topic = image.topic(name);
     if (topic === undefined || records.size === 0) return;
-    const sought = [...records];
+    const candidates = [...records];
     // The number of records in the topic that have a sought key and value, but another timestamp.
-    const copies = new Map(sought.map(([, { fingerprint }]) => [fingerprint, 0]));
+    const copies = new Map(candidates.map(([, { fingerprint }]) => [fingerprint, 0]));
     const visit = (record: RecordCursor): void => {
       const fingerprint = fingerprintOf(record);
       const count = copies.get(fingerprint);
@@ -259,9 +261,9 @@ export class RejectedWrites {
       if (record.timestampType === 'LogAppendTime') copies.set(fingerprint, 1);
       else if (!records.delete(`${fingerprint} ${record.timestamp}`)) copies.set(fingerprint, count + 1);
     };
-    const hadLoss = sought.some(([, { state }]) => state === 'lost');
+    const hadLoss = candidates.some(([, { state }]) => state === 'lost');
     await scan.run(topic, visit, () => records.size > 0 && scan.readBytes < MAX_SCAN_BYTES);
-    for (const [key, record] of sought) {
+    for (const [key, record] of candidates) {
       const copyCount = copies.get(record.fingerprint) ?? 0;
       record.isRepeatedPayload ||= copyCount > 1;
       const startOffset = replicaManager.get(name, record.partition)?.log.logStartOffset ?? 0;
@@ -269,18 +271,18 @@ export class RejectedWrites {
       const isUnknown = scan.readBytes >= MAX_SCAN_BYTES || startOffset > (record.endOffset ?? startOffset);
       // A single copy means that the application has sent the record again.
       if ((copyCount === 1 && !record.isRepeatedPayload) || (isUnknown && record.state !== 'lost')) records.delete(key);
-      else if (startMs >= Math.max(record.lastMs + FIRST_RETRY_MS, own.retriesUntilMs)) record.state = 'lost';
+      else if (startMs >= Math.max(record.lastMs + FIRST_RETRY_MS, rejections.retriesUntilMs)) record.state = 'lost';
       else if (record.state === 'unchecked') record.state = 'missing';
     }
-    for (const { isLost, count, clientId, error } of hadLoss ? [] : summarize(name, own)) {
-      const what = `${counted(count, 'record')} of client ${quoted(clientId)} for topic ${name}`;
-      if (isLost) logger.warn(`${what}: rejected with ${error} and not written since`);
+    for (const { isLost, count, clientId, error } of hadLoss ? [] : summarize(name, rejections)) {
+      const description = `${pluralize(count, 'record')} of client ${quoteName(clientId)} for topic ${name}`;
+      if (isLost) logger.warn(`${description}: rejected with ${error} and not written since`);
     }
   }
 }
 
-function expectRetries(own: TopicRejections, untilMs: number): void {
-  own.retriesUntilMs = Math.max(own.retriesUntilMs, untilMs);
+function expectRetries(rejections: TopicRejections, untilMs: number): void {
+  rejections.retriesUntilMs = Math.max(rejections.retriesUntilMs, untilMs);
 }
 
 /** The checksum and the length of a record's key and value. */
@@ -313,13 +315,13 @@ function summarize(topic: string, { records, isLowerBound }: TopicRejections): U
     const { clientId, host, error } = record.producer;
     if (record.state !== 'unchecked') getOrInsert(byProducer, `${error} ${host} ${clientId}`, () => []).push(record);
   }
-  return [...byProducer.values()].flatMap((own) =>
-    own.slice(0, 1).map(({ producer }) => ({
+  return [...byProducer.values()].flatMap((rejections) =>
+    rejections.slice(0, 1).map(({ producer }) => ({
       ...{ ...producer, topic, isLowerBound },
-      partitions: [...new Set(own.map(({ partition }) => partition))].sort((a, b) => a - b),
-      count: own.reduce((sum, { count }) => sum + count, 0),
-      isLost: own.some(({ state }) => state === 'lost'),
-      lastMs: own.reduce((latest, { lastMs }) => Math.max(latest, lastMs), 0),
+      partitions: [...new Set(rejections.map(({ partition }) => partition))].sort((a, b) => a - b),
+      count: rejections.reduce((sum, { count }) => sum + count, 0),
+      isLost: rejections.some(({ state }) => state === 'lost'),
+      lastMs: rejections.reduce((latest, { lastMs }) => Math.max(latest, lastMs), 0),
     })),
   );
 }

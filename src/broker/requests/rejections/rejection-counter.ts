@@ -1,19 +1,19 @@
 import type { Clock } from '../../../base/clock.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import {
-  ALWAYS,
-  FAILOVER,
-  REMEMBERED_MS,
+  FAILOVER_TOLERANCE,
+  MAX_STREAK_GAP_MS,
+  REJECTION_RETENTION_MS,
   type RejectionKind,
-  RUN_GAP_MS,
   type Tolerance,
   toleranceOf,
+  UNLIMITED_TOLERANCE,
 } from '../../../protocol/expected-errors.ts';
-import type { Subject } from '../../../protocol/outcomes.ts';
+import type { ErrorResource } from '../../../protocol/outcomes.ts';
 import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 
 /** One error code for one resource in one response. */
-export interface Rejection extends RejectionKind, Omit<Subject, 'partition'> {
+export interface Rejection extends RejectionKind, Omit<ErrorResource, 'partition'> {
   /** The first partitions that got the code. */
   readonly partitions: readonly number[];
   /** The `group.instance.id` of a static member. */
@@ -49,7 +49,7 @@ export interface RejectionSummary extends Rejection {
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 interface Entry {
-  readonly seen: Mutable<Omit<RejectionSummary, 'isConnected'>>;
+  readonly summary: Mutable<Omit<RejectionSummary, 'isConnected'>>;
   readonly tolerance: Tolerance | null;
   connection: WeakRef<ConnectionInfo>;
   /** Distinguishes one producer from the next. */
@@ -74,9 +74,9 @@ const RETRY_GAP_MS = 10_000;
 /** The minimum interval between sweeps for expired entries. */
 const SWEEP_MS = 1000;
 /** This many responses without errors after a rejection are all searched for a success. */
-const CLOSE_LOOKS = 32;
+const FULL_CHECK_COUNT = 32;
 /** Later, only one in this many is searched. It is a prime, so that each topic of a round-robin client gets sampled. */
-const LOOK_INTERVAL = 61;
+const SAMPLE_INTERVAL = 61;
 
 /** Counts every rejection of a broker in a fixed amount of memory. It has no timer. */
 export class RejectionCounter {
@@ -95,29 +95,29 @@ export class RejectionCounter {
   }
 
   /** @param producerEpoch that of the request, if it has one */
-  add(given: Rejection, connection: ConnectionInfo, producerEpoch?: number): Omit<RejectionSummary, 'isConnected'> {
+  add(input: Rejection, connection: ConnectionInfo, producerEpoch?: number): Omit<RejectionSummary, 'isConnected'> {
     const nowMs = this.#clock.nowMs();
     if (Math.abs(nowMs - this.#sweptMs) >= SWEEP_MS) this.#sweep(nowMs);
-    const rejection = shortened(given);
+    const rejection = withTruncatedStrings(input);
     const key = keyOf(rejection, connection.remoteAddress);
-    const entry = this.#entries.get(key) ?? this.#open(key, rejection, connection, nowMs);
-    const { seen } = entry;
+    const entry = this.#entries.get(key) ?? this.#createEntry(key, rejection, connection, nowMs);
+    const { summary } = entry;
     const producer = producerEpoch ?? connection.id;
-    const isSoon = seen.count > 0 && nowMs - seen.lastMs <= RUN_GAP_MS;
-    if (!isSoon || seen.hasEnded || this.#isNewFailover(entry, nowMs))
-      Object.assign(seen, { runCount: 0, runSinceMs: nowMs });
-    seen.relapseCount = isSoon ? seen.relapseCount + Number(seen.hasEnded) : 0;
-    seen.producerCount = isSoon ? seen.producerCount + Number(producer !== entry.producer) : 1;
-    seen.count++;
-    seen.runCount++;
-    seen.lastMs = nowMs;
-    seen.hasEnded = false;
+    const isRecent = summary.count > 0 && nowMs - summary.lastMs <= MAX_STREAK_GAP_MS;
+    if (!isRecent || summary.hasEnded || this.#isNewFailover(entry, nowMs))
+      Object.assign(summary, { runCount: 0, runSinceMs: nowMs });
+    summary.relapseCount = isRecent ? summary.relapseCount + Number(summary.hasEnded) : 0;
+    summary.producerCount = isRecent ? summary.producerCount + Number(producer !== entry.producer) : 1;
+    summary.count++;
+    summary.runCount++;
+    summary.lastMs = nowMs;
+    summary.hasEnded = false;
     entry.producer = producer;
-    if (seen.host === '') return seen;
+    if (summary.host === '') return summary;
     if (entry.connection.deref() !== connection) entry.connection = new WeakRef(connection);
-    Object.assign(seen, rejection, { reason: seen.runCount === 1 ? rejection.reason : seen.reason });
-    if (entry.tolerance !== ALWAYS || seen.circumstance === 'leftover') this.#watch(entry);
-    return seen;
+    Object.assign(summary, rejection, { reason: summary.runCount === 1 ? rejection.reason : summary.reason });
+    if (entry.tolerance !== UNLIMITED_TOLERANCE || summary.circumstance === 'leftover') this.#watch(entry);
+    return summary;
   }
 
   /** Called when a partition gets another leader. That also moves coordinators. */
@@ -126,34 +126,34 @@ export class RejectionCounter {
   }
 
   /** True when the error of a failover is no retry of the previous one. An exponential backoff at most doubles the time so far. */
-  #isNewFailover({ tolerance, seen: { runSinceMs, lastMs } }: Entry, nowMs: number): boolean {
-    if (tolerance !== FAILOVER) return false;
+  #isNewFailover({ tolerance, summary: { runSinceMs, lastMs } }: Entry, nowMs: number): boolean {
+    if (tolerance !== FAILOVER_TOLERANCE) return false;
     return runSinceMs < this.#leaderChangeMs || nowMs - lastMs > RETRY_GAP_MS + lastMs - runSinceMs;
   }
 
   /** True when the same request has succeeded after such a rejection. */
   hasEnded(rejection: Rejection, { remoteAddress }: ConnectionInfo): boolean {
-    return this.#entries.get(keyOf(shortened(rejection), remoteAddress))?.seen.hasEnded ?? false;
+    return this.#entries.get(keyOf(withTruncatedStrings(rejection), remoteAddress))?.summary.hasEnded ?? false;
   }
 
   /** True when a response without errors may end a rejection. This is all that such a response costs. */
   awaitsSuccess(api: string, clientId: string): boolean {
-    const watch = this.#watches.get(api)?.get(cut(clientId));
-    return watch !== undefined && (++watch.cleanCount <= CLOSE_LOOKS || watch.cleanCount % LOOK_INTERVAL === 0);
+    const watch = this.#watches.get(api)?.get(truncateString(clientId));
+    return watch !== undefined && (++watch.cleanCount <= FULL_CHECK_COUNT || watch.cleanCount % SAMPLE_INTERVAL === 0);
   }
 
   /** Clears the rejections that a successful request resolves. */
-  succeeded(api: string, clientId: string, subject: Subject, connection: ConnectionInfo): void {
-    const entries = this.#watches.get(api)?.get(cut(clientId))?.byResource.get(resourceKeyOf(subject));
+  recordSuccess(api: string, clientId: string, subject: ErrorResource, connection: ConnectionInfo): void {
+    const entries = this.#watches.get(api)?.get(truncateString(clientId))?.byResource.get(resourceKeyOf(subject));
     for (const entry of entries ?? []) {
-      const { seen } = entry;
+      const { summary } = entry;
       const { partition } = subject;
-      if (partition !== null && seen.partitions.length > 0 && !seen.partitions.includes(partition)) continue;
-      if (seen.host !== connection.remoteAddress) continue;
+      if (partition !== null && summary.partitions.length > 0 && !summary.partitions.includes(partition)) continue;
+      if (summary.host !== connection.remoteAddress) continue;
       // Many applications use their library's default client id, so the success of one says nothing about another.
-      const isSuccessor = !isConnected(entry) && (entry.tolerance !== null || connection.connectedMs >= seen.lastMs);
+      const isSuccessor = !isConnected(entry) && (entry.tolerance !== null || connection.connectedMs >= summary.lastMs);
       if (entry.connection.deref() !== connection && !isSuccessor) continue;
-      seen.hasEnded = true;
+      summary.hasEnded = true;
       this.#unwatch(entry);
     }
   }
@@ -162,8 +162,8 @@ export class RejectionCounter {
   all(): RejectionSummary[] {
     this.#sweep(this.#clock.nowMs());
     return [...this.#entries.values(), ...this.#overflow.values()].map((entry) => ({
-      ...entry.seen,
-      isConnected: entry.seen.host !== '' && isConnected(entry),
+      ...entry.summary,
+      isConnected: entry.summary.host !== '' && isConnected(entry),
     }));
   }
 
@@ -172,10 +172,10 @@ export class RejectionCounter {
     Object.assign(this.#sizes, { allowed: 0, others: 0 });
   }
 
-  #open(key: string, rejection: Rejection, connection: ConnectionInfo, nowMs: number): Entry {
+  #createEntry(key: string, rejection: Rejection, connection: ConnectionInfo, nowMs: number): Entry {
     const tolerance = toleranceOf(rejection);
     const entryOf = (first: Rejection, host: string, software: string | null): Entry => ({
-      seen: {
+      summary: {
         ...{ ...first, host, software, count: 0, firstMs: nowMs, lastMs: nowMs },
         ...{ runCount: 0, runSinceMs: nowMs, relapseCount: 0, producerCount: 0, hasEnded: false },
       },
@@ -186,9 +186,9 @@ export class RejectionCounter {
     if (this.#sizes[poolOf(tolerance)] >= MAX_ENTRIES) {
       const { api, error } = rejection;
       // The tolerance may depend on the client id, which is not kept.
-      const circumstance = tolerance === ALWAYS ? 'own' : rejection.circumstance;
-      const nameless = { ...NAMELESS, api, error, circumstance };
-      return getOrInsert(this.#overflow, `${api} ${error} ${circumstance}`, () => entryOf(nameless, '', null));
+      const circumstance = tolerance === UNLIMITED_TOLERANCE ? 'own' : rejection.circumstance;
+      const aggregate = { ...OVERFLOW_FIELDS, api, error, circumstance };
+      return getOrInsert(this.#overflow, `${api} ${error} ${circumstance}`, () => entryOf(aggregate, '', null));
     }
     const entry = entryOf(rejection, connection.remoteAddress, softwareOf(connection));
     this.#entries.set(key, entry);
@@ -199,30 +199,32 @@ export class RejectionCounter {
   /** Removes old entries. Near the limit, it also removes expected errors that have ended. */
   #sweep(nowMs: number): void {
     this.#sweptMs = nowMs;
-    const isShort = this.#sizes.allowed > MAX_ENTRIES / 2;
+    const isNearLimit = this.#sizes.allowed > MAX_ENTRIES / 2;
     for (const [key, entry] of this.#entries) {
-      const { seen, tolerance } = entry;
-      const quietMs = nowMs - seen.lastMs;
-      const isOver = tolerance === ALWAYS || (tolerance !== null && (seen.hasEnded || quietMs > RUN_GAP_MS));
-      if (quietMs <= REMEMBERED_MS && !(isShort && isOver)) continue;
+      const { summary, tolerance } = entry;
+      const quietMs = nowMs - summary.lastMs;
+      const isEvictable =
+        tolerance === UNLIMITED_TOLERANCE || (tolerance !== null && (summary.hasEnded || quietMs > MAX_STREAK_GAP_MS));
+      if (quietMs <= REJECTION_RETENTION_MS && !(isNearLimit && isEvictable)) continue;
       this.#entries.delete(key);
       this.#sizes[poolOf(tolerance)]--;
       this.#unwatch(entry);
     }
-    for (const [key, { seen }] of this.#overflow) if (nowMs - seen.lastMs > REMEMBERED_MS) this.#overflow.delete(key);
+    for (const [key, { summary }] of this.#overflow)
+      if (nowMs - summary.lastMs > REJECTION_RETENTION_MS) this.#overflow.delete(key);
   }
 
   #watch(entry: Entry): void {
-    const { seen } = entry;
-    const byClient = getOrInsert(this.#watches, seen.api, () => new Map<string, Watch>());
-    const watch = getOrInsert(byClient, seen.clientId, (): Watch => ({ byResource: new Map(), cleanCount: 0 }));
+    const { summary } = entry;
+    const byClient = getOrInsert(this.#watches, summary.api, () => new Map<string, Watch>());
+    const watch = getOrInsert(byClient, summary.clientId, (): Watch => ({ byResource: new Map(), cleanCount: 0 }));
     watch.cleanCount = 0;
-    getOrInsert(watch.byResource, resourceKeyOf(seen), () => new Set<Entry>()).add(entry);
+    getOrInsert(watch.byResource, resourceKeyOf(summary), () => new Set<Entry>()).add(entry);
   }
 
   #unwatch(entry: Entry): void {
-    const { api, clientId } = entry.seen;
-    const resource = resourceKeyOf(entry.seen);
+    const { api, clientId } = entry.summary;
+    const resource = resourceKeyOf(entry.summary);
     const byClient = this.#watches.get(api);
     const byResource = byClient?.get(clientId)?.byResource;
     const entries = byResource?.get(resource);
@@ -233,7 +235,7 @@ export class RejectionCounter {
   }
 }
 
-const NAMELESS = {
+const OVERFLOW_FIELDS = {
   ...{ clientId: '', topic: null, group: null, transactionalId: null },
   ...{ partitions: [], instanceId: null, reason: null, isDenial: false },
 };
@@ -251,11 +253,11 @@ export function softwareOf({
   clientSoftwareName: name,
   clientSoftwareVersion: version,
 }: ConnectionInfo): string | null {
-  return name === 'unknown' ? null : cut(`${name} ${version}`);
+  return name === 'unknown' ? null : truncateString(`${name} ${version}`);
 }
 
-export function resourceKeyOf({ topic, group, transactionalId }: Omit<Subject, 'partition'>): string {
-  return `${cut(topic ?? '')}\0${cut(group ?? '')}\0${cut(transactionalId ?? '')}`;
+export function resourceKeyOf({ topic, group, transactionalId }: Omit<ErrorResource, 'partition'>): string {
+  return `${truncateString(topic ?? '')}\0${truncateString(group ?? '')}\0${truncateString(transactionalId ?? '')}`;
 }
 
 function keyOf(rejection: Rejection, host: string): string {
@@ -264,19 +266,19 @@ function keyOf(rejection: Rejection, host: string): string {
 }
 
 /** Clients choose their names. The result is a copy, because a slice would keep the long string in memory. */
-export function cut(text: string, maxLength = MAX_NAME_LENGTH): string {
+export function truncateString(text: string, maxLength = MAX_NAME_LENGTH): string {
   return text.length > maxLength ? Buffer.from(`${text.slice(0, maxLength - 1)}…`).toString() : text;
 }
 
-function shortened(rejection: Rejection): Rejection {
+function withTruncatedStrings(rejection: Rejection): Rejection {
   const { clientId, topic, group, transactionalId, instanceId, reason } = rejection;
   return {
     ...rejection,
-    clientId: cut(clientId),
-    topic: topic && cut(topic),
-    group: group && cut(group),
-    transactionalId: transactionalId && cut(transactionalId),
-    instanceId: instanceId && cut(instanceId),
-    reason: reason && cut(reason, MAX_REASON_LENGTH),
+    clientId: truncateString(clientId),
+    topic: topic && truncateString(topic),
+    group: group && truncateString(group),
+    transactionalId: transactionalId && truncateString(transactionalId),
+    instanceId: instanceId && truncateString(instanceId),
+    reason: reason && truncateString(reason, MAX_REASON_LENGTH),
   };
 }

@@ -4,7 +4,7 @@ import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { classifyClient } from '../../../base/own-clients.ts';
 import { similarName } from '../../../base/text/closest.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
@@ -12,49 +12,49 @@ import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
 import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import { ErrorCode, type ErrorName, errorCodeOf, errorNameOf } from '../../../protocol/error-codes.ts';
 import {
-  type Circumstance,
-  FENCINGS,
-  LOST_MEMBERSHIPS,
-  LOST_SEQUENCES,
-  MISSING_TOPICS,
-  REMEMBERED_MS,
+  LOST_MEMBERSHIP_ERRORS,
+  PRODUCER_FENCED_ERRORS,
+  REJECTION_RETENTION_MS,
+  type RejectionContext,
+  SEQUENCE_ERRORS,
   toleranceOf,
+  UNKNOWN_TOPIC_ERRORS,
 } from '../../../protocol/expected-errors.ts';
 import type { ProduceRequest, ProduceResponseInput } from '../../../protocol/messages/00-produce.ts';
-import { type Subject, visitOutcomes } from '../../../protocol/outcomes.ts';
-import { isFromNode } from '../../../protocol/request-parts.ts';
+import { type ErrorResource, visitOutcomes } from '../../../protocol/outcomes.ts';
+import { isInterNodeRequest } from '../../../protocol/request-parts.ts';
 import type { MessageSchema } from '../../../protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../records/record-batch.ts';
 import { THIS_NODE } from '../../../security/principal.ts';
 import type { FromNode } from '../../config/node-context.ts';
-import { clientText, quoted } from '../../listeners/client-problems.ts';
+import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, EncodedResponse } from '../../listeners/connection-info.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 import type { RequestContext } from '../request-context.ts';
 import { rejectedBatches } from './rejected-batches.ts';
 import type { RejectedWrites } from './rejected-writes.ts';
 import {
-  cut,
   type Rejection,
   RejectionCounter,
   type RejectionSummary,
   resourceKeyOf,
   softwareOf,
+  truncateString,
 } from './rejection-counter.ts';
 
 type Struct = Record<string, unknown>;
 
 /** A request for the metadata of more topics comes from a tool or a UI, not from a producer or consumer. */
-export const MAX_TOPICS_OF_A_CLIENT = 10;
+export const MAX_APPLICATION_TOPICS = 10;
 /** These libraries split a batch that is too large, and retry. */
 const SPLITTING_PRODUCERS = ['apache-kafka-java', 'ottla'];
 const MAX_PARTITIONS = 5;
 const MAX_NAMES = 2000;
 /** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
-const LOST_STATES: ReadonlySet<ErrorName> = new Set([
-  ...LOST_MEMBERSHIPS,
-  ...LOST_SEQUENCES,
-  ...FENCINGS,
+const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
+  ...LOST_MEMBERSHIP_ERRORS,
+  ...SEQUENCE_ERRORS,
+  ...PRODUCER_FENCED_ERRORS,
   ...(['INVALID_TXN_STATE', 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD_STATE'] as const),
 ]);
 
@@ -73,7 +73,7 @@ export class RejectionTracker {
   readonly #deleted = new Map<string, boolean>();
   /** The most recent transactions that timed out, oldest first. */
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
-  #forgottenMs = Number.NEGATIVE_INFINITY;
+  #clearedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     { clock, image, config, loggers }: FromNode<'clock' | 'image' | 'config' | 'loggers'>,
@@ -112,33 +112,38 @@ export class RejectionTracker {
   /**
    * Clears all rejections. Clients that are connected now may still get errors for deleted state; those are expected.
    */
-  forget(): void {
+  clear(): void {
     this.counter.clear();
     this.writes.clear();
     this.#timedOut.clear();
-    this.#forgottenMs = this.#clock.nowMs();
+    this.#clearedAtMs = this.#clock.nowMs();
     for (const name of this.#deleted.keys()) this.#deleted.set(name, true);
   }
 
   /** The rejections of the last minutes. A failed topic lookup has ended once the topic exists. */
   all(): RejectionSummary[] {
     // A client may have learned of new partitions before this broker, and has then retried.
-    const hasGrown = (seen: RejectionSummary): boolean =>
-      seen.circumstance === 'no-partition' &&
-      seen.partitions.every((partition) => partition < this.#partitionCountOf(seen));
+    const hasGrown = (summary: RejectionSummary): boolean =>
+      summary.circumstance === 'no-partition' &&
+      summary.partitions.every((partition) => partition < this.#partitionCountOf(summary));
     return this.counter
       .all()
-      .filter((seen) => !hasGrown(seen))
-      .map((seen) => (isTopicLookup(seen) && this.#image.topic(seen.topic ?? '') ? { ...seen, hasEnded: true } : seen));
+      .filter((summary) => !hasGrown(summary))
+      .map((summary) =>
+        isTopicLookup(summary) && this.#image.topic(summary.topic ?? '') ? { ...summary, hasEnded: true } : summary,
+      );
   }
 
   /** Counts the errors of a response, and clears the rejections that its successful parts resolve. */
-  read(schema: MessageSchema, context: RequestContext, { body, reason }: EncodedResponse): void {
+  recordResponse(schema: MessageSchema, context: RequestContext, { body, reason }: EncodedResponse): void {
     const { clientId, connection, apiVersion } = context;
     const { name: api } = schema;
     const request = (context.body ?? {}) as Struct;
-    const found = new Map<string, { code: number; subject: Subject; message: string | null; partitions: number[] }>();
-    const successes: Subject[] = [];
+    const found = new Map<
+      string,
+      { code: number; subject: ErrorResource; message: string | null; partitions: number[] }
+    >();
+    const successes: ErrorResource[] = [];
     visitOutcomes(schema, apiVersion, request, body, {
       topicName: (id) => this.#topicNameOf(id),
       outcome(code, subject, message) {
@@ -151,7 +156,7 @@ export class RejectionTracker {
     const rejected = new Set(Array.from(found.values(), ({ subject }) => resourceKeyOf(subject)));
     for (const subject of successes)
       if (rejected.size === 0 || !rejected.has(resourceKeyOf(subject)))
-        this.counter.succeeded(api, clientId, subject, connection);
+        this.counter.recordSuccess(api, clientId, subject, connection);
     const retriable = new Set<string>();
     const instance = request['groupInstanceId'] ?? request['instanceId'];
     const epoch = request['producerEpoch'] ?? request['v3AndBelowProducerEpoch'];
@@ -163,8 +168,8 @@ export class RejectionTracker {
         ...{ api, error, clientId, topic, partitions, group, transactionalId },
         circumstance:
           circumstanceOf(api, code, context, request) ??
-          this.#creationOf(error, request) ??
-          this.#divisionOf(error, topic, partitions, context),
+          this.#autoCreationCircumstance(error, request) ??
+          this.#splittableCircumstance(error, topic, partitions, context),
         instanceId: typeof instance === 'string' ? instance : null,
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
@@ -180,7 +185,7 @@ export class RejectionTracker {
   }
 
   /** Tracks the records of a Produce request whose connection a fault closes. */
-  dropped(context: RequestContext): void {
+  recordDroppedProduce(context: RequestContext): void {
     this.#trackWrites(context, ErrorCode.NETWORK_EXCEPTION, () => true);
   }
 
@@ -189,7 +194,11 @@ export class RejectionTracker {
     response: ProduceResponseInput | number,
     isTracked: (errorCode: number, topic: string) => boolean,
   ): void {
-    const client = { clientId: cut(clientId), host: connection.remoteAddress, software: softwareOf(connection) };
+    const client = {
+      clientId: truncateString(clientId),
+      host: connection.remoteAddress,
+      software: softwareOf(connection),
+    };
     const batches = rejectedBatches(body as ProduceRequest, response, (id) => this.#topicNameOf(id), this.#replicas);
     for (const { topic, partition, batch, errorCode } of batches) {
       if (!isTracked(errorCode, topic)) continue;
@@ -203,36 +212,36 @@ export class RejectionTracker {
   }
 
   /** Counts a request for which the connection is closed instead of a response. */
-  closed(api: string, clientId: string, connection: ConnectionInfo, cause: KafkaError): void {
-    const nothing = { topic: null, partitions: [], group: null, transactionalId: null, instanceId: null };
-    const circumstance = isOwn(clientId, connection) ? 'own' : 'closed';
+  recordDisconnect(api: string, clientId: string, connection: ConnectionInfo, cause: KafkaError): void {
+    const noResource = { topic: null, partitions: [], group: null, transactionalId: null, instanceId: null };
+    const circumstance = isInternalClient(clientId, connection) ? 'own' : 'closed';
     const error = errorNameOf(errorCodeOf(cause));
     this.counter.add(
-      { ...nothing, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
+      { ...noResource, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
       connection,
     );
   }
 
-  #creationOf(error: ErrorName, request: Struct): Circumstance | null {
-    const isAsked = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
-    return isAsked && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
+  #autoCreationCircumstance(error: ErrorName, request: Struct): RejectionContext | null {
+    const isRequested = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
+    return isRequested && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
   }
 
-  #divisionOf(
+  #splittableCircumstance(
     error: ErrorName,
     topic: string | null,
     partitions: readonly number[],
     { connection, body }: RequestContext,
-  ): Circumstance | null {
+  ): RejectionContext | null {
     if (error !== 'MESSAGE_TOO_LARGE' || !SPLITTING_PRODUCERS.includes(connection.clientSoftwareName)) return null;
     const { topicData = [] } = (body ?? {}) as Partial<ProduceRequest>;
-    const own = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
-    const isDivisible = own?.partitionData.every(
+    const data = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
+    const isSplittable = data?.partitionData.every(
       ({ index, records }) =>
         !partitions.includes(index) ||
         (records !== null && records.length >= BATCH_HEADER_SIZE && recordCount(records, 0) > 1),
     );
-    return isDivisible ? 'divisible' : null;
+    return isSplittable ? 'divisible' : null;
   }
 
   /** librdkafka gives up such records after one rejection. Its metadata is from before the topic was recreated. */
@@ -240,7 +249,7 @@ export class RejectionTracker {
     const isWrite = rejection.api === 'Produce' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
     const count = this.#partitionCountOf(rejection);
     if (!isWrite || count === 0 || rejection.partitions.every((partition) => partition < count)) return rejection;
-    const reason = `the topic has ${counted(count, 'partition')}, and the client's metadata may be from before it was recreated`;
+    const reason = `the topic has ${pluralize(count, 'partition')}, and the client's metadata may be from before it was recreated`;
     return { ...rejection, circumstance: 'no-partition', reason };
   }
 
@@ -252,42 +261,44 @@ export class RejectionTracker {
   #withHistory(rejection: Rejection, connection: ConnectionInfo): Rejection {
     const { error, transactionalId } = rejection;
     const abort =
-      FENCINGS.includes(error) || error === 'INVALID_TXN_STATE' ? this.#timedOut.get(transactionalId ?? '') : undefined;
+      PRODUCER_FENCED_ERRORS.includes(error) || error === 'INVALID_TXN_STATE'
+        ? this.#timedOut.get(transactionalId ?? '')
+        : undefined;
     if (
       abort !== undefined &&
       connection.connectedMs <= abort.timeMs &&
-      this.#clock.nowMs() - abort.timeMs <= REMEMBERED_MS
+      this.#clock.nowMs() - abort.timeMs <= REJECTION_RETENTION_MS
     ) {
       const reason = `the transaction was aborted, because it was open for longer than its transaction.timeout.ms of ${abort.timeoutMs}`;
       return { ...rejection, circumstance: 'timed-out', reason };
     }
-    const leftover: Rejection = { ...rejection, circumstance: 'leftover' };
-    return this.#isLeftover(leftover, connection) ? leftover : rejection;
+    const stale: Rejection = { ...rejection, circumstance: 'leftover' };
+    return this.#isStale(stale, connection) ? stale : rejection;
   }
 
-  #isLeftover(rejection: Rejection, connection: ConnectionInfo): boolean {
-    if (connection.connectedMs > this.#forgottenMs) return false;
-    if (MISSING_TOPICS.includes(rejection.error)) return this.#deleted.get(rejection.topic ?? '') === true;
-    return LOST_STATES.has(rejection.error) && !this.counter.hasEnded(rejection, connection);
+  #isStale(rejection: Rejection, connection: ConnectionInfo): boolean {
+    if (connection.connectedMs > this.#clearedAtMs) return false;
+    if (UNKNOWN_TOPIC_ERRORS.includes(rejection.error)) return this.#deleted.get(rejection.topic ?? '') === true;
+    return LOST_STATE_ERRORS.has(rejection.error) && !this.counter.hasEnded(rejection, connection);
   }
 
   /** Logs the errors that clients usually hide. */
-  #log(seen: Omit<RejectionSummary, 'isConnected'>, connection: ConnectionInfo): void {
-    const { clientId, topic, group, instanceId, error, count } = seen;
+  #log(summary: Omit<RejectionSummary, 'isConnected'>, connection: ConnectionInfo): void {
+    const { clientId, topic, group, instanceId, error, count } = summary;
     if (count === 1 && instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID')) {
-      const cause = `another process has the same group.instance.id, ${nameText(instanceId)}`;
-      if (toleranceOf(seen) === null)
+      const cause = `another process has the same group.instance.id, ${formatName(instanceId)}`;
+      if (toleranceOf(summary) === null)
         this.#logger.warn(
-          `${clientText(connection, clientId)} is fenced from group ${nameText(group ?? '')}: ${cause}`,
+          `${formatClient(connection, clientId)} is fenced from group ${formatName(group ?? '')}: ${cause}`,
         );
     }
-    if (count === 1 && seen.circumstance === 'unanswered') {
-      const cause = `${error}${seen.reason === null ? '' : `: ${safeLine(seen.reason)}`}`;
+    if (count === 1 && summary.circumstance === 'unanswered') {
+      const cause = `${error}${summary.reason === null ? '' : `: ${safeLine(summary.reason)}`}`;
       this.#logger.warn(
-        `${clientText(connection, clientId)} loses records for topic ${nameText(topic ?? '')}, and gets no error with acks=0; ${cause}`,
+        `${formatClient(connection, clientId)} loses records for topic ${formatName(topic ?? '')}, and gets no error with acks=0; ${cause}`,
       );
     }
-    const tolerance = count <= 3 && isTopicLookup(seen) ? toleranceOf(seen) : null;
+    const tolerance = count <= 3 && isTopicLookup(summary) ? toleranceOf(summary) : null;
     if (topic === null || tolerance?.forMs !== 0 || count !== tolerance.times + 1) return;
     const similar = similarName(
       topic,
@@ -295,7 +306,7 @@ export class RejectionTracker {
     );
     const hint = similar === undefined ? '' : `; ${similar} exists`;
     this.#logger.warn(
-      `${clientText(connection, clientId)} requests topic ${nameText(topic)}, which does not exist${hint}`,
+      `${formatClient(connection, clientId)} requests topic ${formatName(topic)}, which does not exist${hint}`,
     );
   }
 }
@@ -319,11 +330,11 @@ function isTopicLookup({ api, error }: Rejection): boolean {
 }
 
 /** Clients choose these names, and a line break in one would begin a new line of the log. */
-function nameText(name: string): string {
-  return /^[\w.:-]+$/.test(name) ? name : quoted(name);
+function formatName(name: string): string {
+  return /^[\w.:-]+$/.test(name) ? name : quoteName(name);
 }
 
-function isOwn(clientId: string, { principal, listener }: ConnectionInfo): boolean {
+function isInternalClient(clientId: string, { principal, listener }: ConnectionInfo): boolean {
   return principal === THIS_NODE || listener.type === 'controller' || classifyClient(clientId) === 'internal';
 }
 
@@ -331,17 +342,18 @@ function isOwn(clientId: string, { principal, listener }: ConnectionInfo): boole
  * Classifies the context of an error: injected (`fault`), internal client (`own`), acks=0 (`unanswered`), bulk metadata
  * request (`survey`), etc.
  */
-function circumstanceOf(api: string, code: number, context: RequestContext, request: Struct): Circumstance | null {
+function circumstanceOf(api: string, code: number, context: RequestContext, request: Struct): RejectionContext | null {
   if (context.injectedCodes?.includes(code)) return 'fault';
-  if (isOwn(context.clientId, context.connection) || isFromNode(api, context.apiVersion, request)) return 'own';
+  if (isInternalClient(context.clientId, context.connection) || isInterNodeRequest(api, context.apiVersion, request))
+    return 'own';
   if (request['validateOnly'] === true) return 'dry-run';
   if (request['acks'] === 0) return 'unanswered';
   if (request['memberEpoch'] === 0) return 'join';
   const { topics } = request;
-  return api === 'Metadata' && Array.isArray(topics) && topics.length > MAX_TOPICS_OF_A_CLIENT ? 'survey' : null;
+  return api === 'Metadata' && Array.isArray(topics) && topics.length > MAX_APPLICATION_TOPICS ? 'survey' : null;
 }
 
 /** The missing permission for a resource, or else the first one of the request. */
-function denialOf({ denials }: RequestContext, { topic, group }: Subject): string | undefined {
+function denialOf({ denials }: RequestContext, { topic, group }: ErrorResource): string | undefined {
   return denials?.get(topic ?? group ?? '') ?? denials?.values().next().value;
 }

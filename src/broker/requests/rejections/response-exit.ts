@@ -12,7 +12,7 @@ const SIZE_BYTES = 4;
  * Every response passes through this sink, which counts its errors. Bytes that come without their unencoded response,
  * e.g. from a fault or another controller, are decoded again. So no error bypasses the counter.
  */
-export class ResponseExit implements ResponseSink {
+export class TrackingResponseSink implements ResponseSink {
   readonly #services: BrokerServices;
   readonly #schema: MessageSchema;
   readonly #context: RequestContext;
@@ -32,24 +32,24 @@ export class ResponseExit implements ResponseSink {
     this.#sink.send(chunks);
   }
 
-  nothing(): void {
-    this.#sink.nothing();
+  noResponse(): void {
+    this.#sink.noResponse();
   }
 
   disconnect(reason: string, rejection?: EncodedResponse | KafkaError): void {
     const { clientId, connection } = this.#context;
     if (rejection instanceof Error)
-      this.#services.monitoring.rejections.closed(this.#schema.name, clientId, connection, rejection);
+      this.#services.monitoring.rejections.recordDisconnect(this.#schema.name, clientId, connection, rejection);
     else if (rejection !== undefined) this.#count(rejection);
     else if (this.#schema.name === 'Produce' && this.#context.injectedCodes !== undefined)
-      this.#services.monitoring.rejections.dropped(this.#context);
+      this.#services.monitoring.rejections.recordDroppedProduce(this.#context);
     this.#sink.disconnect(reason);
   }
 
   #count(response: EncodedResponse | Uint8Array[]): void {
     const { monitoring, logger } = this.#services;
     try {
-      monitoring.rejections.read(
+      monitoring.rejections.recordResponse(
         this.#schema,
         this.#context,
         Array.isArray(response) ? this.#decode(response) : response,

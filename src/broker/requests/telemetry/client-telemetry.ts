@@ -48,7 +48,7 @@ interface ClientInstance extends ReportingClient {
 const JMX_REPORTER = 'org.apache.kafka.common.metrics.JmxReporter';
 const ACCEPTED_CODECS = (['zstd', 'lz4', 'gzip', 'snappy'] as const).map(codecId);
 /** A client expires after three intervals without a request, but not before this time, as in Kafka. */
-const MIN_LIFE_MS = 60_000;
+const MIN_EXPIRY_MS = 60_000;
 const MAX_CLIENTS = 16_384;
 const MAX_SERIES = 50_000;
 const MAX_SERIES_PER_CLIENT = 5000;
@@ -132,11 +132,11 @@ export class ClientTelemetry {
     const maxBytes = this.#options.config.number('telemetry.max.bytes');
     if (metrics.length > maxBytes) throw new KafkaError('TELEMETRY_TOO_LARGE');
     if (metrics.length === 0 || !this.isEnabled) return;
-    for (const point of decode(request, maxBytes)) this.#keep(instance, point);
-    this.#makeRoom(nowMs);
+    for (const point of decode(request, maxBytes)) this.#store(instance, point);
+    this.#evict(nowMs);
   }
 
-  #keep({ points }: ClientInstance, point: DataPoint): void {
+  #store({ points }: ClientInstance, point: DataPoint): void {
     if (point.name.length > MAX_NAME_LENGTH || point.attributes.length > MAX_ATTRIBUTES) return;
     const series = JSON.stringify([point.name, point.attributes]);
     const known = points.get(series);
@@ -168,14 +168,14 @@ export class ClientTelemetry {
         isTerminating: false,
       };
     }
-    instance.expiresMs = nowMs + Math.max(MIN_LIFE_MS, 3 * instance.subscription.pushIntervalMs);
+    instance.expiresMs = nowMs + Math.max(MIN_EXPIRY_MS, 3 * instance.subscription.pushIntervalMs);
     this.#instances.delete(id);
     this.#instances.set(id, instance);
-    this.#makeRoom(nowMs);
+    this.#evict(nowMs);
     return instance;
   }
 
-  #makeRoom(nowMs: number): void {
+  #evict(nowMs: number): void {
     for (const { id, points, expiresMs } of this.#instances.values()) {
       if (expiresMs > nowMs && this.#instances.size <= MAX_CLIENTS && this.#seriesCount <= MAX_SERIES) return;
       this.#instances.delete(id);
@@ -194,12 +194,12 @@ function decode({ compressionType, metrics }: PushTelemetryRequest, maxBytes: nu
 
 function attributesOf(id: Uuid, { clientId, connection }: TelemetrySender): ClientAttributes {
   // A slice of a string would keep the whole string in memory.
-  const short = (text: string): string => Buffer.from(text.slice(0, MAX_NAME_LENGTH)).toString();
+  const truncate = (text: string): string => Buffer.from(text.slice(0, MAX_NAME_LENGTH)).toString();
   return new Map([
     ['client_instance_id', id],
-    ['client_id', short(clientId)],
-    ['client_software_name', short(connection.clientSoftwareName)],
-    ['client_software_version', short(connection.clientSoftwareVersion)],
+    ['client_id', truncate(clientId)],
+    ['client_software_name', truncate(connection.clientSoftwareName)],
+    ['client_software_version', truncate(connection.clientSoftwareVersion)],
     ['client_source_address', connection.remoteAddress],
     ['client_source_port', String(connection.remotePort)],
   ]);

@@ -25,7 +25,7 @@ interface DescribeClusterOptions extends CallOptions {
   readonly includeFencedBrokers?: boolean;
 }
 
-const NOT_ASKED_FOR = -0x80000000;
+const AUTHORIZED_OPERATIONS_OMITTED = -0x80000000;
 const FIRST_VERSION_WITH_ENDPOINT_TYPE = 1;
 const BROKERS = 1;
 const CONTROLLERS = 2;
@@ -111,7 +111,7 @@ function clusterDescription(
     clusterId,
     controller: nodes.find((node) => node.id === controllerId) ?? null,
     nodes,
-    authorizedOperations: operations === NOT_ASKED_FOR ? undefined : operations,
+    authorizedOperations: operations === AUTHORIZED_OPERATIONS_OMITTED ? undefined : operations,
   };
 }
 

@@ -4,7 +4,7 @@ import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messa
 import { updateFeaturesRequest, updateFeaturesResponse } from '../../../protocol/messages/57-update-features.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, Results } from '../../types.ts';
-import { requestOfController } from '../controller-call.ts';
+import { sendToController } from '../controller-call.ts';
 
 const FIRST_VERSION_WITH_UPGRADE_TYPE = 1;
 
@@ -61,7 +61,7 @@ export async function updateFeatures(
   updates: ReadonlyMap<string, FeatureUpdate>,
   options: CallOptions & { readonly validateOnly?: boolean } = {},
 ): Promise<Results<string, undefined>> {
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'updateFeatures',
     timeoutMs: options.timeoutMs,
     servedByControllers: true,
@@ -78,7 +78,7 @@ export async function updateFeatures(
       })),
       ...(options.validateOnly === true ? { validateOnly: true } : {}),
     }),
-    errorCodes: (answer) => [answer.errorCode],
+    errorCodes: (reply) => [reply.errorCode],
   });
   const error = errorOf(response.errorCode, response.errorMessage);
   const results: Results<string, undefined> = new Map([...updates.keys()].map((feature) => [feature, error]));

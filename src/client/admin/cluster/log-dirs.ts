@@ -40,11 +40,11 @@ export async function describeLogDirs(
   brokerIds: readonly number[],
   options: DescribeOptions = {},
 ): Promise<Results<number, LogDirDescription[]>> {
-  const described = brokerIds.map(async (id) => [id, await resultOf(describeAt(client, id, options))] as const);
+  const described = brokerIds.map(async (id) => [id, await resultOf(describeOnBroker(client, id, options))] as const);
   return new Map(await Promise.all(described));
 }
 
-async function describeAt(
+async function describeOnBroker(
   client: KafkaClient,
   brokerId: number,
   options: DescribeOptions,
@@ -66,7 +66,10 @@ async function describeAt(
  * The log directories, without their replicas, of a broker that may be missing in the metadata. Empty on an error
  * response.
  */
-export async function describeLogDirsOver(connection: Connection, timeoutMs: number): Promise<LogDirDescription[]> {
+export async function describeLogDirsOnConnection(
+  connection: Connection,
+  timeoutMs: number,
+): Promise<LogDirDescription[]> {
   const { results } = await connection.send(
     describeLogDirsRequest,
     describeLogDirsResponse,
@@ -93,17 +96,17 @@ export async function alterReplicaLogDirs(
   client: KafkaClient,
   moves: readonly ReplicaMove[],
 ): Promise<Results<string, undefined>> {
-  const answers = [...groupBy(moves, ({ brokerId }) => brokerId)].map(([brokerId, own]) => {
-    const keys = own.map(({ topic, partition }) => `${topic}-${partition}-${brokerId}`);
-    return resultsFor(keys, alterAt(client, brokerId, own));
+  const pendingResults = [...groupBy(moves, ({ brokerId }) => brokerId)].map(([brokerId, brokerMoves]) => {
+    const keys = brokerMoves.map(({ topic, partition }) => `${topic}-${partition}-${brokerId}`);
+    return resultsFor(keys, alterOnBroker(client, brokerId, brokerMoves));
   });
-  return new Map((await Promise.all(answers)).flatMap((results) => [...results]));
+  return new Map((await Promise.all(pendingResults)).flatMap((results) => [...results]));
 }
 
-async function alterAt(client: KafkaClient, brokerId: number, moves: readonly ReplicaMove[]) {
-  const dirs = [...groupBy(moves, ({ logDir }) => logDir)].map(([path, own]) => ({
+async function alterOnBroker(client: KafkaClient, brokerId: number, moves: readonly ReplicaMove[]) {
+  const dirs = [...groupBy(moves, ({ logDir }) => logDir)].map(([path, dirMoves]) => ({
     path,
-    topics: partitionsByTopic(own).map(([name, partitions]) => ({ name, partitions })),
+    topics: partitionsByTopic(dirMoves).map(([name, partitions]) => ({ name, partitions })),
   }));
   const response = await client.request({
     name: 'alterReplicaLogDirs',

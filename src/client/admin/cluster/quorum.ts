@@ -1,5 +1,5 @@
 import { METADATA_TOPIC } from '../../../base/internal-topics.ts';
-import { errorOf, finalError, namedError, throwIfError } from '../../../network/errors.ts';
+import { asNonRetriable, errorOf, namedError, throwIfError } from '../../../network/errors.ts';
 import {
   type DescribeQuorumResponse,
   describeQuorumRequest,
@@ -87,7 +87,7 @@ const VOTER_CHANGE = {
   // Only NOT_CONTROLLER leads to another attempt. After a timeout the caller must check whether the change took place.
   check({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
     const error = errorOf(errorCode, errorMessage);
-    if (error !== undefined) throw finalError(error);
+    if (error !== undefined) throw asNonRetriable(error);
   },
 } as const;
 

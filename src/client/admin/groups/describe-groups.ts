@@ -65,25 +65,25 @@ export function describeConsumerGroups(
   groupIds: readonly string[],
   options: DescribeGroupsOptions = {},
 ): Promise<Descriptions> {
-  const isAsked = options.includeAuthorizedOperations ?? false;
+  const includeOperations = options.includeAuthorizedOperations ?? false;
   const classic = new Set(options.classicIds);
   return callCoordinators<GroupDescription>(client, 'GROUP', groupIds, {
     name: 'describeConsumerGroups',
     api: 'CONSUMER_GROUP_DESCRIBE',
     timeoutMs: options.timeoutMs,
     attempt: async (connection, ids, timeoutMs) => {
-      const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
-      const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
+      const isSupported = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
+      const modern = isSupported ? ids.filter((groupId) => !classic.has(groupId)) : [];
       const results: Descriptions =
-        modern.length > 0 ? await describeModern(connection, modern, timeoutMs, isAsked) : new Map();
+        modern.length > 0 ? await describeModern(connection, modern, timeoutMs, includeOperations) : new Map();
       const isClassic = (groupId: string): boolean => {
         const result = results.get(groupId);
-        return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
+        return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_FALLBACK_ERRORS.has(result.errorName));
       };
       const rest = ids.filter(isClassic);
       for (const groupId of rest) classic.add(groupId);
       if (rest.length === 0) return results;
-      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, isAsked)) {
+      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, includeOperations)) {
         // The first error is the clearer one: "not a consumer group" instead of "not a classic group".
         if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
       }
@@ -96,17 +96,17 @@ function isNotFound(result: unknown): boolean {
   return result instanceof KafkaError && result.errorName === 'GROUP_ID_NOT_FOUND';
 }
 
-const CLASSIC_INSTEAD = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
+const CLASSIC_FALLBACK_ERRORS = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
 
 async function describeClassic(
   connection: Connection,
   groups: readonly string[],
   timeoutMs: number,
-  isAsked: boolean,
+  includeOperations: boolean,
 ): Promise<Descriptions> {
   const body = (version: number) => ({
     groups,
-    includeAuthorizedOperations: isAsked && version >= FIRST_VERSION_WITH_OPERATIONS,
+    includeAuthorizedOperations: includeOperations && version >= FIRST_VERSION_WITH_OPERATIONS,
   });
   const response = await connection.send(describeGroupsRequest, describeGroupsResponse, body, { timeoutMs });
   const results: Descriptions = new Map();
@@ -184,9 +184,9 @@ function decodeSubscription(metadata: Buffer): string[] {
   }
 }
 
-type Assigned = ConsumerGroupDescribeResponse['groups'][number]['members'][number]['assignment'];
+type MemberAssignment = ConsumerGroupDescribeResponse['groups'][number]['members'][number]['assignment'];
 
-function partitionsOf(assignment: Pick<Assigned, 'topicPartitions'>): TopicPartition[] {
+function partitionsOf(assignment: Pick<MemberAssignment, 'topicPartitions'>): TopicPartition[] {
   return assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
     partitions.map((partition) => ({ topic: topicName, partition })),
   );

@@ -54,8 +54,8 @@ export function listConsumerGroupOffsets(
     api: 'OFFSET_FETCH',
     timeoutMs: options.timeoutMs,
     attempt: async (connection, ids, timeoutMs) => {
-      const answers = await fetchOffsets(connection, ids, groups, { timeoutMs });
-      return new Map(answers.map(({ groupId, errorCode, topics }) => [groupId, offsetsOf(errorCode, topics)]));
+      const responses = await fetchOffsets(connection, ids, groups, { timeoutMs });
+      return new Map(responses.map(({ groupId, errorCode, topics }) => [groupId, offsetsOf(errorCode, topics)]));
     },
   });
 }
@@ -96,8 +96,8 @@ export function findUnstableOffsets(
     api: 'OFFSET_FETCH',
     timeoutMs: options.timeoutMs,
     attempt: async (connection, ids, timeoutMs) => {
-      const answers = await fetchOffsets(connection, ids, groups, { timeoutMs, requireStable: true });
-      return new Map(answers.map((it) => [it.groupId, errorOf(it.errorCode) ?? it.topics.some(isUnstable)]));
+      const responses = await fetchOffsets(connection, ids, groups, { timeoutMs, requireStable: true });
+      return new Map(responses.map((it) => [it.groupId, errorOf(it.errorCode) ?? it.topics.some(isUnstable)]));
     },
   });
 }

@@ -4,7 +4,7 @@ import { throwIfError, withReason } from '../../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
-import { askEveryBroker } from '../every-broker.ts';
+import { queryAllBrokers } from '../every-broker.ts';
 import { knownCoordinators } from '../snapshot.ts';
 
 const FIRST_VERSION_WITH_TYPES_FILTER = 5;
@@ -41,17 +41,21 @@ export async function listGroups(client: KafkaClient, options: ListGroupsOptions
       const isTimeout = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
       throw isTimeout ? withReason(error, 'no-broker-to-list') : error;
     });
-  const answers = await askEveryBroker(client, (brokerId) => listAt(client, brokerId, options).catch(asError));
+  const results = await queryAllBrokers(client, (brokerId) => listOnBroker(client, brokerId, options).catch(asError));
   const groups = new Map<string, GroupListing>();
   const errors: Error[] = [];
-  for (const answer of answers.values()) {
-    if (answer instanceof Error) errors.push(answer);
-    else for (const group of answer) groups.set(group.groupId, group);
+  for (const result of results.values()) {
+    if (result instanceof Error) errors.push(result);
+    else for (const group of result) groups.set(group.groupId, group);
   }
   return { groups: [...groups.values()], errors };
 }
 
-async function listAt(client: KafkaClient, brokerId: number, options: ListGroupsOptions): Promise<GroupListing[]> {
+async function listOnBroker(
+  client: KafkaClient,
+  brokerId: number,
+  options: ListGroupsOptions,
+): Promise<GroupListing[]> {
   const { states = [], types = [], protocolTypes = [] } = options;
   const response = await client.request({
     name: options.callName ?? 'listGroups',

@@ -86,13 +86,13 @@ export function listShareGroupOffsets(
           client.environment.logger.warn(client.config.logPrefix + text, event);
           continue;
         }
-        const known = (value: number) => (startOffset < 0 || value < 0 ? undefined : value);
+        const ifKnown = (value: number) => (startOffset < 0 || value < 0 ? undefined : value);
         offsets.push({
           topic,
           partition,
-          startOffset: known(startOffset),
-          leaderEpoch: known(leaderEpoch),
-          lag: known(lag),
+          startOffset: ifKnown(startOffset),
+          leaderEpoch: ifKnown(leaderEpoch),
+          lag: ifKnown(lag),
         });
       }
     }

@@ -56,7 +56,7 @@ function fromWire({ principalType, principalName }: WirePrincipal): string {
   return `${principalType}:${principalName}`;
 }
 
-function partiesOf(
+function ownerAndRequester(
   token: WirePrincipal & { readonly tokenRequesterPrincipalType: string; readonly tokenRequesterPrincipalName: string },
 ): Pick<DelegationToken, 'owner' | 'requester'> {
   const requester = `${token.tokenRequesterPrincipalType}:${token.tokenRequesterPrincipalName}`;
@@ -89,7 +89,7 @@ export async function createDelegationToken(client: KafkaClient, token: NewToken
   return {
     tokenId,
     hmac: Buffer.from(hmac),
-    ...partiesOf(response),
+    ...ownerAndRequester(response),
     renewers,
     issueTimestamp: issueTimestampMs,
     expiryTimestamp: expiryTimestampMs,
@@ -140,6 +140,12 @@ export async function describeDelegationTokens(
   return checkedResponse(response).tokens.map((token) => {
     const { tokenId, hmac, renewers, issueTimestamp, expiryTimestamp, maxTimestamp } = token;
     const times = { issueTimestamp, expiryTimestamp, maxTimestamp };
-    return { tokenId, hmac: Buffer.from(hmac), ...partiesOf(token), renewers: renewers.map(fromWire), ...times };
+    return {
+      tokenId,
+      hmac: Buffer.from(hmac),
+      ...ownerAndRequester(token),
+      renewers: renewers.map(fromWire),
+      ...times,
+    };
   });
 }

@@ -11,7 +11,7 @@ import {
 } from '../../../protocol/messages/49-alter-client-quotas.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
-import { requestOfController } from '../controller-call.ts';
+import { sendToController } from '../controller-call.ts';
 
 /** Entity type (`user`, `client-id`, `ip`) -> name; null = the default entity. */
 type QuotaEntity = ReadonlyMap<string, string | null>;
@@ -79,12 +79,12 @@ export async function alterClientQuotas(
     entity: [...entity].map(([entityType, entityName]) => ({ entityType, entityName })),
     ops: [...ops].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   }));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'alterClientQuotas',
     request: alterClientQuotasRequest,
     response: alterClientQuotasResponse,
     body: () => ({ entries, validateOnly: false }),
-    errorCodes: (answer) => answer.entries.map((entry) => entry.errorCode),
+    errorCodes: (reply) => reply.entries.map((entry) => entry.errorCode),
   });
   const results = new Map(
     response.entries.map(({ entity, errorCode, errorMessage }) => {

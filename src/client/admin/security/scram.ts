@@ -11,7 +11,7 @@ import {
 } from '../../../protocol/messages/51-alter-user-scram-credentials.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, ChangeOptions, Results } from '../../types.ts';
-import { requestOfController } from '../controller-call.ts';
+import { sendToController } from '../controller-call.ts';
 
 /** SCRAM mechanisms with Kafka's numbers. */
 export const ScramMechanism = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const;
@@ -93,7 +93,7 @@ export async function alterUserScramCredentials(
 ): Promise<Results<string, undefined>> {
   const upserted = await Promise.all(upsertions.map((upsertion) => salted(client, upsertion)));
   const users = new Set([...upsertions, ...deletions].map((change) => change.user));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'alterUserScramCredentials',
     servedByControllers: options.servedByControllers === true,
     request: alterUserScramCredentialsRequest,
@@ -102,7 +102,7 @@ export async function alterUserScramCredentials(
       options.onSend?.([...users]);
       return { deletions: deletions.map(({ user, mechanism }) => ({ name: user, mechanism })), upsertions: upserted };
     },
-    errorCodes: (answer) => answer.results.map((result) => result.errorCode),
+    errorCodes: (reply) => reply.results.map((result) => result.errorCode),
   });
   const text = 'The response did not contain a result for the user.';
   const results: Results<string, undefined> = new Map(

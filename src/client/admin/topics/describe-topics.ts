@@ -143,7 +143,7 @@ async function describeThroughMetadata(
     response: metadataResponse,
     body: (_timeoutMs, version) => metadataBody(topics, version),
   });
-  client.takeMetadata(response);
+  client.updateMetadata(response);
   const nodeOf = nodesOf(client);
   const results: Results<string, TopicDescription> = new Map();
   for (const topic of response.topics) {

@@ -8,7 +8,7 @@ import { metadataRequest, metadataResponse } from '../../../protocol/messages/03
 import type { KafkaClient } from '../../client.ts';
 import { metadataBody } from '../../metadata.ts';
 import type { CallOptions } from '../../types.ts';
-import { askEveryBroker } from '../every-broker.ts';
+import { queryAllBrokers } from '../every-broker.ts';
 import { OffsetSpec } from './offsets.ts';
 
 const POLL_MS = 10;
@@ -19,7 +19,7 @@ export interface KnownTopicsOptions extends CallOptions {
 }
 
 /** A topic that a broker does not know or serve. */
-interface Obstacle {
+interface UnreadyTopic {
   readonly topic: string;
   readonly error: KafkaError;
 }
@@ -37,24 +37,21 @@ export async function waitUntilTopicsKnown(
   if (names.length === 0) return;
   const topics = [...new Set(names)];
   const waitForBroker = async (node: number): Promise<void> => {
-    let obstacle: Obstacle | undefined;
+    let unready: UnreadyTopic | undefined;
     const isKnown = await pollUntil(client.polling(timeoutMs, POLL_MS), async () => {
-      obstacle = await client.call({
+      unready = await client.call({
         name: 'waitUntilTopicsKnown',
         node,
         timeoutMs,
-        attempt: (connection, attemptMs) => findObstacle(connection, node, topics, attemptMs),
+        attempt: (connection, attemptMs) => findUnreadyTopic(connection, node, topics, attemptMs),
       });
-      if (obstacle !== undefined && !isRetriable(obstacle.error)) throw obstacle.error;
-      return obstacle === undefined;
+      if (unready !== undefined && !isRetriable(unready.error)) throw unready.error;
+      return unready === undefined;
     });
     if (isKnown === undefined)
-      throw timeoutError(
-        `broker ${node} does not serve topic ${obstacle?.topic} after ${timeoutMs} ms`,
-        obstacle?.error,
-      );
+      throw timeoutError(`broker ${node} does not serve topic ${unready?.topic} after ${timeoutMs} ms`, unready?.error);
   };
-  await (brokerIds === undefined ? askEveryBroker(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
+  await (brokerIds === undefined ? queryAllBrokers(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
 }
 
 /** The expected state of a topic after a change. */
@@ -70,30 +67,30 @@ export async function findUnservedTopic(
   topics: ReadonlyMap<string, ExpectedTopic>,
   { node, timeoutMs }: { readonly node: number; readonly timeoutMs: number },
 ): Promise<KafkaError | undefined> {
-  const obstacle = await client.call({
+  const unready = await client.call({
     name: 'waitUntilTopicsKnown',
     node,
     timeoutMs,
-    attempt: (connection, attemptMs) => findObstacle(connection, node, [...topics.keys()], attemptMs, topics),
+    attempt: (connection, attemptMs) => findUnreadyTopic(connection, node, [...topics.keys()], attemptMs, topics),
   });
-  return obstacle !== undefined && isRetriable(obstacle.error) ? obstacle.error : undefined;
+  return unready !== undefined && isRetriable(unready.error) ? unready.error : undefined;
 }
 
-async function findObstacle(
+async function findUnreadyTopic(
   connection: Connection,
   brokerId: number,
   names: readonly string[],
   timeoutMs: number,
   expected?: ReadonlyMap<string, ExpectedTopic>,
-): Promise<Obstacle | undefined> {
+): Promise<UnreadyTopic | undefined> {
   const named = names.map((name) => ({ name }));
   const metadata = await connection.send(metadataRequest, metadataResponse, (version) => metadataBody(named, version), {
     timeoutMs,
   });
   const topics = [];
   for (const { name, errorCode, topicId, partitions } of metadata.topics) {
-    const { topicId: wantedId = ZERO_UUID, partitionCount = 0 } = expected?.get(name ?? '') ?? {};
-    const isBehind = partitions.length < partitionCount || (wantedId !== ZERO_UUID && wantedId !== topicId);
+    const { topicId: expectedId = ZERO_UUID, partitionCount = 0 } = expected?.get(name ?? '') ?? {};
+    const isBehind = partitions.length < partitionCount || (expectedId !== ZERO_UUID && expectedId !== topicId);
     const error = errorOf(errorCode) ?? (isBehind ? namedError('UNKNOWN_TOPIC_OR_PARTITION') : undefined);
     if (error !== undefined) return { topic: name ?? '', error };
     const queries = partitions

@@ -21,7 +21,7 @@ export async function fullMetadata(client: KafkaClient, options: CallOptions = {
     body: (_timeoutMs, version) => ({ topics: version < FIRST_VERSION_WITH_NULL_TOPICS ? [] : null }),
     check: ({ errorCode }) => throwIfError(errorCode),
   });
-  client.takeMetadata(response);
+  client.updateMetadata(response);
   return response;
 }
 

@@ -18,7 +18,7 @@ import {
   type TopicPartition,
 } from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
-import { requestOfController } from '../controller-call.ts';
+import { sendToController } from '../controller-call.ts';
 
 const FIRST_VERSION_WITH_ELECTION_TYPE = 1;
 
@@ -35,7 +35,7 @@ export async function electLeaders(
     partitions === undefined
       ? null
       : partitionsByTopic(partitions).map(([topic, numbers]) => ({ topic, partitions: numbers }));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'electLeaders',
     servedByControllers: true,
     request: electLeadersRequest,
@@ -45,7 +45,7 @@ export async function electLeaders(
       const isImplied = version < FIRST_VERSION_WITH_ELECTION_TYPE && electionType === ElectionType.PREFERRED;
       return { ...(isImplied ? {} : { electionType }), topicPartitions, timeoutMs };
     },
-    errorCodes: (answer) => [answer.errorCode],
+    errorCodes: (reply) => [reply.errorCode],
   });
   throwIfError(response.errorCode);
   const results: Results<string, undefined> = new Map();
@@ -67,7 +67,7 @@ export async function alterPartitionReassignments(
     name,
     partitions: group.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   }));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'alterPartitionReassignments',
     timeoutMs: options.timeoutMs,
     servedByControllers: true,
@@ -78,7 +78,7 @@ export async function alterPartitionReassignments(
       const isFixed = options.allowReplicationFactorChange === false;
       return { timeoutMs, topics, ...(isFixed ? { allowReplicationFactorChange: false } : {}) };
     },
-    errorCodes: (answer) => [answer.errorCode],
+    errorCodes: (reply) => [reply.errorCode],
   });
   const requestError = errorOf(response.errorCode, response.errorMessage);
   const results: Results<string, undefined> = new Map();
@@ -108,14 +108,14 @@ export async function listPartitionReassignments(
     partitions === undefined
       ? null
       : partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'listPartitionReassignments',
     timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: listPartitionReassignmentsRequest,
     response: listPartitionReassignmentsResponse,
     body: (timeoutMs) => ({ timeoutMs, topics }),
-    errorCodes: (answer) => [answer.errorCode],
+    errorCodes: (reply) => [reply.errorCode],
   });
   throwIfError(response.errorCode, response.errorMessage);
   return response.topics.flatMap(({ name, partitions: ongoing }) =>

@@ -6,7 +6,7 @@ import { deleteTopicsRequest, deleteTopicsResponse } from '../../../protocol/mes
 import { createPartitionsRequest, createPartitionsResponse } from '../../../protocol/messages/37-create-partitions.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { ChangeOptions, Results, Uuid } from '../../types.ts';
-import { requestOfController } from '../controller-call.ts';
+import { sendToController } from '../controller-call.ts';
 
 const FIRST_VERSION_WITH_TOPIC_IDS = 6;
 
@@ -38,7 +38,7 @@ export interface TopicChangeOptions extends ChangeOptions {
   readonly retryOnQuotaViolation?: boolean;
 }
 
-interface TrialOptions {
+interface ValidateOptions {
   readonly validateOnly?: boolean;
 }
 
@@ -46,7 +46,7 @@ interface TrialOptions {
 async function withQuotaRetries<T>(
   client: KafkaClient,
   options: TopicChangeOptions,
-  change: (isDue: (name: string) => boolean, timeoutMs: number | undefined) => Promise<Results<string, T>>,
+  change: (isPending: (name: string) => boolean, timeoutMs: number | undefined) => Promise<Results<string, T>>,
 ): Promise<Results<string, T>> {
   const { clock } = client.environment;
   const deadline = client.network.throttle.deadline(options.timeoutMs ?? client.config.defaultApiTimeoutMs);
@@ -75,22 +75,22 @@ function isError(result: unknown, errorName: string): boolean {
 export function createTopics(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  options: TopicChangeOptions & TrialOptions = {},
+  options: TopicChangeOptions & ValidateOptions = {},
 ): Promise<Results<string, CreatedTopic>> {
-  return withQuotaRetries(client, options, async (isDue, callMs) => {
-    const due = topics.filter(({ name }) => isDue(name));
-    const response = await requestOfController(client, {
+  return withQuotaRetries(client, options, async (isPending, callMs) => {
+    const pending = topics.filter(({ name }) => isPending(name));
+    const response = await sendToController(client, {
       name: 'createTopics',
       timeoutMs: callMs,
       request: createTopicsRequest,
       response: createTopicsResponse,
       body: (timeoutMs) => {
-        options.onSend?.(due.map(({ name }) => name));
-        return { topics: due.map(creatableTopic), timeoutMs, validateOnly: options.validateOnly ?? false };
+        options.onSend?.(pending.map(({ name }) => name));
+        return { topics: pending.map(creatableTopic), timeoutMs, validateOnly: options.validateOnly ?? false };
       },
-      errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
+      errorCodes: (reply) => reply.topics.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<CreatedTopic>(due.map((topic) => topic.name));
+    const results = missingTopics<CreatedTopic>(pending.map((topic) => topic.name));
     for (const { name, errorCode, errorMessage, topicId, numPartitions, replicationFactor } of response.topics) {
       results.set(name, errorOf(errorCode, errorMessage) ?? { topicId, numPartitions, replicationFactor });
     }
@@ -125,23 +125,23 @@ export function deleteTopics(
   const named = (name: string) =>
     topicIds?.has(name) ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name };
   const nameOfId = new Map(Array.from(topicIds ?? [], ([name, topicId]) => [topicId, name]));
-  return withQuotaRetries(client, options, async (isDue, callMs) => {
-    const due = topics.filter(isDue);
-    const response = await requestOfController(client, {
+  return withQuotaRetries(client, options, async (isPending, callMs) => {
+    const pending = topics.filter(isPending);
+    const response = await sendToController(client, {
       name: 'deleteTopics',
       timeoutMs: callMs,
       ...(nameOfId.size > 0 && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
       request: deleteTopicsRequest,
       response: deleteTopicsResponse,
       body: (timeoutMs, version) => {
-        options.onSend?.(due);
+        options.onSend?.(pending);
         return version >= FIRST_VERSION_WITH_TOPIC_IDS
-          ? { topics: due.map(named), timeoutMs }
-          : { topicNames: due, timeoutMs };
+          ? { topics: pending.map(named), timeoutMs }
+          : { topicNames: pending, timeoutMs };
       },
-      errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
+      errorCodes: (reply) => reply.responses.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<undefined>(due);
+    const results = missingTopics<undefined>(pending);
     for (const { name, topicId, errorCode, errorMessage } of response.responses) {
       results.set(nameOfId.get(topicId) ?? name ?? '', errorOf(errorCode, errorMessage));
     }
@@ -153,27 +153,27 @@ export function deleteTopics(
 export function createPartitions(
   client: KafkaClient,
   topics: ReadonlyMap<string, NewPartitions>,
-  options: TopicChangeOptions & TrialOptions = {},
+  options: TopicChangeOptions & ValidateOptions = {},
 ): Promise<Results<string, undefined>> {
-  return withQuotaRetries(client, options, async (isDue, callMs) => {
-    const due = [...topics].filter(([name]) => isDue(name));
-    const response = await requestOfController(client, {
+  return withQuotaRetries(client, options, async (isPending, callMs) => {
+    const pending = [...topics].filter(([name]) => isPending(name));
+    const response = await sendToController(client, {
       name: 'createPartitions',
       timeoutMs: callMs,
       request: createPartitionsRequest,
       response: createPartitionsResponse,
       body: (timeoutMs) => {
-        options.onSend?.(due.map(([name]) => name));
-        const grown = due.map(([name, { totalCount, newAssignments }]) => ({
+        options.onSend?.(pending.map(([name]) => name));
+        const newCounts = pending.map(([name, { totalCount, newAssignments }]) => ({
           name,
           count: totalCount,
           assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
         }));
-        return { topics: grown, timeoutMs, validateOnly: options.validateOnly ?? false };
+        return { topics: newCounts, timeoutMs, validateOnly: options.validateOnly ?? false };
       },
-      errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
+      errorCodes: (reply) => reply.results.map((topic) => topic.errorCode),
     });
-    const results = missingTopics<undefined>(due.map(([name]) => name));
+    const results = missingTopics<undefined>(pending.map(([name]) => name));
     for (const { name, errorCode, errorMessage } of response.results) {
       results.set(name, errorOf(errorCode, errorMessage));
     }

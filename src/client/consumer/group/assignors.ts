@@ -92,20 +92,20 @@ function stickyAssignor(name: string, isCooperative: boolean): Assignor {
       const all = topicsOf(members).flatMap((topic) =>
         Array.from({ length: partitionCounts.get(topic) ?? 0 }, (_, partition) => ({ topic, partition })),
       );
-      const most = Math.ceil(all.length / Math.max(sorted.length, 1));
-      const open: TopicPartition[] = [];
+      const maxQuota = Math.ceil(all.length / Math.max(sorted.length, 1));
+      const unassigned: TopicPartition[] = [];
       for (const topicPartition of all) {
         const owner = owners.get(`${topicPartition.topic}-${topicPartition.partition}`);
-        if (owner !== undefined && load(owner) < most) assignment.get(owner.memberId)?.push(topicPartition);
-        else open.push(topicPartition);
+        if (owner !== undefined && load(owner) < maxQuota) assignment.get(owner.memberId)?.push(topicPartition);
+        else unassigned.push(topicPartition);
       }
-      for (const topicPartition of open) {
+      for (const topicPartition of unassigned) {
         const candidates = sorted.filter(({ topics }) => topics.includes(topicPartition.topic));
-        const least = candidates.reduce((best, member) => (load(member) < load(best) ? member : best));
-        assignment.get(least.memberId)?.push(topicPartition);
+        const leastLoaded = candidates.reduce((best, member) => (load(member) < load(best) ? member : best));
+        assignment.get(leastLoaded.memberId)?.push(topicPartition);
       }
       balance(sorted, assignment);
-      if (isCooperative) leaveOutMoving(assignment, owners);
+      if (isCooperative) removeTransferringPartitions(assignment, owners);
       return assignment;
     },
   };
@@ -131,22 +131,25 @@ function balance(members: readonly AssignorMember[], assignment: Map<string, Top
   for (let moved = true; moved; ) {
     moved = false;
     const byLoad = members.toSorted((a, b) => listOf(a).length - listOf(b).length);
-    for (const poor of byLoad) {
-      const rich = byLoad.findLast(
+    for (const underloaded of byLoad) {
+      const overloaded = byLoad.findLast(
         (member) =>
-          listOf(member).length > listOf(poor).length + 1 &&
-          listOf(member).some(({ topic }) => poor.topics.includes(topic)),
+          listOf(member).length > listOf(underloaded).length + 1 &&
+          listOf(member).some(({ topic }) => underloaded.topics.includes(topic)),
       );
-      if (rich === undefined) continue;
-      const index = listOf(rich).findLastIndex(({ topic }) => poor.topics.includes(topic));
-      listOf(poor).push(...listOf(rich).splice(index, 1));
+      if (overloaded === undefined) continue;
+      const index = listOf(overloaded).findLastIndex(({ topic }) => underloaded.topics.includes(topic));
+      listOf(underloaded).push(...listOf(overloaded).splice(index, 1));
       moved = true;
       break;
     }
   }
 }
 
-function leaveOutMoving(assignment: Map<string, TopicPartition[]>, owners: ReadonlyMap<string, AssignorMember>): void {
+function removeTransferringPartitions(
+  assignment: Map<string, TopicPartition[]>,
+  owners: ReadonlyMap<string, AssignorMember>,
+): void {
   for (const [memberId, partitions] of assignment) {
     const settled = partitions.filter(({ topic, partition }) => {
       const owner = owners.get(`${topic}-${partition}`);

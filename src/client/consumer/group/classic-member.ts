@@ -1,5 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { isRetriable, namedError, withReason } from '../../../network/errors.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import {
@@ -11,7 +11,7 @@ import { heartbeatRequest, heartbeatResponse } from '../../../protocol/messages/
 import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../../protocol/messages/14-sync-group.ts';
 import type { KafkaClient } from '../../client.ts';
-import { Pause } from '../../timers.ts';
+import { InterruptibleSleep } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import { type Assignor, findAssignor } from './assignors.ts';
 import { assignPartitions, decodeAssignment, encodeSubscription } from './classic-protocol.ts';
@@ -40,7 +40,7 @@ export class ClassicMember implements Membership {
   readonly #settings: MembershipSettings;
   readonly #listener: MembershipListener;
   readonly #assignors: readonly Assignor[];
-  readonly #pause: Pause;
+  readonly #sleeper: InterruptibleSleep;
   #memberId = '';
   #generationId = NO_GENERATION;
   #owned: readonly TopicPartition[] = [];
@@ -64,7 +64,7 @@ export class ClassicMember implements Membership {
     this.#subscription = subscription;
     this.#settings = settings;
     this.#listener = listener;
-    this.#pause = new Pause(client.environment.clock);
+    this.#sleeper = new InterruptibleSleep(client.environment.clock);
     this.#assignors = settings.assignmentStrategies.map((className) => {
       const assignor = findAssignor(className);
       if (assignor !== undefined) return assignor;
@@ -86,7 +86,7 @@ export class ClassicMember implements Membership {
 
   async leave(): Promise<void> {
     this.#isLeaving = true;
-    this.#pause.wake();
+    this.#sleeper.wake();
     const isMember = this.#memberId !== '' && this.#settings.groupInstanceId === null;
     if (!isMember || !this.#coordinator.isKnown) return;
     const wasJoining = this.#isJoining;
@@ -103,7 +103,7 @@ export class ClassicMember implements Membership {
           version < FIRST_VERSION_WITH_MEMBER_LIST
             ? { groupId, memberId: member.memberId }
             : { groupId, members: [member] },
-        { apart: wasJoining, timeoutMs: Math.min(5000, this.#client.config.requestTimeoutMs) },
+        { useBrokerConnection: wasJoining, timeoutMs: Math.min(5000, this.#client.config.requestTimeoutMs) },
       )
       .catch(() => {});
   }
@@ -121,7 +121,7 @@ export class ClassicMember implements Membership {
           this.#listener.failed(error);
           return;
         }
-        await this.#pause.wait(this.#client.retryBackoffMs(failures++));
+        await this.#sleeper.wait(this.#client.retryBackoffMs(failures++));
       }
     }
   }
@@ -139,7 +139,7 @@ export class ClassicMember implements Membership {
         return true;
       case 'NOT_COORDINATOR':
       case 'COORDINATOR_NOT_AVAILABLE':
-        this.#coordinator.forget();
+        this.#coordinator.markUnknown();
         return true;
       default:
         return isRetriable(error);
@@ -159,7 +159,7 @@ export class ClassicMember implements Membership {
     const isChanged = await this.#subscription.refresh();
     // This request may have created a topic, which then exists a moment later. Joining without it would cost a rebalance.
     for (let tries = 0; this.#generationId < 0 && this.#subscription.isIncomplete && tries < 3; tries++) {
-      await this.#pause.wait(this.#client.retryBackoffMs(tries));
+      await this.#sleeper.wait(this.#client.retryBackoffMs(tries));
       if (this.#isLeaving) break;
       await this.#subscription.refresh();
     }
@@ -249,7 +249,7 @@ export class ClassicMember implements Membership {
     while (!this.#isLeaving && !this.#mustRejoin) {
       const refreshMs = this.#subscription.isIncomplete ? MISSING_TOPIC_REFRESH_MS : metadataMaxAgeMs;
       const nextMs = Math.min(nextHeartbeatMs, this.#refreshedAtMs + refreshMs);
-      await this.#pause.wait(Math.max(1, nextMs - clock.monotonicMs()));
+      await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
       if (this.#isLeaving) return;
       const nowMs = clock.monotonicMs();
       if (nowMs >= this.#refreshedAtMs + refreshMs) {
@@ -257,7 +257,7 @@ export class ClassicMember implements Membership {
           this.#hasNewMetadata ||= isChanged;
         });
         // The request may go to a frozen broker, and must not cost this member its session.
-        await within(clock, heartbeatIntervalMs, refreshing);
+        await withTimeout(clock, heartbeatIntervalMs, refreshing);
       }
       if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;
       nextHeartbeatMs = nowMs + heartbeatIntervalMs;
@@ -265,7 +265,7 @@ export class ClassicMember implements Membership {
       // positions.
       await this.#heartbeat().catch((error: unknown) => {
         if (!isRetriable(error)) throw error;
-        this.#coordinator.forget();
+        this.#coordinator.markUnknown();
         nextHeartbeatMs = clock.monotonicMs() + this.#client.config.retryBackoffMs;
       });
     }

@@ -29,7 +29,7 @@ export function encodeSubscription(
   writer.int16(SUBSCRIPTION_VERSION);
   const body = { topics: topics.toSorted(), ownedPartitions: grouped(owned), generationId, rackId };
   consumerProtocolSubscription.encode(writer, SUBSCRIPTION_VERSION, body);
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 function decodeSubscription(metadata: Buffer) {
@@ -50,7 +50,7 @@ function encodeAssignment(partitions: readonly TopicPartition[]): Buffer {
   const writer = new Writer();
   writer.int16(ASSIGNMENT_VERSION);
   consumerProtocolAssignment.encode(writer, ASSIGNMENT_VERSION, { assignedPartitions: grouped(partitions) });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 interface JoinedMember {

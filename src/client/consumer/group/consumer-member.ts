@@ -10,10 +10,10 @@ import {
   consumerGroupHeartbeatResponse,
 } from '../../../protocol/messages/68-consumer-group-heartbeat.ts';
 import type { KafkaClient } from '../../client.ts';
-import { Pause } from '../../timers.ts';
+import { InterruptibleSleep } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
-import { type Membership, type MembershipListener, type MembershipSettings, without } from './membership.ts';
+import { type Membership, type MembershipListener, type MembershipSettings, subtractPartitions } from './membership.ts';
 import { type Generation, isFenced } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
 
@@ -23,7 +23,7 @@ const LEAVE_EPOCH = -1;
 const LEAVE_STATIC_EPOCH = -2;
 const MISSING_TOPIC_REFRESH_MS = 500;
 
-type Target = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
+type TargetAssignment = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
 /** The heartbeat API of a group type. ShareGroupHeartbeat has a subset of the fields of ConsumerGroupHeartbeat. */
 export interface HeartbeatProtocol {
@@ -54,12 +54,12 @@ export class ConsumerMember implements Membership {
   readonly #settings: Settings;
   readonly #protocol: HeartbeatProtocol;
   readonly #listener: MembershipListener;
-  readonly #pause: Pause;
+  readonly #sleeper: InterruptibleSleep;
   readonly #memberId: string;
   #epoch = JOIN_EPOCH;
   #owned: readonly TopicPartition[] = [];
   /** The last assignment from the broker, until this member owns all of it. */
-  #target: Target | undefined;
+  #target: TargetAssignment | undefined;
   #sentTopics = '';
   #intervalMs = 0;
   #isLeaving = false;
@@ -81,7 +81,7 @@ export class ConsumerMember implements Membership {
     this.#listener = listener;
     this.#protocol = protocol;
     this.#memberId = randomUuid(client.environment.random);
-    this.#pause = new Pause(client.environment.clock);
+    this.#sleeper = new InterruptibleSleep(client.environment.clock);
   }
 
   get generation(): Generation {
@@ -95,7 +95,7 @@ export class ConsumerMember implements Membership {
 
   async leave(): Promise<void> {
     this.#isLeaving = true;
-    this.#pause.wake();
+    this.#sleeper.wake();
     if (!this.#coordinator.isKnown) return;
     // A running heartbeat may be the one that joins.
     await this.#running;
@@ -125,7 +125,7 @@ export class ConsumerMember implements Membership {
           this.#listener.failed(unsupported(error, this.#protocol));
           return;
         }
-        await this.#pause.wait(this.#client.retryBackoffMs(failures++));
+        await this.#sleeper.wait(this.#client.retryBackoffMs(failures++));
       }
     }
   }
@@ -143,7 +143,7 @@ export class ConsumerMember implements Membership {
     }
     if (!(error instanceof KafkaError)) return false;
     const isMoved = error.errorName === 'NOT_COORDINATOR' || error.errorName === 'COORDINATOR_NOT_AVAILABLE';
-    if (isMoved) this.#coordinator.forget();
+    if (isMoved) this.#coordinator.markUnknown();
     return isMoved || isRetriable(error);
   }
 
@@ -160,7 +160,7 @@ export class ConsumerMember implements Membership {
     while (!isDue()) {
       const refreshMs = this.#subscription.isIncomplete ? MISSING_TOPIC_REFRESH_MS : this.#settings.metadataMaxAgeMs;
       const nextMs = Math.min(endMs, this.#refreshedAtMs + refreshMs);
-      await this.#pause.wait(Math.max(1, nextMs - clock.monotonicMs()));
+      await this.#sleeper.wait(Math.max(1, nextMs - clock.monotonicMs()));
       if (!this.#isLeaving && clock.monotonicMs() >= this.#refreshedAtMs + refreshMs) await this.#refresh();
     }
   }
@@ -208,7 +208,7 @@ export class ConsumerMember implements Membership {
     this.#target = response.assignment?.topicPartitions ?? this.#target;
   }
 
-  #ownedByTopicId(): Target {
+  #ownedByTopicId(): TargetAssignment {
     const topics = new Map<string, number[]>();
     for (const { topic, partition } of this.#owned) {
       const topicId = this.#client.metadata.topics.get(topic)?.topicId;
@@ -219,22 +219,22 @@ export class ConsumerMember implements Membership {
   }
 
   /** Revokes partitions that are not in the target, then assigns the new ones. Returns false when that must wait. */
-  async #reconcile(target: Target): Promise<boolean> {
+  async #reconcile(target: TargetAssignment): Promise<boolean> {
     const assigned = await this.#withTopicNames(target);
     if (assigned === undefined) return false;
-    const revoked = without(this.#owned, assigned);
+    const revoked = subtractPartitions(this.#owned, assigned);
     const unread = revoked.filter(({ topic }) => this.#listener.hasUnread?.(topic));
     if (unread.length > 0) await this.#refresh();
     if (unread.some(({ topic }) => this.#subscription.isMissing(topic))) return false;
     this.#target = undefined;
     if (revoked.length > 0) await this.#listener.revoking(revoked);
-    const added = without(assigned, this.#owned);
+    const added = subtractPartitions(assigned, this.#owned);
     this.#owned = assigned;
     await this.#listener.assigned(assigned, added);
     return true;
   }
 
-  async #withTopicNames(target: Target): Promise<TopicPartition[] | undefined> {
+  async #withTopicNames(target: TargetAssignment): Promise<TopicPartition[] | undefined> {
     const isKnown = () => target.every(({ topicId }) => this.#client.metadata.topicName(topicId) !== undefined);
     if (!isKnown()) await this.#refresh();
     if (!isKnown()) return undefined;

@@ -45,7 +45,7 @@ export class Coordinator {
   /** Finds the coordinator. Rejects with a permanent error, at `deadlineMs` (wall time), or when the client is closed. */
   async find(deadlineMs = Number.POSITIVE_INFINITY): Promise<Node> {
     if (this.#node !== undefined) return this.#node;
-    this.#finding ??= this.#waiting((wait) => this.#find(deadlineMs, wait)).finally(() => {
+    this.#finding ??= this.#trackWait((wait) => this.#find(deadlineMs, wait)).finally(() => {
       this.#finding = undefined;
     });
     return this.#finding;
@@ -57,7 +57,7 @@ export class Coordinator {
   }
 
   /** Makes the next request look up the coordinator again. */
-  forget(): void {
+  markUnknown(): void {
     this.#node = undefined;
   }
 
@@ -70,14 +70,14 @@ export class Coordinator {
     request: MessageSchema<Q>,
     response: MessageSchema<P>,
     body: InputFields<Q> | ((version: number) => InputFields<Q>),
-    options: VersionBounds & { readonly timeoutMs?: number; readonly apart?: boolean } = {},
+    options: VersionBounds & { readonly timeoutMs?: number; readonly useBrokerConnection?: boolean } = {},
   ): Promise<DecodedFields<P>> {
-    const connection = await this.#connect(options.apart === true);
+    const connection = await this.#connect(options.useBrokerConnection === true);
     const timeoutMs = options.timeoutMs ?? this.#client.config.requestTimeoutMs;
     try {
       return await connection.send(request, response, body, { ...options, timeoutMs });
     } catch (error) {
-      if (isRetriable(error)) this.forget();
+      if (isRetriable(error)) this.markUnknown();
       throw error;
     }
   }
@@ -89,11 +89,11 @@ export class Coordinator {
 
   /** Retries for `timeoutMs`. Rejects with the first non-retriable error, or with the last retriable one. */
   retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
-    return this.#waiting((wait) => this.#retry(timeoutMs, attempt, wait));
+    return this.#trackWait((wait) => this.#retry(timeoutMs, attempt, wait));
   }
 
-  #waiting<T>(work: (wait: Wait) => Promise<T>): Promise<T> {
-    return this.#client.waits.during(coordinatedSubject(this.#keyType, this.key), work);
+  #trackWait<T>(work: (wait: Wait) => Promise<T>): Promise<T> {
+    return this.#client.waits.track(coordinatedSubject(this.#keyType, this.key), work);
   }
 
   async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: Wait): Promise<void> {
@@ -105,11 +105,11 @@ export class Coordinator {
         return;
       } catch (error) {
         const isMoved = error instanceof KafkaError && COORDINATOR_MOVED.has(error.errorName);
-        if (isMoved) this.forget();
+        if (isMoved) this.markUnknown();
         const isBusy = error instanceof KafkaError && error.errorName === 'CONCURRENT_TRANSACTIONS';
         const backoffMs = isBusy ? BUSY_BACKOFF_MS : this.#client.retryBackoffMs(tries);
         if (!isMoved && !isRetriable(error)) throw error;
-        wait.note(error);
+        wait.recordError(error);
         if (this.#client.isClosed || clock.nowMs() + backoffMs >= deadlineMs) throw error;
         await this.#client.sleep(backoffMs);
       }
@@ -119,40 +119,40 @@ export class Coordinator {
   /** The finalized level of a feature, as the coordinator reported it when the connection was opened. */
   async featureLevel(feature: string): Promise<number> {
     const connection = await this.#connect(false);
-    const { askedVersion, response } = connection.versions;
+    const { requestVersion, response } = connection.versions;
     const [version, timeoutMs] = [FIRST_VERSION_WITH_FEATURES, this.#client.config.requestTimeoutMs];
     const options = { timeoutMs, minVersion: version, maxVersion: version };
     // A broker that accepts only version 0 before SASL may accept newer ones afterwards.
     const { finalizedFeatures } =
-      askedVersion >= version
+      requestVersion >= version
         ? response
         : await connection.send(apiVersionsRequest, apiVersionsResponse, SOFTWARE, options).catch(() => response);
     return finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0;
   }
 
-  async #connect(apart: boolean): Promise<Connection> {
+  async #connect(useBrokerConnection: boolean): Promise<Connection> {
     const { id, host, port, rack } = await this.find();
-    const node = apart ? { id, host, port, rack } : { id: COORDINATOR_ID_BASE - id, host, port, rack };
+    const node = useBrokerConnection ? { id, host, port, rack } : { id: COORDINATOR_ID_BASE - id, host, port, rack };
     const backoffMs = this.#client.network.backoffMs(node);
     if (backoffMs > 0) await this.#client.sleep(backoffMs);
     try {
       return await this.#client.network.connect(node);
     } catch (error) {
-      if (isRetriable(error)) this.forget();
+      if (isRetriable(error)) this.markUnknown();
       throw error;
     }
   }
 
   async #find(deadlineMs: number, wait: Wait): Promise<Node> {
-    const leftMs = () => deadlineMs - this.#client.environment.clock.nowMs();
+    const remainingMs = () => deadlineMs - this.#client.environment.clock.nowMs();
     for (let tries = 0; ; tries++) {
       try {
-        this.#node = await this.#requestCoordinator(Math.min(leftMs(), this.#client.config.defaultApiTimeoutMs));
+        this.#node = await this.#requestCoordinator(Math.min(remainingMs(), this.#client.config.defaultApiTimeoutMs));
         return this.#node;
       } catch (error) {
         if (!isRetriable(error)) throw error;
-        wait.note(error);
-        if (leftMs() <= 0) throw error;
+        wait.recordError(error);
+        if (remainingMs() <= 0) throw error;
       }
       await this.#client.sleep(this.#client.retryBackoffMs(tries));
     }

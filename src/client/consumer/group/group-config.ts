@@ -16,6 +16,6 @@ export const groupDefinitions = {
   'enable.auto.commit': { type: 'boolean', default: 'true' },
   'auto.commit.interval.ms': { type: 'int', default: '5000', min: 0 },
   'allow.auto.create.topics': { type: 'boolean', default: 'true' },
-  'exclude.internal.topics': { type: 'boolean', default: 'true', isOnlyChecked: true },
+  'exclude.internal.topics': { type: 'boolean', default: 'true', isIgnored: true },
   'client.rack': { type: 'string', default: '' },
 } as const satisfies ConfigDefinitions;

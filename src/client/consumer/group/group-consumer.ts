@@ -2,12 +2,12 @@ import { messageOf } from '../../../base/errors.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { pollUntil } from '../../../base/waiting/deadline.ts';
-import { ClientError, configError, isRetriable, reportWrongSettings } from '../../../network/errors.ts';
+import { ClientError, configError, isRetriable, reportInvalidSettings } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
-import { refuseIfReadOnly } from '../../read-only.ts';
-import { isDenial } from '../../refusals/denials.ts';
-import { Pause } from '../../timers.ts';
+import { throwIfReadOnly } from '../../read-only.ts';
+import { isAuthorizationError } from '../../refusals/denials.ts';
+import { InterruptibleSleep } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { RecordVisitor } from '../fetch-partition.ts';
 import { Fetcher } from '../fetcher.ts';
@@ -21,7 +21,7 @@ import {
   type Membership,
   type MembershipListener,
   type MembershipSettings,
-  without,
+  subtractPartitions,
 } from './membership.ts';
 import { GroupOffsets, type PartitionOffset } from './offsets.ts';
 import { Subscription, type SubscriptionRequest } from './subscription.ts';
@@ -32,7 +32,7 @@ const CONFIRMATION_POLL_MS = 10;
 function checkHeartbeat(values: ConfigValues): void {
   if (values.string('group.protocol').toLowerCase() !== 'classic') return;
   if (values.number('heartbeat.interval.ms') < values.number('session.timeout.ms')) return;
-  reportWrongSettings(['heartbeat.interval.ms', 'session.timeout.ms']);
+  reportInvalidSettings(['heartbeat.interval.ms', 'session.timeout.ms']);
   throw new ClientError(
     'java.lang.IllegalArgumentException',
     'INVALID_CONFIG',
@@ -76,8 +76,8 @@ export class GroupConsumer {
   /** The time for which a rebalance waits for a confirmation. No heartbeat is sent meanwhile. */
   readonly #confirmationTimeoutMs: number;
   readonly #autoCommitIntervalMs: number;
-  readonly #stateChange: Pause;
-  readonly #commitPause: Pause;
+  readonly #stateChange: InterruptibleSleep;
+  readonly #commitSleeper: InterruptibleSleep;
   #owned: readonly TopicPartition[] = [];
   #isAssigned = false;
   /** The numbers of records that were delivered, confirmed, and covered by a commit. */
@@ -97,7 +97,7 @@ export class GroupConsumer {
     request: SubscriptionRequest,
     options: GroupConsumerOptions = {},
   ): Promise<GroupConsumer> {
-    refuseIfReadOnly(properties, 'join a group', options.environment);
+    throwIfReadOnly(properties, 'join a group', options.environment);
     const values = new ConfigValues(properties, groupDefinitions);
     if (values.string('group.id') === '') {
       throw configError(
@@ -137,8 +137,8 @@ export class GroupConsumer {
     this.#confirmationTimeoutMs = Math.min(values.number('session.timeout.ms') / 2, MAX_CONFIRMATION_MS);
     this.#autoCommit = values.boolean('enable.auto.commit');
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
-    this.#stateChange = new Pause(this.#client.environment.clock);
-    this.#commitPause = new Pause(this.#client.environment.clock);
+    this.#stateChange = new InterruptibleSleep(this.#client.environment.clock);
+    this.#commitSleeper = new InterruptibleSleep(this.#client.environment.clock);
     const coordinator = new Coordinator(this.#client, values.string('group.id'));
     this.#coordinator = coordinator;
     this.#offsets = new GroupOffsets(this.#client, coordinator);
@@ -148,7 +148,7 @@ export class GroupConsumer {
     const Member = isConsumerProtocol ? ConsumerMember : ClassicMember;
     this.#membership = new Member(this.#client, coordinator, subscription, settings, this.#membershipListener());
     this.#membership.start();
-    if (this.#autoCommit) void this.#commitRegularly();
+    if (this.#autoCommit) void this.#autoCommitLoop();
   }
 
   get client(): KafkaClient {
@@ -242,7 +242,7 @@ export class GroupConsumer {
   }
 
   /** True when records were delivered that no commit covers. */
-  get #isAhead(): boolean {
+  get #hasUncommitted(): boolean {
     return this.uncommittedCount > 0;
   }
 
@@ -263,10 +263,10 @@ export class GroupConsumer {
 
   async #leave(): Promise<void> {
     this.#stateChange.wake();
-    this.#commitPause.wake();
+    this.#commitSleeper.wake();
     const owned = this.#owned;
     this.#fetcher.pause(owned);
-    if (this.#autoCommit && (this.#isAhead || this.#coordinator.isKnown)) await this.#tryCommit();
+    if (this.#autoCommit && (this.#hasUncommitted || this.#coordinator.isKnown)) await this.#tryCommit();
     this.#setOwned([]);
     if (owned.length > 0) this.#listener.partitionsRevoked?.(owned);
     await this.#membership.leave();
@@ -309,7 +309,7 @@ export class GroupConsumer {
     const uncommittedCount = this.#deliveredCount - this.#committedCount;
     this.#committedCount = this.#deliveredCount;
     this.#isAssigned = false;
-    this.#setOwned(without(this.#owned, partitions));
+    this.#setOwned(subtractPartitions(this.#owned, partitions));
     for (const partition of partitions) this.#unconfirmed.delete(nameOf(partition));
     if (this.#autoCommit && uncommittedCount > 0) this.#options.onUncommitted?.(uncommittedCount);
     this.#listener.partitionsRevoked?.(partitions);
@@ -342,12 +342,12 @@ export class GroupConsumer {
     });
   }
 
-  async #commitRegularly(): Promise<void> {
+  async #autoCommitLoop(): Promise<void> {
     let committed = '';
     while (!this.#isClosed) {
-      await this.#commitPause.wait(this.#autoCommitIntervalMs);
+      await this.#commitSleeper.wait(this.#autoCommitIntervalMs);
       const text = JSON.stringify(this.#positions(this.#owned));
-      if (this.#isClosed || (text === committed && !this.#isAhead)) continue;
+      if (this.#isClosed || (text === committed && !this.#hasUncommitted)) continue;
       committed = (await this.#tryCommit()) ? text : '';
     }
   }
@@ -362,7 +362,7 @@ export class GroupConsumer {
   // that only repeats the last one is tried once.
   async #commitPositions(): Promise<boolean> {
     const [offsets, confirmedCount] = [this.#positions(this.#owned), this.#confirmedCount];
-    const timeoutMs = this.#isAhead ? this.#client.config.requestTimeoutMs : 0;
+    const timeoutMs = this.#hasUncommitted ? this.#client.config.requestTimeoutMs : 0;
     try {
       await this.#offsets.commit(offsets, this.#membership.generation, timeoutMs, true);
       this.#committedCount = Math.max(this.#committedCount, confirmedCount);
@@ -373,7 +373,7 @@ export class GroupConsumer {
       const { logPrefix } = this.#client.config;
       const positions = offsets.map(offsetText);
       const text = `Asynchronous auto-commit of offsets {${positions.join(', ')}} failed: ${messageOf(error)}`;
-      this.#client.environment.logger.warn(logPrefix + text, isDenial(error) ? 'denied' : undefined);
+      this.#client.environment.logger.warn(logPrefix + text, isAuthorizationError(error) ? 'denied' : undefined);
       return false;
     }
   }

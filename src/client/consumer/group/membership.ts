@@ -44,6 +44,6 @@ export interface MembershipSettings {
 }
 
 /** Partitions of `a` that are not in `b`. */
-export function without(a: readonly TopicPartition[], b: readonly TopicPartition[]): TopicPartition[] {
+export function subtractPartitions(a: readonly TopicPartition[], b: readonly TopicPartition[]): TopicPartition[] {
   return a.filter((one) => !b.some((other) => other.topic === one.topic && other.partition === one.partition));
 }

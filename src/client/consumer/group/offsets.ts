@@ -51,9 +51,9 @@ export class GroupOffsets {
   ): Promise<void> {
     if (offsets.length === 0) return;
     await this.#coordinator.retry(timeoutMs, async () => {
-      const topics = [...byTopic(offsets)].map(([name, own]) => ({
+      const topics = [...byTopic(offsets)].map(([name, topicOffsets]) => ({
         name,
-        partitions: own.map(({ partition, offset, leaderEpoch = -1 }) => ({
+        partitions: topicOffsets.map(({ partition, offset, leaderEpoch = -1 }) => ({
           partitionIndex: partition,
           committedOffset: offset,
           committedLeaderEpoch: leaderEpoch,

@@ -81,15 +81,15 @@ export class AcquiredRecords {
   }
 
   /** Some of these records, to be delivered again. */
-  part(ranges: readonly AcquiredRange[]): AcquiredRecords {
+  subset(ranges: readonly AcquiredRange[]): AcquiredRecords {
     return new AcquiredRecords(this.partition, this.#records, ranges, false);
   }
 
   #add(firstOffset: number, lastOffset: number, type: AcknowledgeType): void {
     const { deliveryCount } = this;
     const last = this.acknowledgements.at(-1);
-    const isAlike = last?.type === type && last.deliveryCount === deliveryCount;
-    if (isAlike && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
+    const canMerge = last?.type === type && last.deliveryCount === deliveryCount;
+    if (canMerge && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
     else this.acknowledgements.push({ firstOffset, lastOffset, deliveryCount, type });
   }
 

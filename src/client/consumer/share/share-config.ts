@@ -1,5 +1,5 @@
 import { configError, namedError, withReason } from '../../../network/errors.ts';
-import { type ConfigDefinitions, ConfigValues, invalid } from '../../config-parser.ts';
+import { type ConfigDefinitions, ConfigValues, invalidValueError } from '../../config-parser.ts';
 import { fetcherDefinitions } from '../fetcher-config.ts';
 
 const shareDefinitions = {
@@ -8,7 +8,7 @@ const shareDefinitions = {
 } as const satisfies ConfigDefinitions;
 
 /** Settings of consumers that a share group has as configs of the group, or not at all. */
-const REFUSED = [
+const UNSUPPORTED_CONFIGS = [
   'auto.offset.reset',
   'enable.auto.commit',
   'group.instance.id',
@@ -38,14 +38,15 @@ export interface ShareConfig {
 
 /** Reads the settings. Throws KafkaError with the text of Kafka's share consumer. */
 export function shareConfig(properties: ReadonlyMap<string, string>): ShareConfig {
-  const refused = REFUSED.filter((name) => properties.has(name));
-  if (refused.length > 0) throw configError(`${refused.join(', ')} cannot be set when using a share group.`, refused);
+  const unsupported = UNSUPPORTED_CONFIGS.filter((name) => properties.has(name));
+  if (unsupported.length > 0)
+    throw configError(`${unsupported.join(', ')} cannot be set when using a share group.`, unsupported);
   const values = new ConfigValues(properties, shareDefinitions);
   const mode = values.string('share.acquire.mode');
   const shareAcquireMode = ACQUIRE_MODES.indexOf(mode.toLowerCase());
   if (shareAcquireMode < 0) {
-    const why = `Invalid value \`${mode}\` for configuration share.acquire.mode. The value must either be 'batch_optimized' or 'record_limit'.`;
-    throw invalid('share.acquire.mode', mode, why);
+    const reason = `Invalid value \`${mode}\` for configuration share.acquire.mode. The value must either be 'batch_optimized' or 'record_limit'.`;
+    throw invalidValueError('share.acquire.mode', mode, reason);
   }
   const groupId = values.string('group.id');
   if (groupId === '')

@@ -8,12 +8,12 @@ import {
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import { KafkaClient } from '../../client.ts';
 import type { ClientEnvironment } from '../../environment.ts';
-import { refuseIfReadOnly } from '../../read-only.ts';
-import { Pause } from '../../timers.ts';
+import { throwIfReadOnly } from '../../read-only.ts';
+import { InterruptibleSleep } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
 import { Coordinator } from '../group/coordinator.ts';
-import { CLOSE_TIMEOUT_MS, type MembershipListener, without } from '../group/membership.ts';
+import { CLOSE_TIMEOUT_MS, type MembershipListener, subtractPartitions } from '../group/membership.ts';
 import { Subscription } from '../group/subscription.ts';
 import type { AcknowledgeType, AcquiredRecords, SharePartition } from './acquired-records.ts';
 import { type ShareConfig, shareConfig } from './share-config.ts';
@@ -22,7 +22,12 @@ import { type AcknowledgeResult, type SessionOwner, ShareSession } from './share
 export type { AcknowledgeResult, AcknowledgeType };
 
 /** Called for each record; the result false stops the poll after it. */
-export type VisitDelivery = (cursor: RecordCursor, topic: string, partition: number, deliveryCount: number) => unknown;
+export type DeliveryVisitor = (
+  cursor: RecordCursor,
+  topic: string,
+  partition: number,
+  deliveryCount: number,
+) => unknown;
 
 export interface ShareConsumerOptions {
   readonly environment?: Partial<ClientEnvironment>;
@@ -72,7 +77,7 @@ export class ShareConsumer {
   readonly #member: ConsumerMember;
   readonly #sessionOwner: SessionOwner;
   readonly #sessions = new Map<number, ShareSession>();
-  readonly #news: Pause;
+  readonly #wakeup: InterruptibleSleep;
   #assigned: readonly TopicPartition[] = [];
   /** The records whose current one is being visited and has no acknowledgement yet. */
   #visited: AcquiredRecords | undefined;
@@ -86,7 +91,7 @@ export class ShareConsumer {
     topics: readonly string[],
     options: ShareConsumerOptions = {},
   ): Promise<ShareConsumer> {
-    refuseIfReadOnly(properties, 'join a group', options.environment);
+    throwIfReadOnly(properties, 'join a group', options.environment);
     const config = shareConfig(properties);
     const client = await KafkaClient.create('consumer', properties, options.environment);
     return new ShareConsumer(client, config, topics, options);
@@ -99,7 +104,7 @@ export class ShareConsumer {
     options: ShareConsumerOptions,
   ) {
     this.client = client;
-    this.#news = new Pause(client.environment.clock);
+    this.#wakeup = new InterruptibleSleep(client.environment.clock);
     this.#subscription = new Subscription(client, { topics }, config.allowAutoCreateTopics);
     const settings = {
       clientRack: config.clientRack,
@@ -116,8 +121,8 @@ export class ShareConsumer {
       config,
       memberId: this.#member.generation.memberId,
       acknowledged: (result) => options.onAcknowledged?.(result),
-      failed: (error) => (mayPass(error) ? void this.#refreshMetadata() : this.#fail(error)),
-      wake: () => this.#news.wake(),
+      failed: (error) => (isTransient(error) ? void this.#refreshMetadata() : this.#fail(error)),
+      wake: () => this.#wakeup.wake(),
     };
     this.#member.start();
   }
@@ -126,18 +131,18 @@ export class ShareConsumer {
    * Calls `visit` for each available record and resolves to their number. Waits up to `timeoutMs` for the first record. Rejects
    * with KafkaError when the membership or a fetch has failed, after all acquired records are delivered.
    */
-  async poll(timeoutMs: number, visit: VisitDelivery, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
+  async poll(timeoutMs: number, visit: DeliveryVisitor, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
     const { clock } = this.client.environment;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     while (this.#closing === undefined) {
       if (this.#failure === undefined) this.#advanceSessions();
       const count = this.#deliver(visit, maxRecords);
       if (count === 0 && this.#failure !== undefined) throw this.#failure.error;
-      const leftMs = deadlineMs - clock.monotonicMs();
-      if (count > 0 || leftMs <= 0) return count;
+      const remainingMs = deadlineMs - clock.monotonicMs();
+      if (count > 0 || remainingMs <= 0) return count;
       // The delivery may have found only gaps.
       this.#advanceSessions();
-      await this.#news.wait(leftMs);
+      await this.#wakeup.wait(remainingMs);
     }
     return 0;
   }
@@ -165,7 +170,7 @@ export class ShareConsumer {
    * `timeoutMs`. Can be called again with less time.
    */
   close(timeoutMs = CLOSE_TIMEOUT_MS): Promise<void> {
-    this.#news.wake();
+    this.#wakeup.wake();
     // Locks do not depend on the membership, so a slow leader need not delay the leaving.
     this.#closing ??= Promise.all([
       ...[...this.#sessions.values()].map((session) => session.close()),
@@ -178,13 +183,13 @@ export class ShareConsumer {
 
   #membershipListener({ onAssigned }: ShareConsumerOptions): MembershipListener {
     const remove = (partitions: readonly TopicPartition[]): void => {
-      this.#assigned = without(this.#assigned, partitions);
+      this.#assigned = subtractPartitions(this.#assigned, partitions);
     };
     return {
       assigned: async (partitions) => {
         this.#assigned = partitions;
         onAssigned?.(partitions);
-        this.#news.wake();
+        this.#wakeup.wake();
       },
       revoking: async (partitions) => remove(partitions),
       lost: remove,
@@ -194,7 +199,7 @@ export class ShareConsumer {
 
   #fail(error: unknown): void {
     this.#failure ??= { error };
-    this.#news.wake();
+    this.#wakeup.wake();
   }
 
   #advanceSessions(): void {
@@ -213,7 +218,7 @@ export class ShareConsumer {
     for (const session of this.#sessions.values()) session.advance(bySession.get(session) ?? []);
   }
 
-  #deliver(visit: VisitDelivery, maxRecords: number): number {
+  #deliver(visit: DeliveryVisitor, maxRecords: number): number {
     let count = 0;
     for (const records of [...this.#sessions.values()].flatMap(({ acquired }) => acquired)) {
       const { topic, partition } = records.partition;
@@ -248,11 +253,11 @@ export class ShareConsumer {
       this.#fail(error);
     }
     this.#isRefreshing = false;
-    this.#news.wake();
+    this.#wakeup.wake();
   }
 }
 
 // Kafka's share consumer also goes on after an unknown error of the broker (ShareFetchCollector.handleInitializeErrors).
-function mayPass(error: KafkaError): boolean {
+function isTransient(error: KafkaError): boolean {
   return error.errorName === 'UNKNOWN_SERVER_ERROR' || (isRetriable(error) && error.errorName !== 'CORRUPT_MESSAGE');
 }

@@ -129,7 +129,7 @@ export class ShareSession {
       .then(exchange)
       .catch((thrown: unknown) => {
         const error = thrown instanceof KafkaError ? thrown : namedError('UNKNOWN_SERVER_ERROR', String(thrown));
-        this.#end(error);
+        this.#reset(error);
         this.#backOff(error);
       })
       .then(() => {
@@ -175,7 +175,7 @@ export class ShareSession {
     const body = { ...this.#body(this.#epoch, added), ...config.limits, forgottenTopicsData };
     const timeoutMs = client.config.requestTimeoutMs;
     const response = await connection.send(shareFetchRequest, shareFetchResponse, body, { timeoutMs });
-    this.#countResponse(response);
+    this.#advanceEpoch(response);
     this.#partitions = assigned;
     this.#reportSent((partition) => {
       const data = responseOf(response.responses, partition);
@@ -199,15 +199,15 @@ export class ShareSession {
     const body = { ...this.#body(epoch, []), isRenewAck };
     const timeoutMs = this.#owner.client.config.requestTimeoutMs;
     const response = await connection.send(shareAcknowledgeRequest, shareAcknowledgeResponse, body, { timeoutMs });
-    this.#countResponse(response);
+    this.#advanceEpoch(response);
     this.#reportSent((partition) => {
       const data = responseOf(response.responses, partition);
       return errorOf(data?.errorCode ?? ErrorCode.INVALID_RECORD_STATE, data?.errorMessage);
     });
-    if (epoch === CLOSE_EPOCH) this.#end(closedError());
+    if (epoch === CLOSE_EPOCH) this.#reset(closedError());
   }
 
-  #countResponse({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
+  #advanceEpoch({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
     if (errorCode !== ErrorCode.NONE) {
       throw withDeniedGroup(serverError(errorCode, errorMessage), this.#owner.config.groupId);
     }
@@ -220,13 +220,13 @@ export class ShareSession {
       const { topic, partition } = records.partition;
       const error = errorFor(records.partition);
       const renewed = acknowledgements.filter(isRenewal);
-      if (error === undefined && renewed.length > 0) this.acquired.push(records.part(renewed));
+      if (error === undefined && renewed.length > 0) this.acquired.push(records.subset(renewed));
       this.#owner.acknowledged({ topic, partition, acknowledgements, error });
     }
   }
 
   /** Resets the session. In-flight and unsent acknowledgements fail with `error`. */
-  #end(error: KafkaError): void {
+  #reset(error: KafkaError): void {
     this.#reportSent(() => error);
     this.#takeAcknowledgements();
     this.#reportSent(() => error);

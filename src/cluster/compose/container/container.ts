@@ -1,6 +1,6 @@
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import type { ComposeService } from '../project/service.ts';
-import { hasPlainNames, isLikeBitnami, propertiesOf, resolvedVariables } from './image-variables.ts';
+import { isLikeBitnami, propertiesOf, resolvedVariables, usesPlainKafkaPrefix } from './image-variables.ts';
 import { MountedFiles } from './mounted-files.ts';
 
 /** The paths from which the images read a mounted server.properties. */
@@ -17,7 +17,7 @@ const NAMED_FILE = /kafka-server-start\S*\s+(?:-daemon\s+)?["']?(\/[^\s"']+\.(?:
 /** The properties that define a node's id, roles and quorum. */
 const QUORUM_PROPERTY = /^(?:node\.id|broker\.id|process\.roles|controller\.quorum\..*|zookeeper\.connect)$/;
 
-function protects(properties: ReadonlyMap<string, string>): boolean {
+function enablesSecurity(properties: ReadonlyMap<string, string>): boolean {
   return [...properties].some(([name, value]) =>
     name === 'authorizer.class.name'
       ? value !== ''
@@ -44,18 +44,21 @@ export class Container {
    * Throws ClusterError when a config file is missing or unreadable. `ignoresMountedQuorum` is true for a broker whose
    * data was formatted without the ids and roles of a mounted file.
    */
-  constructor(service: ComposeService, fileSystem: FileSystem, hasQuorumOfVariables = false) {
+  constructor(service: ComposeService, fileSystem: FileSystem, ignoresMountedQuorum = false) {
     this.service = service;
     this.files = new MountedFiles(service, fileSystem);
     this.isBitnami = isLikeBitnami(service);
     this.files.checkSettings();
     this.#variables = resolvedVariables(service, this.files);
     if (this.jaasPath !== undefined && !this.isBitnami) this.files.expect('JAAS file', this.jaasPath);
-    const own = propertiesOf(service, this.#variables, (text) => this.warn(text), this.origins);
-    const mounted = this.#mountedProperties(own.size > 0);
+    const fromVariables = propertiesOf(service, this.#variables, (text) => this.warn(text), this.origins);
+    const mounted = this.#mountedProperties(fromVariables.size > 0);
     this.hasMountedProperties = mounted.size > 0;
-    const keepsAll = !hasQuorumOfVariables || protects(mounted);
-    this.properties = new Map([...[...mounted].filter(([name]) => keepsAll || !QUORUM_PROPERTY.test(name)), ...own]);
+    const keepsAll = !ignoresMountedQuorum || enablesSecurity(mounted);
+    this.properties = new Map([
+      ...[...mounted].filter(([name]) => keepsAll || !QUORUM_PROPERTY.test(name)),
+      ...fromVariables,
+    ]);
     const exported = service.command.join(' ').match(/KAFKA_(?<=\bexport\s+KAFKA_)\w+(?==)/g);
     if (exported !== null)
       this.warn(`the command sets ${exported.join(', ')}, which ottla takes only from environment`);
@@ -79,18 +82,18 @@ export class Container {
 
   #mountedProperties(hasVariables: boolean): Map<string, string> {
     const { service, files } = this;
-    const named = NAMED_FILE.exec(service.command.join(' '))?.[1];
-    if (named !== undefined) files.expect('config file', named);
-    for (const path of named === undefined ? [...PROPERTIES_FILES, IN_KAFKA_HOME, IN_ETC] : [named]) {
+    const configPath = NAMED_FILE.exec(service.command.join(' '))?.[1];
+    if (configPath !== undefined) files.expect('config file', configPath);
+    for (const path of configPath === undefined ? [...PROPERTIES_FILES, IN_KAFKA_HOME, IN_ETC] : [configPath]) {
       const mounted = files.properties(path, (text) => this.warn(text));
       if (mounted === undefined) continue;
       const isUnused =
-        named === undefined &&
+        configPath === undefined &&
         service.command.length === 0 &&
-        hasPlainNames(service) &&
+        usesPlainKafkaPrefix(service) &&
         (path === IN_ETC || (path === IN_KAFKA_HOME && !service.image.includes('wurstmeister')));
       // A file that enables security is always applied, or the broker would be unsecured.
-      if (isUnused && !protects(mounted)) continue;
+      if (isUnused && !enablesSecurity(mounted)) continue;
       if (path.startsWith('/bitnami') && hasVariables)
         this.warn(`ottla applies the variables, but the image would read only the mounted ${path}`);
       for (const name of mounted.keys()) if (!this.origins.has(name)) this.origins.set(name, `the mounted ${path}`);
@@ -100,13 +103,13 @@ export class Container {
   }
 
   /** The properties of one listener, without their prefix. In a variable, `SASL_SSL` is often written for `SASL__SSL`. */
-  ofListener(listenerName: string): Map<string, string> {
+  listenerProperties(listenerName: string): Map<string, string> {
     const exact = `listener.name.${listenerName.toLowerCase()}.`;
-    const own = [exact.replaceAll(/[_-]/g, '.'), exact].flatMap((prefix) =>
+    const entries = [exact.replaceAll(/[_-]/g, '.'), exact].flatMap((prefix) =>
       [...this.properties].flatMap(([name, value]) =>
         name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [],
       ),
     );
-    return new Map(own);
+    return new Map(entries);
   }
 }

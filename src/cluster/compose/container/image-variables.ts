@@ -4,14 +4,14 @@ import { parseProperties, propertyOfVariable } from '../../../configs/properties
 import { ClusterError } from '../../layout.ts';
 import type { ComposeService } from '../project/service.ts';
 import { imageName } from './images.ts';
-import { CannotHonour, type MountedFiles } from './mounted-files.ts';
+import { type MountedFiles, UnsupportedSecurityError } from './mounted-files.ts';
 
 /** Variables that the images themselves use, or that configure a JVM. They are no broker properties. */
 const IMAGE_VARIABLES =
   /^KAFKA_(?:HEAP_OPTS|OPTS|JVM_\w+|GC_\w+|JMX_\w+|\w*LOG4J_\w+|VERSION|HOME|DEBUG|ENABLE_KRAFT|KRAFT_\w+|SKIP_KRAFT_\w+|INITIAL_CONTROLLERS|MOUNTED_CONF_DIR|CLUSTER_ID|CREATE_TOPICS\w*|CLIENT_(?!QUOTA_)\w+|INTER_BROKER_(?:USER|PASSWORD)|CONTROLLER_(?:USER|PASSWORD)|CERTIFICATE_PASSWORD|TLS_\w+|ZOOKEEPER_(?!CONNECT)\w+|\w+_(?:FILENAME|CREDENTIALS)|REST_\w+|CONFLUENT_\w+|METRIC_REPORTERS)$/;
 
 /** Properties for features that ottla does not have: plug-ins, tiered storage, Confluent's own features. */
-export const UNSERVED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
+export const UNSUPPORTED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
 
 /** Old names in bitnami's image. Each wins over the variable that it stands for (libkafka.sh). */
 const BITNAMI_ALIASES = new Map([
@@ -45,7 +45,7 @@ function isBitnamiImage({ image }: ComposeService): boolean {
   return image.includes('bitnami');
 }
 
-export function hasPlainNames({ image }: ComposeService): boolean {
+export function usesPlainKafkaPrefix({ image }: ComposeService): boolean {
   return PLAIN_NAME_IMAGE.test(image);
 }
 
@@ -62,30 +62,31 @@ export function resolvedVariables(service: ComposeService, files: MountedFiles |
     const name = FILE_VARIABLE.exec(fileVariable)?.[1];
     if (name === undefined) continue;
     variables.delete(fileVariable);
-    if (files !== undefined && path !== '') variables.set(name, secretIn(files, fileVariable, path));
+    if (files !== undefined && path !== '') variables.set(name, readSecretFile(files, fileVariable, path));
   }
   const isSpotify = imageName(service.image).endsWith('spotify/kafka');
   for (const [alias, name] of isBitnami ? BITNAMI_ALIASES : isSpotify ? SPOTIFY_ALIASES : []) {
     const value = variables.get(alias);
-    if (value === undefined || (hasPlainNames(service) && name === alias.replace('_', '_CFG_'))) continue;
+    if (value === undefined || (usesPlainKafkaPrefix(service) && name === alias.replace('_', '_CFG_'))) continue;
     variables.delete(alias);
     variables.set(name, value);
   }
   return variables;
 }
 
-function secretIn(files: MountedFiles, variable: string, path: string): string {
+function readSecretFile(files: MountedFiles, variable: string, path: string): string {
   try {
-    const text = withoutLineEnds(files.require(variable, path));
+    const text = trimTrailingNewlines(files.require(variable, path));
     // The image would fall back to its well-known default password.
-    if (text === '' && /_CLIENT_/.test(variable)) throw new CannotHonour(`its ${variable} ${path} is empty`);
+    if (text === '' && /_CLIENT_/.test(variable))
+      throw new UnsupportedSecurityError(`its ${variable} ${path} is empty`);
     return text;
   } catch (error) {
-    throw error instanceof CannotHonour ? files.failure(error.message) : error;
+    throw error instanceof UnsupportedSecurityError ? files.failure(error.message) : error;
   }
 }
 
-export function withoutLineEnds(text: string): string {
+export function trimTrailingNewlines(text: string): string {
   let end = text.length;
   while (text[end - 1] === '\n' || text[end - 1] === '\r') end--;
   return text.slice(0, end);
@@ -100,12 +101,12 @@ export function propertiesOf(
 ): Map<string, string> {
   const names = [...variables.keys()].filter((name) => name.startsWith('KAFKA_') && !IMAGE_VARIABLES.test(name));
   const isCfg = (name: string): boolean => name.startsWith('KAFKA_CFG_');
-  const foreign = names.filter((name) =>
-    isBitnamiImage(service) ? !isCfg(name) : hasPlainNames(service) && isCfg(name),
+  const ignoredByImage = names.filter((name) =>
+    isBitnamiImage(service) ? !isCfg(name) : usesPlainKafkaPrefix(service) && isCfg(name),
   );
-  if (foreign.length > 0) {
+  if (ignoredByImage.length > 0) {
     const prefix = isBitnamiImage(service) ? 'KAFKA_CFG_' : 'KAFKA_ without CFG_';
-    warn(`ottla applies ${foreign.join(', ')}, but the image would not; its variables begin with ${prefix}`);
+    warn(`ottla applies ${ignoredByImage.join(', ')}, but the image would not; its variables begin with ${prefix}`);
   }
   const properties = new Map<string, string>();
   const set = (name: string, value: string, origin = '--override'): void => {
@@ -113,20 +114,20 @@ export function propertiesOf(
     origins.set(name, `${origin} of the service`);
   };
   // The image's own variables come last and win.
-  for (const name of new Set([...foreign, ...names])) {
+  for (const name of new Set([...ignoredByImage, ...names])) {
     const property = propertyOfVariable(name.replace(/^KAFKA_(?:CFG_)?/, ''));
     for (const entry of entriesOf(service, name, property, variables.get(name) ?? '', warn))
       set(...entry, `the variable ${name}`);
   }
   const variable = (_: string, name: string): string => variables.get(name) ?? '';
-  const words = service.command;
-  for (const [, setting = ''] of words.join(' ').matchAll(OVERRIDE)) {
+  const args = service.command;
+  for (const [, setting = ''] of args.join(' ').matchAll(OVERRIDE)) {
     const [, name, value = ''] = /^([\w.-]+)=(.*)$/s.exec(setting.replaceAll(/["']/g, '')) ?? [];
     if (name !== undefined) set(name, value.replaceAll(/\$\{?(\w+)\}?/g, variable));
   }
   // In exec form, an argument is a complete setting, even with spaces and quotes.
-  for (const [i, word] of words.entries()) {
-    const [, name, value = ''] = (words[i - 1] === '--override' && /^([\w.-]+)=([^$]*)$/.exec(word)) || [];
+  for (const [i, arg] of args.entries()) {
+    const [, name, value = ''] = (args[i - 1] === '--override' && /^([\w.-]+)=([^$]*)$/.exec(arg)) || [];
     if (name !== undefined) set(name, value);
   }
   return properties;
@@ -150,9 +151,9 @@ export function entriesOf(
   if (!/[\\\r\n]|^\s/.test(value)) return new Map([[property, value]]);
   const parse = (text: string) => parseProperties(`value=${text}`, variable);
   try {
-    const [[, own = ''] = [], ...further] = parse(value);
-    if (further.every(([name]) => /^[a-z][\w-]*(?:\.[\w-]+)+$/.test(name) && value.includes(`${name}=`)))
-      return new Map([[property, own], ...further]);
+    const [[, firstValue = ''] = [], ...extraEntries] = parse(value);
+    if (extraEntries.every(([name]) => /^[a-z][\w-]*(?:\.[\w-]+)+$/.test(name) && value.includes(`${name}=`)))
+      return new Map([[property, firstValue], ...extraEntries]);
     warn(
       `ottla reads all lines of ${variable}, but the image would read only the first; end the others before the last with \\`,
     );

@@ -26,7 +26,7 @@ export function imageName(image: string): string {
   return image.replace(/@.*/, '').replace(/:[^/]*$/, '');
 }
 
-export function kindOf(service: ComposeService): ServiceKind {
+export function serviceKindOf(service: ComposeService): ServiceKind {
   const name = imageName(service.image);
   if (REGISTRY.test(name)) return RUNS_REST_PROXY.test(service.command.join(' ')) ? 'other' : 'registry';
   const isZooKeeper = ZOOKEEPER.test(name);

@@ -4,12 +4,12 @@ import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import { decodeText, readUserFile, TextError } from '../../../base/text/decode.ts';
 import { decodeProperties, type Properties } from '../../../configs/properties.ts';
 import { ClusterError } from '../../layout.ts';
-import { pathHere } from '../document/mounts.ts';
+import { hostPathOf } from '../document/mounts.ts';
 import { MAX_FILE_BYTES } from '../document/reading.ts';
 import type { ComposeService } from '../project/service.ts';
 
 /** A security setting of a compose file that ottla cannot provide. The message is the reason. */
-export class CannotHonour extends Error {}
+export class UnsupportedSecurityError extends Error {}
 
 /** Mounts of settings and secrets. Docker would mount an empty directory for a missing one. */
 const SETTINGS_FILE = /\/(?:server\.properties|[^/]*jaas[^/]*\.conf(?:ig)?)$/;
@@ -38,21 +38,21 @@ export class MountedFiles {
   }
 
   /** Checks a file that the container needs, if it is mounted. A file that the command writes may be missing. */
-  expect(what: string, path: string): void {
+  expect(label: string, path: string): void {
     const command = this.#service.command.join(' ');
     const before = command.split(path).slice(0, -1);
     const isWritten = before.some((text) => /(?:>|\btee(?: -a)?|\b(?:cp|mv) \S+) *["']?$/.test(text.slice(-300)));
-    if (!isWritten && pathHere(this.#service, path) !== undefined) this.require(what, path);
+    if (!isWritten && hostPathOf(this.#service, path) !== undefined) this.require(label, path);
   }
 
   /** True when a directory or file of this machine is mounted at this path, but the file is not there. */
   isMissing(path: string): boolean {
-    return this.#find([path]) === undefined && pathHere(this.#service, path) !== undefined;
+    return this.#find([path]) === undefined && hostPathOf(this.#service, path) !== undefined;
   }
 
   /** The text of the first of these files that is there. */
-  read(what: string, ...paths: readonly string[]): string | undefined {
-    return this.#decoded(what, paths, (bytes, name) => decodeText(bytes, { name, invalidUtf8: 'latin1' }));
+  read(label: string, ...paths: readonly string[]): string | undefined {
+    return this.#decoded(label, paths, (bytes, name) => decodeText(bytes, { name, invalidUtf8: 'latin1' }));
   }
 
   /** The entries of a properties file, if it is there. */
@@ -63,22 +63,22 @@ export class MountedFiles {
   /**
    * The text of a required file. Throws UnsupportedSecurityError when it is not on the host, such as one in a volume.
    */
-  require(what: string, ...paths: readonly string[]): string {
-    const text = this.read(what, ...paths);
-    if (text === undefined) throw this.#notFound(what, paths);
+  require(label: string, ...paths: readonly string[]): string {
+    const text = this.read(label, ...paths);
+    if (text === undefined) throw this.#notFound(label, paths);
     return text;
   }
 
   /** The path on this machine of the first of these files that is there. Throws like {@link require}. */
-  locate(what: string, ...paths: readonly string[]): string {
+  locate(label: string, ...paths: readonly string[]): string {
     const found = this.#find(paths);
-    if (found === undefined) throw this.#notFound(what, paths);
+    if (found === undefined) throw this.#notFound(label, paths);
     if (found.content !== undefined)
-      throw new CannotHonour(
-        `its ${what} ${paths[0]} is inline content in the compose file, and ottla needs a file for it`,
+      throw new UnsupportedSecurityError(
+        `its ${label} ${paths[0]} is inline content in the compose file, and ottla needs a file for it`,
       );
-    this.#decoded(what, paths, (bytes) => bytes);
-    return found.here;
+    this.#decoded(label, paths, (bytes) => bytes);
+    return found.hostPath;
   }
 
   /** The text of a script; undefined for a directory, a binary and a missing file. */
@@ -91,35 +91,35 @@ export class MountedFiles {
     }
   }
 
-  failure(why: string, cause?: unknown): ClusterError {
-    return new ClusterError(`${this.#service.name} cannot start: ${why}`, { cause });
+  failure(reason: string, cause?: unknown): ClusterError {
+    return new ClusterError(`${this.#service.name} cannot start: ${reason}`, { cause });
   }
 
-  #find(paths: readonly string[]): { here: string; content?: string } | undefined {
+  #find(paths: readonly string[]): { hostPath: string; content?: string } | undefined {
     for (const path of paths) {
       const { content } = this.#service.mounts.findLast(({ target }) => target === posix.normalize(path)) ?? {};
-      if (content !== undefined) return { here: path, content };
-      const here = pathHere(this.#service, path);
-      if (here !== undefined && this.#fileSystem.exists(here)) return { here };
+      if (content !== undefined) return { hostPath: path, content };
+      const hostPath = hostPathOf(this.#service, path);
+      if (hostPath !== undefined && this.#fileSystem.exists(hostPath)) return { hostPath };
     }
     return undefined;
   }
 
-  #notFound(what: string, paths: readonly string[]): Error {
-    const expected = paths.map((path) => pathHere(this.#service, path)).find((path) => path !== undefined);
+  #notFound(label: string, paths: readonly string[]): Error {
+    const expected = paths.map((path) => hostPathOf(this.#service, path)).find((path) => path !== undefined);
     return expected === undefined
-      ? new CannotHonour(`its ${what} ${paths[0]} is not mounted from a host directory`)
-      : this.failure(`its ${what} ${expected} does not exist; if a script or a container makes it, run that first`);
+      ? new UnsupportedSecurityError(`its ${label} ${paths[0]} is not mounted from a host directory`)
+      : this.failure(`its ${label} ${expected} does not exist; if a script or a container makes it, run that first`);
   }
 
-  #decoded<T>(what: string, paths: readonly string[], decode: (bytes: Buffer, name: string) => T): T | undefined {
-    const { here, content } = this.#find(paths) ?? {};
-    if (here === undefined) return undefined;
+  #decoded<T>(label: string, paths: readonly string[], decode: (bytes: Buffer, name: string) => T): T | undefined {
+    const { hostPath, content } = this.#find(paths) ?? {};
+    if (hostPath === undefined) return undefined;
     const options = { fileSystem: this.#fileSystem, maxBytes: MAX_FILE_BYTES };
     try {
-      return decode(content === undefined ? readUserFile(here, options) : Buffer.from(content), here);
+      return decode(content === undefined ? readUserFile(hostPath, options) : Buffer.from(content), hostPath);
     } catch (error) {
-      throw error instanceof TextError ? this.failure(`its ${what} ${error.message}`, error) : error;
+      throw error instanceof TextError ? this.failure(`its ${label} ${error.message}`, error) : error;
     }
   }
 }

@@ -8,8 +8,8 @@ import { ClusterError } from '../../layout.ts';
 import type { ClientListener } from '../planning/listeners.ts';
 import type { Container } from './container.ts';
 import { tlsSettings } from './key-stores.ts';
-import { loginSettings } from './logins.ts';
-import { CannotHonour } from './mounted-files.ts';
+import { saslSettings } from './logins.ts';
+import { UnsupportedSecurityError } from './mounted-files.ts';
 
 /** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */
 export const AUTHORIZERS = [
@@ -23,40 +23,46 @@ const PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.Defaul
 export const SECURITY_PROPERTY =
   /^(?:listener\.name\.|sasl\.|ssl\.|authorizer\.|super\.users|allow\.everyone|principal\.builder|connections\.max\.reauth|security\.providers|early\.start\.listeners)/;
 
-export function isProtected({ securityProtocol }: Pick<ClientListener, 'securityProtocol'>): boolean {
+export function hasSecurity({ securityProtocol }: Pick<ClientListener, 'securityProtocol'>): boolean {
   return /SSL|SASL/.test(securityProtocol);
 }
 
-export interface Protection {
+export interface ListenerSecurity {
   readonly properties: Readonly<Record<string, string>>;
   /** The reason for each SASL mechanism that is skipped. */
-  readonly leftOut: readonly string[];
+  readonly skipReasons: readonly string[];
 }
 
 /** The security properties of a listener that is served under `servedName`. Throws UnsupportedSecurityError. */
-export function protectionOf(container: Container, listener: ClientListener, servedName: string): Protection {
+export function listenerSecurityOf(
+  container: Container,
+  listener: ClientListener,
+  servedName: string,
+): ListenerSecurity {
   const { securityProtocol } = listener;
-  if (!isProtected(listener)) return { properties: {}, leftOut: [] };
+  if (!hasSecurity(listener)) return { properties: {}, skipReasons: [] };
   if (!/^(?:SSL|SASL_SSL|SASL_PLAINTEXT)$/.test(securityProtocol))
-    throw new CannotHonour('listener.security.protocol.map names no security protocol of Kafka for it');
+    throw new UnsupportedSecurityError('listener.security.protocol.map names no security protocol of Kafka for it');
   const builder =
-    container.ofListener(listener.name).get('principal.builder.class') ??
+    container.listenerProperties(listener.name).get('principal.builder.class') ??
     container.properties.get('principal.builder.class');
   if (builder && builder !== PRINCIPAL_BUILDER)
-    throw new CannotHonour(`its principals are built by the Java class ${builder}, which ottla cannot load`);
-  const logins = securityProtocol.startsWith('SASL') ? loginSettings(container, listener) : undefined;
+    throw new UnsupportedSecurityError(
+      `its principals are built by the Java class ${builder}, which ottla cannot load`,
+    );
+  const sasl = securityProtocol.startsWith('SASL') ? saslSettings(container, listener) : undefined;
   const tls = securityProtocol.endsWith('SSL') ? tlsSettings(container, listener) : [];
   const prefix = `listener.name.${servedName.toLowerCase()}.`;
-  const settings = [...tls, ...(logins?.settings ?? [])].map(([name, value]) => [prefix + name, value]);
-  return { properties: Object.fromEntries(settings), leftOut: logins?.leftOut ?? [] };
+  const settings = [...tls, ...(sasl?.settings ?? [])].map(([name, value]) => [prefix + name, value]);
+  return { properties: Object.fromEntries(settings), skipReasons: sasl?.skipReasons ?? [] };
 }
 
 /**
  * The properties of a node's authorizer. A node without one gets that of the others, because brokers and controllers check ACLs
  * together. Throws ClusterError for an authorizer that is not Kafka's.
  */
-export function authorizerOf(own: Container, cluster: readonly Container[]): Record<string, string> {
-  const source = [own, ...cluster].find(({ properties }) => properties.get('authorizer.class.name'));
+export function authorizerOf(container: Container, cluster: readonly Container[]): Record<string, string> {
+  const source = [container, ...cluster].find(({ properties }) => properties.get('authorizer.class.name'));
   if (source === undefined) return {};
   const { properties, service } = source;
   const className = properties.get('authorizer.class.name')?.trim() ?? '';

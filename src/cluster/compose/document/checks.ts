@@ -1,21 +1,21 @@
 /** Validates compose files against the schema, and reports what Docker rejects. */
 import { similarName } from '../../../base/text/closest.ts';
-import { excerpt, type Reading } from './reading.ts';
-import { PROJECT, SERVICE, type Shape } from './schema.ts';
-import type { Layer, Path } from './yaml-file.ts';
+import { excerpt, type ParseContext } from './reading.ts';
+import { PROJECT, SERVICE, type ValueSchema } from './schema.ts';
+import type { KeyPath, Layer } from './yaml-file.ts';
 import { isMap, mapOf, type YamlMap } from './yaml-values.ts';
 
 /** The keys of a service that configure a broker, or decide whether it runs. An error in one of them is fatal. */
-const DECISIVE =
+const CRITICAL_KEY =
   /^(?:image|environment|env_file|ports|volumes|volumes_from|command|entrypoint|secrets|configs|extends|profiles|network_mode|scale)$/;
 /** The keys within these that do the same. */
-const DECISIVE_INSIDE = /^(?:path|required|format|target|published|protocol|source)$/;
+const CRITICAL_NESTED_KEY = /^(?:path|required|format|target|published|protocol|source)$/;
 /** A key or value that is about variables, secrets or mounts, however it is spelt. */
-const NEAR_DECISIVE = /^\["(?:env|var|secret|config|mount|volume)|\.(?:env|properties)\b/i;
+const LOOKS_CRITICAL = /^\["(?:env|var|secret|config|mount|volume)|\.(?:env|properties)\b/i;
 const SETTING = /KAFKA_|KARAPACE_|SCHEMA_REGISTRY_|CLUSTER_ID/;
 
 /** True for a file of version 1, which has its services at the top. */
-export function isFirstFormat(content: YamlMap): boolean {
+export function isVersion1Format(content: YamlMap): boolean {
   const entries = Object.entries(content);
   const isService = ([key, value]: [string, unknown]): boolean =>
     !PROJECT.keys?.has(key) &&
@@ -28,116 +28,120 @@ export function isFirstFormat(content: YamlMap): boolean {
  * Reports unknown keys and wrong types. Empty and missing values are left to {@link checkMerged}, because another file
  * may have them.
  */
-export function checkLayer({ path, content, anchored }: Layer, reading: Reading): void {
-  new Check(path, reading, anchored, false).value(content, PROJECT, []);
+export function checkLayer({ path, content, anchored }: Layer, context: ParseContext): void {
+  new SchemaValidator(path, context, anchored, false).validate(content, PROJECT, []);
   if (typeof content['version'] === 'string')
-    reading.note({ text: `${path}: version is obsolete, and Docker ignores it` });
+    context.report({ readText: `${path}: version is obsolete, and Docker ignores it` });
 }
 
-export function checkMerged(document: YamlMap, where: string, reading: Reading): void {
-  new Check(where, reading, new Set(), true).value(document, PROJECT, []);
+export function checkMerged(document: YamlMap, fileName: string, context: ParseContext): void {
+  new SchemaValidator(fileName, context, new Set(), true).validate(document, PROJECT, []);
 }
 
-function formsOf(shape: Shape): string {
-  const text = shape.choices === undefined ? shape.text && 'a string' : `one of ${shape.choices.join(', ')}`;
-  const forms = [text, shape.number && 'a number', shape.boolean && 'true or false', shape.items && 'a list'];
-  return [...forms, (shape.keys ?? shape.values) && 'a map'].filter((form) => form !== undefined).join(' or ');
+function expectedTypesText(schema: ValueSchema): string {
+  const text = schema.choices === undefined ? schema.text && 'a string' : `one of ${schema.choices.join(', ')}`;
+  const forms = [text, schema.number && 'a number', schema.boolean && 'true or false', schema.items && 'a list'];
+  return [...forms, (schema.keys ?? schema.values) && 'a map'].filter((form) => form !== undefined).join(' or ');
 }
 
-function fits(value: unknown, shape: Shape): boolean {
-  if (typeof value === 'string') return shape.text === true && (shape.choices?.includes(value) ?? true);
-  if (Array.isArray(value)) return shape.items !== undefined;
-  if (isMap(value)) return shape.keys !== undefined || shape.values !== undefined;
-  return (value === null ? shape.null : typeof value === 'number' ? shape.number : shape.boolean) === true;
+function matchesType(value: unknown, schema: ValueSchema): boolean {
+  if (typeof value === 'string') return schema.text === true && (schema.choices?.includes(value) ?? true);
+  if (Array.isArray(value)) return schema.items !== undefined;
+  if (isMap(value)) return schema.keys !== undefined || schema.values !== undefined;
+  return (value === null ? schema.null : typeof value === 'number' ? schema.number : schema.boolean) === true;
 }
 
-class Check {
-  readonly #where: string;
-  readonly #reading: Reading;
+class SchemaValidator {
+  readonly #fileName: string;
+  readonly #context: ParseContext;
   readonly #anchored: ReadonlySet<string>;
   readonly #isMerged: boolean;
 
-  constructor(where: string, reading: Reading, anchored: ReadonlySet<string>, isMerged: boolean) {
-    this.#where = where;
-    this.#reading = reading;
+  constructor(fileName: string, context: ParseContext, anchored: ReadonlySet<string>, isMerged: boolean) {
+    this.#fileName = fileName;
+    this.#context = context;
     this.#anchored = anchored;
     this.#isMerged = isMerged;
   }
 
-  value(value: unknown, shape: Shape, path: Path): void {
-    if (shape.isOpen) return;
-    if (!fits(value, shape)) {
-      if ((value === null) === this.#isMerged) this.#wrongType(value, shape, path);
-    } else if (typeof value === 'string' && shape.boolean && !shape.number && !/^(?:true|false)$/i.test(value)) {
-      if (!this.#isMerged) this.#note(path, `is ${excerpt(value)}; write true or false`, false);
+  validate(value: unknown, schema: ValueSchema, path: KeyPath): void {
+    if (schema.allowsAny) return;
+    if (!matchesType(value, schema)) {
+      if ((value === null) === this.#isMerged) this.#wrongType(value, schema, path);
+    } else if (typeof value === 'string' && schema.boolean && !schema.number && !/^(?:true|false)$/i.test(value)) {
+      if (!this.#isMerged) this.#report(path, `is ${excerpt(value)}; write true or false`, false);
     } else if (Array.isArray(value)) {
-      for (const [i, item] of value.entries()) this.value(item, shape.items ?? {}, [...path, `[${i}]`]);
-      if (shape.hasUniqueItems && !this.#isMerged && new Set(value).size < value.length)
-        this.#note(path, 'has a duplicate item', false);
+      for (const [i, item] of value.entries()) this.validate(item, schema.items ?? {}, [...path, `[${i}]`]);
+      if (schema.hasUniqueItems && !this.#isMerged && new Set(value).size < value.length)
+        this.#report(path, 'has a duplicate item', false);
     } else if (isMap(value)) {
-      this.#map(value, shape, path);
+      this.#validateMap(value, schema, path);
     }
   }
 
-  #map(map: YamlMap, { keys, values, required = [] }: Shape, path: Path): void {
+  #validateMap(map: YamlMap, { keys, values, required = [] }: ValueSchema, path: KeyPath): void {
     for (const key in map) {
-      const shape = keys?.get(key) ?? values;
-      if (shape !== undefined) this.value(map[key], shape, [...path, key]);
+      const schema = keys?.get(key) ?? values;
+      if (schema !== undefined) this.validate(map[key], schema, [...path, key]);
       else if (!key.startsWith('x-') && !this.#isMerged)
         this.#unknownKey(key, map[key], [...(keys?.keys() ?? [])], path);
       if (this.#isMerged && path.length === 1 && values !== undefined && !/^[\w.-]+$/.test(key)) {
         // The name of a service becomes part of a directory's name.
-        this.#note([...path, key], 'has characters other than letters, digits and . _ -', /[/\\\p{C}]/u.test(key));
+        this.#report([...path, key], 'has characters other than letters, digits and . _ -', /[/\\\p{C}]/u.test(key));
       }
     }
     for (const key of this.#isMerged ? required : [])
-      if (!(key in map)) this.#note(path, `needs the key ${key}`, key !== 'type' && this.#isDecisive(path));
+      if (!(key in map)) this.#report(path, `needs the key ${key}`, key !== 'type' && this.#isCritical(path));
   }
 
-  #wrongType(value: unknown, shape: Shape, path: Path): void {
+  #wrongType(value: unknown, schema: ValueSchema, path: KeyPath): void {
     // ottla coerces a number to a string, and a single item to a list.
     const isScalar = typeof value !== 'object';
-    const isUnderstood =
+    const isCoercible =
       value === null ||
-      (isScalar && shape.text === true && shape.choices === undefined && path[2] !== 'env_file') ||
-      (shape.items !== undefined && shape.values === undefined && fits(value, shape.items) && isScalar);
+      (isScalar && schema.text === true && schema.choices === undefined && path[2] !== 'env_file') ||
+      (schema.items !== undefined && schema.values === undefined && matchesType(value, schema.items) && isScalar);
     const found =
       value === null ? 'is empty' : isScalar ? `is a ${typeof value}` : `is a ${isMap(value) ? 'map' : 'list'}`;
     const hint = path[2] === 'environment' && path[3]?.startsWith('[') ? '; in a list, write NAME=value' : '';
-    const why = `${typeof value === 'string' ? `is ${shape.choices ? 'another' : 'a'} string` : found}, but must be ${formsOf(shape)}${hint}`;
-    this.#note(path, why, !isUnderstood && this.#isDecisive(path));
+    const reason = `${typeof value === 'string' ? `is ${schema.choices ? 'another' : 'a'} string` : found}, but must be ${expectedTypesText(schema)}${hint}`;
+    this.#report(path, reason, !isCoercible && this.#isCritical(path));
   }
 
-  #unknownKey(key: string, value: unknown, known: readonly string[], path: Path): void {
-    const meant = similarName(key, known);
+  #unknownKey(key: string, value: unknown, known: readonly string[], path: KeyPath): void {
+    const suggestion = similarName(key, known);
     const text = JSON.stringify([key, value]);
-    let isGrave: boolean;
+    let isFatal: boolean;
     if (path.length === 0) {
       // A block that only defines an anchor is harmless. Any other may be a service or a setting with the wrong
       // indentation.
-      isGrave =
+      isFatal =
         !this.#anchored.has(key) &&
-        (meant === 'include' || (typeof value === 'object' && /kafka/i.test(text)) || SETTING.test(key));
+        (suggestion === 'include' || (typeof value === 'object' && /kafka/i.test(text)) || SETTING.test(key));
     } else if (path.length === 2) {
-      isGrave = DECISIVE.test(meant ?? '') || SETTING.test(text) || NEAR_DECISIVE.test(text) || 'image' in mapOf(value);
+      isFatal =
+        CRITICAL_KEY.test(suggestion ?? '') ||
+        SETTING.test(text) ||
+        LOOKS_CRITICAL.test(text) ||
+        'image' in mapOf(value);
     } else {
-      isGrave = path[0] === 'include' || (this.#isDecisive(path) && DECISIVE_INSIDE.test(meant ?? ''));
+      isFatal = path[0] === 'include' || (this.#isCritical(path) && CRITICAL_NESTED_KEY.test(suggestion ?? ''));
     }
-    const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
-    this.#note(
+    const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+    this.#report(
       path,
       `has the unknown key ${excerpt(key)}${hint}`,
-      isGrave && path[0] !== 'volumes' && path[0] !== 'networks',
+      isFatal && path[0] !== 'volumes' && path[0] !== 'networks',
     );
   }
 
-  #isDecisive([section, , key = 'image']: Path): boolean {
-    return section === 'include' || (section === 'services' && DECISIVE.test(key));
+  #isCritical([section, , key = 'image']: KeyPath): boolean {
+    return section === 'include' || (section === 'services' && CRITICAL_KEY.test(key));
   }
 
-  #note(path: Path, why: string, isGrave: boolean): void {
-    const place = path.length === 0 ? 'the top level' : path.join('.').replaceAll('.[', '[');
+  #report(path: KeyPath, reason: string, isFatal: boolean): void {
+    const location = path.length === 0 ? 'the top level' : path.join('.').replaceAll('.[', '[');
     const service = path[0] === 'services' ? path[1] : undefined;
-    this.#reading.note({ text: `${this.#where}: ${place} ${why}`, service, isGrave });
+    this.#context.report({ readText: `${this.#fileName}: ${location} ${reason}`, service, isFatal });
   }
 }

@@ -3,21 +3,21 @@ import { stringify } from 'yaml';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { ClusterError } from '../../layout.ts';
-import { checkLayer, isFirstFormat } from './checks.ts';
+import { checkLayer, isVersion1Format } from './checks.ts';
 import type { BadLine } from './env-file.ts';
-import { Interpolation, type Lookup } from './interpolation.ts';
+import { Interpolation, type VariableLookup } from './interpolation.ts';
 import { mergeInto, removeAt, removeRepeatedItems } from './merge.ts';
 import { withAbsoluteSource } from './mounts.ts';
-import { type Reading, tooDeep } from './reading.ts';
+import { nestingError, type ParseContext } from './reading.ts';
 import { dotEnvIn, withEnvFiles } from './variables.ts';
-import { type Layer, type Path, readLayers } from './yaml-file.ts';
+import { type KeyPath, type Layer, readLayers } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, newMap, textOf, variablesOf, type YamlMap } from './yaml-values.ts';
 
 /** The scope in which a file is read. Its relative paths start at `directory`. */
-export interface Source {
-  readonly folder: string;
+export interface FileScope {
+  readonly directory: string;
   readonly home: string | undefined;
-  readonly lookup: Lookup;
+  readonly lookup: VariableLookup;
   /** The files that are being read now. A file that includes itself is found with this list. */
   readonly parents: readonly string[];
 }
@@ -25,10 +25,10 @@ export interface Source {
 /** The services of one layer, with variables replaced and absolute paths. */
 interface Services {
   readonly path: string;
-  readonly source: Source;
+  readonly scope: FileScope;
   readonly byName: YamlMap;
   /** The key paths of `!reset` and `!override` within each service. */
-  readonly replaced: ReadonlyMap<string, readonly Path[]>;
+  readonly replaced: ReadonlyMap<string, readonly KeyPath[]>;
 }
 
 /** The sections that a file takes over from the files that it includes. */
@@ -46,25 +46,25 @@ export class DocumentReader {
   readonly badLines: BadLine[] = [];
   /** The last `name` of an included file. It does not name the project. */
   includedName: string | undefined;
-  readonly #reading: Reading;
-  readonly #extendedFiles = new Map<Lookup, Map<string, Services>>();
+  readonly #context: ParseContext;
+  readonly #extendedFiles = new Map<VariableLookup, Map<string, Services>>();
 
-  constructor(reading: Reading) {
-    this.#reading = reading;
+  constructor(context: ParseContext) {
+    this.#context = context;
   }
 
   /** Throws ClusterError with the name of the missing or wrong file. */
-  read(layers: readonly Layer[], source: Source): YamlMap {
+  read(layers: readonly Layer[], scope: FileScope): YamlMap {
     const document = newMap();
     for (const layer of layers) {
       const { path } = layer;
-      const { content: own, replaced } = this.#prepared(layer, source);
-      const included = this.#included(own['include'], path, source);
-      for (const at of replaced) for (const below of [document, included]) this.#remove(below, at, path);
-      const content = mergeInto(included, own);
-      const services = this.#servicesOf({ ...layer, content, replaced }, source);
+      const { content: layerContent, replaced } = this.#prepareLayer(layer, scope);
+      const included = this.#readIncludes(layerContent['include'], path, scope);
+      for (const keyPath of replaced) for (const base of [document, included]) this.#remove(base, keyPath, path);
+      const content = mergeInto(included, layerContent);
+      const services = this.#servicesOf({ ...layer, content, replaced }, scope);
       for (const name in services.byName) this.#extend(name, services, []);
-      checkLayer({ ...layer, content }, this.#reading);
+      checkLayer({ ...layer, content }, this.#context);
       delete content['include'];
       mergeInto(document, content);
     }
@@ -72,60 +72,62 @@ export class DocumentReader {
     return document;
   }
 
-  #remove(map: YamlMap, at: Path, path: string, place = at): void {
-    if (removeAt(map, at)) return;
-    const text = `${path}: the tag at ${place.join('.')} removes nothing, as in Docker, because the value below it is a list`;
-    this.#reading.note({ text });
+  #remove(map: YamlMap, keyPath: KeyPath, path: string, displayPath = keyPath): void {
+    if (removeAt(map, keyPath)) return;
+    const readText = `${path}: the tag at ${displayPath.join('.')} removes nothing, as in Docker, because the value below it is a list`;
+    this.#context.report({ readText });
   }
 
   /** Replaces the variables of a layer, and makes its paths absolute. */
-  #prepared(layer: Layer, source: Source): Pick<Layer, 'content' | 'replaced'> {
-    let content = mapOf(new Interpolation(source.lookup, layer.path, this.#reading).ofValue(layer.content));
+  #prepareLayer(layer: Layer, scope: FileScope): Pick<Layer, 'content' | 'replaced'> {
+    let content = mapOf(new Interpolation(scope.lookup, layer.path, this.#context).interpolateValue(layer.content));
     let { replaced } = layer;
-    if (isFirstFormat(content)) {
-      this.#reading.note({ text: `${layer.path} uses the version 1 format, which Docker rejects; add "services:"` });
+    if (isVersion1Format(content)) {
+      this.#context.report({
+        readText: `${layer.path} uses the version 1 format, which Docker rejects; add "services:"`,
+      });
       for (const service of Object.values(content).filter(isMap)) {
         if ('net' in service) service['network_mode'] = service['net'];
         delete service['net'];
       }
       content = newMap([['services', content]]);
-      replaced = replaced.map((at) => ['services', ...at]);
+      replaced = replaced.map((keyPath) => ['services', ...keyPath]);
     }
-    for (const service of Object.values(mapOf(content['services']))) if (isMap(service)) resolvePaths(service, source);
+    for (const service of Object.values(mapOf(content['services']))) if (isMap(service)) resolvePaths(service, scope);
     for (const file of ['secrets', 'configs'].flatMap((key) => Object.values(mapOf(content[key])).filter(isMap)))
-      if (typeof file['file'] === 'string') file['file'] = absolute(file['file'], source);
+      if (typeof file['file'] === 'string') file['file'] = absolute(file['file'], scope);
     return { content, replaced };
   }
 
-  #servicesOf({ path, content, replaced: places }: Layer, source: Source): Services {
-    const replaced = new Map<string, Path[]>();
-    for (const [section, name = '', ...rest] of places) {
+  #servicesOf({ path, content, replaced: taggedPaths }: Layer, scope: FileScope): Services {
+    const replaced = new Map<string, KeyPath[]>();
+    for (const [section, name = '', ...rest] of taggedPaths) {
       if (section !== 'services' || rest.length === 0) continue;
       getOrInsert(replaced, name, () => []).push(rest);
     }
-    return { path, source, byName: mapOf(content['services']), replaced };
+    return { path, scope, byName: mapOf(content['services']), replaced };
   }
 
   /** Merges the projects that a file includes. Each of them also has the `.env` of its own directory. */
-  #included(includes: unknown, path: string, source: Source): YamlMap {
-    const parents = [...source.parents, path];
+  #readIncludes(includes: unknown, path: string, scope: FileScope): YamlMap {
+    const parents = [...scope.parents, path];
     const all = newMap();
     for (const item of itemsOf(includes)) {
       const include = isMap(item) ? item : { path: item };
-      const pathsOf = (value: unknown) => itemsOf(value).map((one) => resolve(source.folder, textOf(one)));
+      const pathsOf = (value: unknown) => itemsOf(value).map((entry) => resolve(scope.directory, textOf(entry)));
       const paths = pathsOf(include['path']);
-      const circle = paths.find((one) => parents.includes(one));
-      if (circle !== undefined) throw new ClusterError(`${circle} includes or extends itself`);
-      if (parents.length > MAX_DEPTH) throw tooDeep(path, 'include is');
-      const [folder = dirname(paths[0] ?? path)] = pathsOf(include['project_directory']);
-      const named = pathsOf(include['env_file']);
-      const envFiles = named.length > 0 ? named : dotEnvIn(folder, this.#reading);
-      const { lookup, badLines } = withEnvFiles({ lookup: source.lookup, badLines: [] }, envFiles, this.#reading);
+      const cycle = paths.find((entry) => parents.includes(entry));
+      if (cycle !== undefined) throw new ClusterError(`${cycle} includes or extends itself`);
+      if (parents.length > MAX_DEPTH) throw nestingError(path, 'include is');
+      const [directory = dirname(paths[0] ?? path)] = pathsOf(include['project_directory']);
+      const explicitEnvFiles = pathsOf(include['env_file']);
+      const envFiles = explicitEnvFiles.length > 0 ? explicitEnvFiles : dotEnvIn(directory, this.#context);
+      const { lookup, badLines } = withEnvFiles({ lookup: scope.lookup, badLines: [] }, envFiles, this.#context);
       for (const line of badLines) this.badLines.push(line);
-      for (const one of paths) this.#reading.countIncludedFile(one);
-      const layers = paths.flatMap((one) => readLayers(one, this.#reading));
-      const project = this.read(layers, { ...source, folder, lookup, parents });
-      takeVariables(project, lookup, this.#reading);
+      for (const entry of paths) this.#context.countIncludedFile(entry);
+      const layers = paths.flatMap((entry) => readLayers(entry, this.#context));
+      const project = this.read(layers, { ...scope, directory, lookup, parents });
+      resolveBareVariables(project, lookup, this.#context);
       if (typeof project['name'] === 'string') this.includedName = project['name'];
       // The first project that has a service wins.
       for (const section of SECTIONS.filter((key) => isMap(project[key]))) {
@@ -142,19 +144,20 @@ export class DocumentReader {
 
   /** Replaces a service by its merge over the service that it `extends`, and returns it. */
   #extend(name: string, services: Services, chain: readonly string[]): unknown {
-    const { path, source, byName } = services;
+    const { path, scope, byName } = services;
     const service = byName[name];
     if (!isMap(service) || !('extends' in service)) return service;
     const link = `${name} in ${path}`;
     if (chain.includes(link)) throw new ClusterError(`${path}: service ${name} extends itself`);
-    if (chain.length > MAX_DEPTH) throw tooDeep(path, 'extends is');
+    if (chain.length > MAX_DEPTH) throw nestingError(path, 'extends is');
     const { service: base, file } = isMap(service['extends']) ? service['extends'] : { service: service['extends'] };
     const baseName = textOf(base);
-    const ofBase = textOf(file) === '' ? services : this.#extendedFile(absolute(textOf(file), source), source);
-    const from = service['extends'] === null ? newMap() : this.#extend(baseName, ofBase, [...chain, link]);
+    const baseServices = textOf(file) === '' ? services : this.#extendedFile(absolute(textOf(file), scope), scope);
+    const from = service['extends'] === null ? newMap() : this.#extend(baseName, baseServices, [...chain, link]);
     if (!isMap(from)) throw new ClusterError(`${path}: service ${name} extends ${baseName}, which does not exist`);
     const merged = mapOf(this.#copyOf(from, path));
-    for (const at of services.replaced.get(name) ?? []) this.#remove(merged, at, path, ['services', name, ...at]);
+    for (const keyPath of services.replaced.get(name) ?? [])
+      this.#remove(merged, keyPath, path, ['services', name, ...keyPath]);
     delete service['extends'];
     byName[name] = mergeInto(merged, service, ['services', name]);
     removeRepeatedItems(merged);
@@ -162,65 +165,65 @@ export class DocumentReader {
   }
 
   /** Reads only the services of a file. The checks see them after the merge. */
-  #extendedFile(path: string, outer: Source): Services {
+  #extendedFile(path: string, outer: FileScope): Services {
     const files = this.#extendedFiles.get(outer.lookup) ?? new Map<string, Services>();
     this.#extendedFiles.set(outer.lookup, files);
     const known = files.get(path);
     if (known !== undefined) return known;
-    this.#reading.countIncludedFile(path);
-    const source = { ...outer, folder: dirname(path) };
+    this.#context.countIncludedFile(path);
+    const scope = { ...outer, directory: dirname(path) };
     const content = newMap();
-    let replaced: readonly Path[] = [];
-    for (const layer of readLayers(path, this.#reading)) {
-      const prepared = this.#prepared(layer, source);
+    let replaced: readonly KeyPath[] = [];
+    for (const layer of readLayers(path, this.#context)) {
+      const prepared = this.#prepareLayer(layer, scope);
       ({ replaced } = prepared);
-      for (const at of replaced) this.#remove(content, at, path);
+      for (const keyPath of replaced) this.#remove(content, keyPath, path);
       mergeInto(content, prepared.content);
     }
-    const services = this.#servicesOf({ path, content, replaced, anchored: new Set() }, source);
+    const services = this.#servicesOf({ path, content, replaced, anchored: new Set() }, scope);
     files.set(path, services);
     return services;
   }
 
   #copyOf(value: unknown, path: string): unknown {
-    this.#reading.countValues(1, path);
-    if (typeof value === 'string') this.#reading.countCharacters(value.length, path);
+    this.#context.countValues(1, path);
+    if (typeof value === 'string') this.#context.countCharacters(value.length, path);
     if (Array.isArray(value)) return value.map((item) => this.#copyOf(item, path));
     return isMap(value) ? newMap(Object.entries(value).map(([key, item]) => [key, this.#copyOf(item, path)])) : value;
   }
 }
 
-function absolute(path: string, { folder, home }: Source): string {
+function absolute(path: string, { directory, home }: FileScope): string {
   if (path.startsWith('~') && home !== undefined) return join(home, path.slice(1));
-  return isAbsolute(path) ? path : resolve(folder, path);
+  return isAbsolute(path) ? path : resolve(directory, path);
 }
 
-function resolvePaths(service: YamlMap, source: Source): void {
+function resolvePaths(service: YamlMap, scope: FileScope): void {
   const { env_file: files, volumes } = service;
   if (files !== undefined && files !== null) {
     service['env_file'] = itemsOf(files).map((file) => {
-      if (isMap(file) && typeof file['path'] === 'string') file['path'] = absolute(file['path'], source);
-      return typeof file === 'string' ? absolute(file, source) : file;
+      if (isMap(file) && typeof file['path'] === 'string') file['path'] = absolute(file['path'], scope);
+      return typeof file === 'string' ? absolute(file, scope) : file;
     });
   }
   if (volumes !== undefined && volumes !== null) {
-    const resolved = (volume: unknown): unknown => withAbsoluteSource(volume, source.folder, source.home);
+    const resolved = (volume: unknown): unknown => withAbsoluteSource(volume, scope.directory, scope.home);
     service['volumes'] = Array.isArray(volumes) ? volumes.map(resolved) : resolved(volumes);
   }
 }
 
 /** Gives an included project the values of its own variables where it names a variable without a value. */
-function takeVariables(project: YamlMap, lookup: Lookup, reading: Reading): void {
+function resolveBareVariables(project: YamlMap, lookup: VariableLookup, context: ParseContext): void {
   const variable = (name: string): string | undefined => {
-    reading.usedVariables.add(name);
-    reading.countCharacters(lookup(name)?.length ?? 0, name);
+    context.usedVariables.add(name);
+    context.countCharacters(lookup(name)?.length ?? 0, name);
     return lookup(name);
   };
   for (const service of Object.values(mapOf(project['services'])).filter(isMap)) {
     // Docker does this only for lists.
     if (!Array.isArray(service['environment'])) continue;
-    service['environment'] = Object.entries(variablesOf(service['environment'])).map(([name, own]) => {
-      const value = own ?? variable(name);
+    service['environment'] = Object.entries(variablesOf(service['environment'])).map(([name, explicit]) => {
+      const value = explicit ?? variable(name);
       return value === undefined ? name : `${name}=${value}`;
     });
   }

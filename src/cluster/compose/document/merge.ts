@@ -1,6 +1,6 @@
 /** Merges the content of compose files, and a service over the one that it extends, by Docker's rules. */
 import { mountOf } from './mounts.ts';
-import type { Path } from './yaml-file.ts';
+import type { KeyPath } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
 
 /** These key paths have `*` for the name of a service, network or volume. */
@@ -12,22 +12,22 @@ const ONE_OR_LIST = /^services\.\*\.(?:dns|dns_search|env_file|label_file|tmpfs)
 const NAMES = /^services\.\*\.(?:depends_on|networks|models)$/;
 
 /** Merges `override` into `base`, which is mutated and may then share values with `override`. */
-export function mergeInto(below: YamlMap, above: YamlMap, path: Path = []): YamlMap {
-  for (const key in above) below[key] = key in below ? merge(below[key], above[key], [...path, key]) : above[key];
-  return below;
+export function mergeInto(base: YamlMap, override: YamlMap, path: KeyPath = []): YamlMap {
+  for (const key in override) base[key] = key in base ? merge(base[key], override[key], [...path, key]) : override[key];
+  return base;
 }
 
-function merge(below: unknown, above: unknown, path: Path): unknown {
-  const place = path.length > 4 ? '' : path.map((key, i) => (i === 1 ? '*' : key)).join('.');
-  if (REPLACED.test(place)) return above;
-  if (PAIRS.test(place)) return appended(pairsOf(below), pairsOf(above));
+function merge(base: unknown, override: unknown, path: KeyPath): unknown {
+  const pattern = path.length > 4 ? '' : path.map((key, i) => (i === 1 ? '*' : key)).join('.');
+  if (REPLACED.test(pattern)) return override;
+  if (PAIRS.test(pattern)) return appended(pairsOf(base), pairsOf(override));
   // A key without a value changes nothing.
-  if (below === null || above === null) return above ?? below;
-  if (NAMES.test(place)) return mergeInto(byName(below, place), byName(above, place), path);
-  if (place === 'services.*.build') return mergeInto(buildOf(below), buildOf(above), path);
-  if (isMap(below) && isMap(above)) return mergeInto(below, above, path);
-  const isList = ONE_OR_LIST.test(place) || Array.isArray(below) || Array.isArray(above);
-  return isList ? appended(itemsOf(below), itemsOf(above)) : above;
+  if (base === null || override === null) return override ?? base;
+  if (NAMES.test(pattern)) return mergeInto(byName(base, pattern), byName(override, pattern), path);
+  if (pattern === 'services.*.build') return mergeInto(buildOf(base), buildOf(override), path);
+  if (isMap(base) && isMap(override)) return mergeInto(base, override, path);
+  const isList = ONE_OR_LIST.test(pattern) || Array.isArray(base) || Array.isArray(override);
+  return isList ? appended(itemsOf(base), itemsOf(override)) : override;
 }
 
 function appended(list: unknown[], more: readonly unknown[]): unknown[] {
@@ -42,9 +42,9 @@ function pairsOf(value: unknown): unknown[] {
   );
 }
 
-function byName(value: unknown, place: string): YamlMap {
+function byName(value: unknown, pattern: string): YamlMap {
   if (isMap(value)) return value;
-  const entry = () => (place.endsWith('depends_on') ? newMap([['condition', 'service_started']]) : null);
+  const entry = () => (pattern.endsWith('depends_on') ? newMap([['condition', 'service_started']]) : null);
   return newMap(namesOf(value).map((name) => [name, entry()]));
 }
 
@@ -53,7 +53,7 @@ function buildOf(value: unknown): YamlMap {
 }
 
 /** Removes the value at a key path. Docker removes nothing from a list; returns false when the path leads into one. */
-export function removeAt(map: YamlMap, path: Path): boolean {
+export function removeAt(map: YamlMap, path: KeyPath): boolean {
   const parent = path.slice(0, -1).reduce<unknown>((value, key) => (isMap(value) ? value[key] : value), map);
   if (isMap(parent)) delete parent[path.at(-1) ?? ''];
   return !Array.isArray(parent);

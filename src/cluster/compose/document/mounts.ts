@@ -1,6 +1,6 @@
 /** The `volumes` of a service. */
 import { isAbsolute, join, posix, resolve } from 'node:path';
-import { isMap, isOn, textOf } from './yaml-values.ts';
+import { booleanOf, isMap, textOf } from './yaml-values.ts';
 
 /** A directory, file or volume that is mounted at `target` in the container. */
 export interface Mount {
@@ -24,7 +24,7 @@ const SHORT_FORM = /^([A-Za-z]:\\[^:]*|[A-Za-z]:\/[^:]*(?=:\/)|[^:]*):([^:]*)(?:
 function partsOf(volume: unknown): { source: string; target: string; mode: string; isPath: boolean } {
   if (isMap(volume)) {
     const source = textOf(volume['source']);
-    const mode = isOn(volume['read_only']) ? 'ro' : '';
+    const mode = booleanOf(volume['read_only']) ? 'ro' : '';
     return { source, target: textOf(volume['target']), mode, isPath: volume['type'] === 'bind' || PATH.test(source) };
   }
   const [, source = '', target = textOf(volume), mode = ''] = SHORT_FORM.exec(textOf(volume)) ?? [];
@@ -43,7 +43,7 @@ export function mountOf(volume: unknown, volumes: unknown = {}): Mount {
     source,
     target: posix.normalize(target).replace(/(?<=.)\/$/, ''),
     isReadOnly: mode.split(',').includes('ro'),
-    isExternal: isPath || (isMap(declared) && (isMap(declared['external']) || isOn(declared['external']))),
+    isExternal: isPath || (isMap(declared) && (isMap(declared['external']) || booleanOf(declared['external']))),
   };
 }
 
@@ -61,8 +61,11 @@ export function withAbsoluteSource(volume: unknown, directory: string, home: str
 }
 
 /** The host path of a container path; undefined when no directory or file is mounted there. */
-export function pathHere({ mounts }: { readonly mounts: readonly Mount[] }, inContainer: string): string | undefined {
-  const path = posix.normalize(inContainer);
+export function hostPathOf(
+  { mounts }: { readonly mounts: readonly Mount[] },
+  containerPath: string,
+): string | undefined {
+  const path = posix.normalize(containerPath);
   const [mount] = mounts
     .filter(({ target }) => path === target || path.startsWith(target === '/' ? target : `${target}/`))
     .sort((one, other) => other.target.length - one.target.length);

@@ -10,28 +10,28 @@ export interface PublishedPort {
   readonly container: number;
 }
 
-export interface ReadPorts {
+export interface ParsedPorts {
   /** Only those for TCP. */
   readonly ports: readonly PublishedPort[];
   /** The reason why Docker rejects the entry. With `isFatal`, ottla cannot determine its ports either. */
-  readonly problem?: { readonly text: string; readonly isGrave: boolean };
+  readonly problem?: { readonly text: string; readonly isFatal: boolean };
 }
 
 /** Reads `9092:9092`, `127.0.0.1:9092:9092/tcp`, `9092`, ranges, or a map with target and published. */
-export function readPorts(entry: unknown): ReadPorts {
-  const [, address = '', ending = ''] = /^([^/]*)(?:\/(.*))?$/s.exec(textOf(entry)) ?? [];
+export function readPorts(entry: unknown): ParsedPorts {
+  const [, address = '', suffix = ''] = /^([^/]*)(?:\/(.*))?$/s.exec(textOf(entry)) ?? [];
   const parts = address.split(':');
   const [target, published, protocol] = isMap(entry)
     ? [textOf(entry['target']), textOf(entry['published']), textOf(entry['protocol'])]
-    : [parts.at(-1) ?? '', parts.at(-2) ?? '', ending];
-  const refused = (text: string): ReadPorts => ({ ports: [], problem: { text, isGrave: true } });
+    : [parts.at(-1) ?? '', parts.at(-2) ?? '', suffix];
+  const invalid = (text: string): ParsedPorts => ({ ports: [], problem: { text, isFatal: true } });
   const [container, host] = [rangeOf(target), published === '' ? { from: 0, count: 0 } : rangeOf(published)];
   if (container === undefined || host === undefined)
-    return refused(`${excerpt(container === undefined ? target : published)} is not a port`);
-  if (!/^(?:tcp|udp|sctp|)$/i.test(protocol)) return refused(`${excerpt(protocol)} is not a protocol`);
+    return invalid(`${excerpt(container === undefined ? target : published)} is not a port`);
+  if (!/^(?:tcp|udp|sctp|)$/i.test(protocol)) return invalid(`${excerpt(protocol)} is not a protocol`);
   // A single container port may have several host ports; Docker takes a free one of them.
   if (host.count !== 0 && host.count !== container.count && container.count > 1)
-    return refused(`ports ${address} has ranges of different lengths`);
+    return invalid(`ports ${address} has ranges of different lengths`);
   const ports = Array.from({ length: /^(?:tcp)?$/i.test(protocol) ? container.count : 0 }, (_, i) => ({
     host: host.count === 0 ? 0 : host.from + i,
     container: container.from + i,
@@ -41,7 +41,7 @@ export function readPorts(entry: unknown): ReadPorts {
     .join(':')
     .replace(/^\[(.*)\]$/, '$1');
   if (ip === '' || isIP(ip) !== 0) return { ports };
-  return { ports, problem: { text: `${excerpt(ip)} in ports is not an IP address`, isGrave: false } };
+  return { ports, problem: { text: `${excerpt(ip)} in ports is not an IP address`, isFatal: false } };
 }
 
 function rangeOf(text: string): { from: number; count: number } | undefined {

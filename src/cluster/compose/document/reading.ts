@@ -3,7 +3,7 @@
  * states.
  */
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
-import { count } from '../../../base/text/counts.ts';
+import { formatCount } from '../../../base/text/counts.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../../../base/text/decode.ts';
 import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { MAX_CHARACTERS, MAX_VALUES } from '../../../base/text/yaml-syntax.ts';
@@ -13,12 +13,12 @@ export const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const MAX_INCLUDED_FILES = 1000;
 
 /** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
-export interface Problem {
-  readonly text: string;
+export interface ComposeProblem {
+  readonly readText: string;
   /** The service that has the problem; undefined for one of the whole project. */
   readonly service?: string | undefined;
   /** True when ignoring the problem would change the service. The start fails if ottla runs this service. */
-  readonly isGrave?: boolean;
+  readonly isFatal?: boolean;
   /** True when the problem does not count while the profiles of the service are not active. */
   readonly needsActiveService?: boolean;
 }
@@ -28,15 +28,15 @@ export function excerpt(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
 }
 
-export function tooDeep(where: string, what: string): ClusterError {
-  return new ClusterError(`${where}: ${what} nested more than ${MAX_DEPTH} levels deep`);
+export function nestingError(location: string, subject: string): ClusterError {
+  return new ClusterError(`${location}: ${subject} nested more than ${MAX_DEPTH} levels deep`);
 }
 
-export class Reading {
+export class ParseContext {
   readonly fileSystem: FileSystem;
   /** The names of all variables that the files refer to. */
   readonly usedVariables = new Set<string>();
-  readonly #problems = new Map<string, Problem>();
+  readonly #problems = new Map<string, ComposeProblem>();
   /** Each file is read once, because it may be a pipe. */
   readonly #texts = new Map<string, DecodedText>();
   #values = 0;
@@ -47,16 +47,16 @@ export class Reading {
     this.fileSystem = fileSystem;
   }
 
-  get problems(): Problem[] {
+  get problems(): ComposeProblem[] {
     return [...this.#problems.values()];
   }
 
-  note(problem: Problem): void {
-    this.#problems.set(`${problem.service} ${problem.text}`, problem);
+  report(problem: ComposeProblem): void {
+    this.#problems.set(`${problem.service} ${problem.readText}`, problem);
   }
 
   /** Reads a file. Throws ClusterError whose cause is a TextError. */
-  text(path: string): DecodedText {
+  readText(path: string): DecodedText {
     try {
       const read = () => readUserFile(path, { maxBytes: MAX_FILE_BYTES, fileSystem: this.fileSystem });
       const decoded = this.#texts.get(path) ?? decodeTextWithEncoding(read(), { name: path, invalidUtf8: 'latin1' });
@@ -70,24 +70,24 @@ export class Reading {
   }
 
   /** Throws ClusterError beyond the limit. So do the other two methods that count. */
-  countValues(added: number, where: string): void {
+  countValues(added: number, location: string): void {
     this.#values += added;
     if (this.#values <= MAX_VALUES) return;
     throw new ClusterError(
-      `${where}: the project has more than ${count(MAX_VALUES)} values, counting each use of an alias, extends, include and env_file`,
+      `${location}: the project has more than ${formatCount(MAX_VALUES)} values, counting each use of an alias, extends, include and env_file`,
     );
   }
 
-  countCharacters(added: number, where: string): void {
+  countCharacters(added: number, location: string): void {
     this.#characters += added;
     if (this.#characters <= MAX_CHARACTERS) return;
     throw new ClusterError(
-      `${where}: the project has more than ${count(MAX_CHARACTERS)} characters when its variables and aliases are replaced`,
+      `${location}: the project has more than ${formatCount(MAX_CHARACTERS)} characters when its variables and aliases are replaced`,
     );
   }
 
-  countIncludedFile(where: string): void {
+  countIncludedFile(location: string): void {
     if (++this.#includedFiles > MAX_INCLUDED_FILES)
-      throw new ClusterError(`${where}: the project includes more than ${MAX_INCLUDED_FILES} files`);
+      throw new ClusterError(`${location}: the project includes more than ${MAX_INCLUDED_FILES} files`);
   }
 }

@@ -47,8 +47,8 @@ function timestampText(text: string): string | undefined {
   const [, year, month, day, separator = ' ', hour, minute, second, fraction = '', zone] = match;
   // A time after a T needs a zone, and a time after a space has none.
   if (separator.startsWith(' ') !== (zone === undefined)) return undefined;
-  const two = (part = '0'): string => part.padStart(2, '0');
-  const [date, time] = [`${year}-${two(month)}-${two(day)}`, `${two(hour)}:${two(minute)}:${two(second)}`];
+  const pad2 = (part = '0'): string => part.padStart(2, '0');
+  const [date, time] = [`${year}-${pad2(month)}-${pad2(day)}`, `${pad2(hour)}:${pad2(minute)}:${pad2(second)}`];
   if (new Date(`${date}T${time}Z`).toJSON()?.slice(0, 19) !== `${date}T${time}`) return undefined;
   const offset = zone === undefined || /^(?:Z|.00:00)$/.test(zone) ? undefined : zone.replace(':', '');
   const part = `.${fraction.slice(0, 9)}`.replace(/\.?(?<!0)0*$/, '');

@@ -2,26 +2,26 @@
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../layout.ts';
 import { type BadLine, readEnvFile } from './env-file.ts';
-import { type Environment, type Lookup, lookupIn } from './interpolation.ts';
-import type { Reading } from './reading.ts';
+import { type Environment, lookupIn, type VariableLookup } from './interpolation.ts';
+import type { ParseContext } from './reading.ts';
 
 const PIPE = /^\/dev\/(?:stdin$|fd\/)|\/self\/fd\//;
 
 export interface Variables {
-  readonly lookup: Lookup;
+  readonly lookup: VariableLookup;
   readonly badLines: readonly BadLine[];
 }
 
 /** Adds the variables of files to `outer`, which wins. A later file wins over an earlier one. */
-export function withEnvFiles(outer: Variables, paths: readonly string[], reading: Reading): Variables {
+export function withEnvFiles(outer: Variables, paths: readonly string[], context: ParseContext): Variables {
   const found = new Map<string, string>();
-  const lookup: Lookup = (name) => outer.lookup(name) ?? found.get(name);
-  const badLines = paths.flatMap((path) => readEnvFile(path, found, { lookup, reading }));
+  const lookup: VariableLookup = (name) => outer.lookup(name) ?? found.get(name);
+  const badLines = paths.flatMap((path) => readEnvFile(path, found, { lookup, context }));
   return { lookup, badLines: [...outer.badLines, ...badLines] };
 }
 
 /** The `.env` of a directory, if it has one. A directory with this name is often a virtual environment of Python. */
-export function dotEnvIn(directory: string, { fileSystem }: Reading): string[] {
+export function dotEnvIn(directory: string, { fileSystem }: ParseContext): string[] {
   const path = join(directory, '.env');
   return fileSystem.exists(path) && !fileSystem.isDirectory(path) ? [path] : [];
 }
@@ -33,24 +33,29 @@ export interface VariableSources {
   /** The directory that the paths in COMPOSE_ENV_FILES start from. */
   readonly cwd: string;
   /** The directories whose `.env` counts; the first one wins. */
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
 }
 
 /** Throws ClusterError when a file that is named cannot be read. */
-export function projectVariables({ env, envFiles, cwd, folders }: VariableSources, reading: Reading): Variables {
+export function projectVariables(
+  { env, envFiles, cwd, directories }: VariableSources,
+  context: ParseContext,
+): Variables {
   const shell: Variables = { lookup: lookupIn(env), badLines: [] };
-  const listed = (env['COMPOSE_ENV_FILES'] ?? '').split(',').flatMap((path) => (path === '' ? [] : resolve(cwd, path)));
-  const named = envFiles.length > 0 ? envFiles : listed;
+  const fromVariable = (env['COMPOSE_ENV_FILES'] ?? '')
+    .split(',')
+    .flatMap((path) => (path === '' ? [] : resolve(cwd, path)));
+  const explicitFiles = envFiles.length > 0 ? envFiles : fromVariable;
   // Node itself reads the file of an --env-file, wherever the option appears, and so drains a pipe.
-  const pipe = envFiles.find((path) => PIPE.test(path) && reading.text(path).text === '');
+  const pipe = envFiles.find((path) => PIPE.test(path) && context.readText(path).text === '');
   if (pipe !== undefined)
     throw new ClusterError(
       `the pipe ${pipe} of --env-file is empty, because Node has read it; name it in COMPOSE_ENV_FILES`,
     );
-  if (named.length > 0) return withEnvFiles(shell, named, reading);
+  if (explicitFiles.length > 0) return withEnvFiles(shell, explicitFiles, context);
   if (/^(?:1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '')) return shell;
-  return [...new Set(folders)].reduce(
-    (outer, directory) => withEnvFiles(outer, dotEnvIn(directory, reading), reading),
+  return [...new Set(directories)].reduce(
+    (outer, directory) => withEnvFiles(outer, dotEnvIn(directory, context), context),
     shell,
   );
 }
@@ -59,10 +64,10 @@ export function projectVariables({ env, envFiles, cwd, folders }: VariableSource
  * Reports the lines that Docker rejects. A line is fatal when the files use a variable that it may have been meant to
  * set.
  */
-export function noteBadLines(badLines: readonly BadLine[], reading: Reading): void {
-  for (const { text, words } of badLines)
-    reading.note({
-      text,
-      isGrave: words.some((word) => reading.usedVariables.has(word) || word.startsWith('COMPOSE_')),
+export function reportBadLines(badLines: readonly BadLine[], context: ParseContext): void {
+  for (const { text: readText, words } of badLines)
+    context.report({
+      readText,
+      isFatal: words.some((word) => context.usedVariables.has(word) || word.startsWith('COMPOSE_')),
     });
 }

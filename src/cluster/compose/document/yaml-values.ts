@@ -32,8 +32,8 @@ export function namesOf(value: unknown): string[] {
 }
 
 /** Reads a boolean, which is a string when it comes from a variable or is written as in YAML 1.1. */
-export function isOn(value: unknown, otherwise = false): boolean {
-  return value === undefined || value === null ? otherwise : /^(?:true|y|yes|on)$/i.test(textOf(value));
+export function booleanOf(value: unknown, fallback = false): boolean {
+  return value === undefined || value === null ? fallback : /^(?:true|y|yes|on)$/i.test(textOf(value));
 }
 
 /**

@@ -1,31 +1,31 @@
 /** Chooses the ports of `up --containers`, so that the other services of the file need few changes. */
-import { CONTAINER_HOST, CONTAINER_HOSTS, usualContainerPort } from '../../../configs/container-listener.ts';
+import { CONTAINER_HOST, CONTAINER_HOSTS, defaultContainerPort } from '../../../configs/container-listener.ts';
 import { isBroker, type NodeSpec } from '../../layout.ts';
 import { containerListenerOf, containerPortsOf, withoutContainerPort } from '../../spec/container-ports.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ClientListener } from './listeners.ts';
-import type { FormerCluster, PlannedCluster, ServiceAddress } from './plan.ts';
-import type { Member } from './plan-nodes.ts';
-import type { PortChoice } from './port-choice.ts';
+import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
+import type { KafkaService } from './plan-nodes.ts';
+import type { PortAllocator } from './port-choice.ts';
 
-export interface ContainerSurroundings {
+export interface ContainerPortContext {
   /** Undefined to keep what the cluster had. */
   readonly hasContainers: boolean | undefined;
-  readonly members: readonly Member[];
+  readonly kafkaServices: readonly KafkaService[];
   readonly services: readonly ComposeService[];
-  readonly ports: PortChoice;
+  readonly ports: PortAllocator;
   /** Receives the warnings. */
   readonly warnings: string[];
 }
 
 /** The listener that advertises `host.docker.internal`. */
-function listenerOfFile(member: Member | undefined): ClientListener | undefined {
-  return member?.ports.listeners.find(({ advertisedHost = '' }) => CONTAINER_HOSTS.includes(advertisedHost));
+function dockerHostListener(kafkaService: KafkaService | undefined): ClientListener | undefined {
+  return kafkaService?.ports.listeners.find(({ advertisedHost = '' }) => CONTAINER_HOSTS.includes(advertisedHost));
 }
 
 /** The port that the file publishes for that listener. */
-function portOfFile(member: Member | undefined): number | undefined {
-  return member?.ports.published.get(listenerOfFile(member)?.name ?? '') || undefined;
+function dockerHostPort(kafkaService: KafkaService | undefined): number | undefined {
+  return kafkaService?.ports.published.get(dockerHostListener(kafkaService)?.name ?? '') || undefined;
 }
 
 /**
@@ -35,12 +35,12 @@ function portOfFile(member: Member | undefined): number | undefined {
 function withHostPorts(
   address: ServiceAddress,
   { port = 0, containerPort }: NodeSpec,
-  member: Member | undefined,
+  kafkaService: KafkaService | undefined,
 ): ServiceAddress {
-  const own = String(listenerOfFile(member)?.port);
-  const ports = Object.entries(address.ports).map(([inside, here]) => [
-    inside,
-    here === containerPort && inside !== own ? port : here,
+  const listenerPort = String(dockerHostListener(kafkaService)?.port);
+  const ports = Object.entries(address.ports).map(([innerPort, hostPort]) => [
+    innerPort,
+    hostPort === containerPort && innerPort !== listenerPort ? port : hostPort,
   ]);
   return { ...address, ports: Object.fromEntries(ports) };
 }
@@ -49,7 +49,7 @@ function withHostPorts(
  * Uses a listener that advertises `host.docker.internal` as the one for containers, provided that the broker has
  * another one for the host. Returns undefined otherwise.
  */
-function withListenerOfFile(node: NodeSpec, port: number | undefined): NodeSpec | undefined {
+function withDockerHostListener(node: NodeSpec, port: number | undefined): NodeSpec | undefined {
   const { extraPorts = [], listeners } = node;
   if (port === undefined || extraPorts.length === 0 || ![node.port, ...extraPorts].includes(port)) return undefined;
   if (port !== node.port) return { ...node, containerPort: port };
@@ -60,40 +60,43 @@ function withListenerOfFile(node: NodeSpec, port: number | undefined): NodeSpec 
 }
 
 /** Gives each broker of a cluster its port for containers. */
-export async function placeContainerPorts<F extends FormerCluster>(
+export async function assignContainerPorts<F extends ExistingCluster>(
   planned: PlannedCluster<F>,
-  { hasContainers, members, services, ports, warnings }: ContainerSurroundings,
+  { hasContainers, kafkaServices, services, ports, warnings }: ContainerPortContext,
 ): Promise<PlannedCluster<F>> {
-  const formerNodes = planned.former?.spec.nodes ?? [];
+  const existingNodes = planned.existing?.spec.nodes ?? [];
   const nodes = planned.spec.nodes.map(withoutContainerPort);
-  const brokers = (hasContainers ?? containerPortsOf(formerNodes).length > 0) ? nodes.filter(isBroker) : [];
-  const memberOf = ({ id }: NodeSpec) => members.find(({ service }) => service.name === planned.serviceNames.get(id));
+  const brokers = (hasContainers ?? containerPortsOf(existingNodes).length > 0) ? nodes.filter(isBroker) : [];
+  const kafkaServiceOf = ({ id }: NodeSpec) =>
+    kafkaServices.find(({ service }) => service.name === planned.serviceNames.get(id));
   const published = services.flatMap((service) => service.ports.map(({ host }) => host));
   const addresses = { ...planned.addresses };
-  const ofFile = brokers.map((node) => withListenerOfFile(node, portOfFile(memberOf(node))));
+  const withDeclaredListener = brokers.map((node) =>
+    withDockerHostListener(node, dockerHostPort(kafkaServiceOf(node))),
+  );
   for (const [i, node] of brokers.entries()) {
-    const { listeners = [] } = memberOf(node)?.ports ?? {};
+    const { listeners = [] } = kafkaServiceOf(node)?.ports ?? {};
     const service = planned.serviceNames.get(node.id) ?? '';
-    const former = formerNodes.find(({ id }) => id === node.id)?.containerPort;
-    const inFile = listeners.flatMap(({ addressInFile, advertisedPort }) =>
-      addressInFile ? (advertisedPort ?? []) : [],
+    const previousPort = existingNodes.find(({ id }) => id === node.id)?.containerPort;
+    const networkPorts = listeners.flatMap(({ networkAddress, advertisedPort }) =>
+      networkAddress ? (advertisedPort ?? []) : [],
     );
-    const preferred = [former, ...inFile, usualContainerPort(node.port ?? 0)].filter(
+    const preferred = [previousPort, ...networkPorts, defaultContainerPort(node.port ?? 0)].filter(
       (port) => port === undefined || !published.includes(port),
     );
-    const placed = (ofFile.includes(undefined) ? undefined : ofFile[i]) ?? {
+    const assigned = (withDeclaredListener.includes(undefined) ? undefined : withDeclaredListener[i]) ?? {
       ...node,
-      containerPort: await ports.free(preferred),
+      containerPort: await ports.allocate(preferred),
     };
-    nodes[nodes.indexOf(node)] = placed;
+    nodes[nodes.indexOf(node)] = assigned;
     const address = addresses[service];
-    if (address !== undefined) addresses[service] = withHostPorts(address, placed, memberOf(node));
-    const told = portOfFile(memberOf(node));
-    if (told !== undefined && told !== placed.containerPort)
+    if (address !== undefined) addresses[service] = withHostPorts(address, assigned, kafkaServiceOf(node));
+    const declaredPort = dockerHostPort(kafkaServiceOf(node));
+    if (declaredPort !== undefined && declaredPort !== assigned.containerPort)
       warnings.push(
-        `${service}: the port ${told} serves this machine; give containers ${CONTAINER_HOST}:${placed.containerPort}`,
+        `${service}: the port ${declaredPort} serves this machine; give containers ${CONTAINER_HOST}:${assigned.containerPort}`,
       );
-    if (containerListenerOf(placed)?.securityProtocol.endsWith('SSL'))
+    if (containerListenerOf(assigned)?.securityProtocol.endsWith('SSL'))
       warnings.push(
         `${service}: the advertised host for containers is ${CONTAINER_HOST}, so the certificate of the file needs this name`,
       );

@@ -1,6 +1,6 @@
 import { DEFAULT_PORT } from '../../spec/plan.ts';
 import type { Container } from '../container/container.ts';
-import { kindOf } from '../container/images.ts';
+import { serviceKindOf } from '../container/images.ts';
 import { excerpt } from '../document/reading.ts';
 import type { ComposeService } from '../project/service.ts';
 
@@ -14,7 +14,7 @@ export interface ClientListener {
   readonly securityProtocol: string;
   readonly advertisedHost?: string | undefined;
   /** The advertised address on the compose network; undefined for a listener that serves the host. */
-  readonly addressInFile: string | undefined;
+  readonly networkAddress: string | undefined;
 }
 
 /** The listeners of a service, and the listeners behind its published ports. */
@@ -30,7 +30,7 @@ export interface ServicePorts {
 }
 
 /** Throws ClusterError for a listener that cannot be parsed, when an unsecured one might replace it. */
-export function portsOf(container: Container): ServicePorts {
+export function servicePortsOf(container: Container): ServicePorts {
   const { service, properties } = container;
   const controllers = (properties.get('controller.listener.names') ?? 'CONTROLLER')
     .split(',')
@@ -42,18 +42,18 @@ export function portsOf(container: Container): ServicePorts {
   const published = new Map<string, number>();
   const unserved: number[] = [];
   if (service.isOnHostNetwork) for (const { name, port } of listeners) published.set(name, port);
-  for (const { host, container: inside } of service.isOnHostNetwork ? [] : service.ports) {
-    if (controllerPorts.includes(inside)) continue;
+  for (const { host, container: containerPort } of service.isOnHostNetwork ? [] : service.ports) {
+    if (controllerPorts.includes(containerPort)) continue;
     const listener =
-      listeners.find(({ port }) => port === inside) ??
-      listeners.find(({ advertisedPort }) => advertisedPort === inside);
-    if (listener === undefined) unserved.push(inside);
+      listeners.find(({ port }) => port === containerPort) ??
+      listeners.find(({ advertisedPort }) => advertisedPort === containerPort);
+    if (listener === undefined) unserved.push(containerPort);
     else published.set(published.has(listener.name) ? `${listener.name}_${host}` : listener.name, host);
   }
   return { listeners, published, proxied: new Map(), unserved, controllerPorts };
 }
 
-const THIS_MACHINE = /^(?:localhost|127\.0\.0\.1|\[?::1\]?|host\.docker\.internal)$/;
+const LOCAL_HOST_NAME = /^(?:localhost|127\.0\.0\.1|\[?::1\]?|host\.docker\.internal)$/;
 
 /**
  * Adds the advertised ports that a proxy in front of the broker publishes. ottla runs no proxy, so the broker listens
@@ -63,7 +63,7 @@ export async function withProxiedPorts(
   ports: ServicePorts,
   container: Container,
   services: readonly ComposeService[],
-  take: (port: number) => Promise<boolean>,
+  tryReserve: (port: number) => Promise<boolean>,
 ): Promise<ServicePorts> {
   const [published, proxied] = [new Map(ports.published), new Map<string, string>()];
   for (const { name, advertisedHost: host = '', advertisedPort: port } of ports.listeners) {
@@ -71,11 +71,11 @@ export async function withProxiedPorts(
     const proxy = services.find(
       (service) =>
         service.ports.some((other) => other.host === port) &&
-        (THIS_MACHINE.test(host) || service.hostNames.includes(host)) &&
-        kindOf(service) === 'other',
+        (LOCAL_HOST_NAME.test(host) || service.hostNames.includes(host)) &&
+        serviceKindOf(service) === 'other',
     );
     if (proxy === undefined) continue;
-    if (await take(port)) {
+    if (await tryReserve(port)) {
       const servedName = published.has(name) ? `${name}_${port}` : name;
       published.set(servedName, port);
       proxied.set(servedName, proxy.name);
@@ -96,9 +96,9 @@ function checkListeners(container: Container, listeners: readonly ClientListener
       const isKnown = listeners.some((listener) => listener.name === name);
       // The start script fills in `_{PORT_COMMAND}` or `$(...)`.
       if (entry.trim() === '' || endpointsOf(entry).size > 0 || (isKnown && /_\{|\$/.test(entry))) continue;
-      const why = `${excerpt(entry.trim())} in ${property} is not NAME://HOST:PORT`;
-      if (!isKnown && /SSL|SASL/i.test(entry + protocols)) throw container.files.failure(why);
-      container.warn(why);
+      const reason = `${excerpt(entry.trim())} in ${property} is not NAME://HOST:PORT`;
+      if (!isKnown && /SSL|SASL/i.test(entry + protocols)) throw container.files.failure(reason);
+      container.warn(reason);
     }
   }
   const hasSecurity = [...properties.keys()].some((name) => /sasl\.(?:jaas|enabled)|ssl\.keystore/.test(name));
@@ -106,9 +106,9 @@ function checkListeners(container: Container, listeners: readonly ClientListener
   const isMapComplete = protocols !== '' || /^(?:apache\/kafka|confluentinc\/cp-)/.test(container.service.image);
   for (const { name, securityProtocol } of listeners) {
     if (/^PLAINTEXT$|SSL|SASL/.test(securityProtocol)) continue;
-    const why = `listener.security.protocol.map names no security protocol of Kafka for the listener ${name}`;
-    if (hasSecurity || container.jaasPath !== undefined) throw container.files.failure(why);
-    if (isMapComplete) container.warn(`${why}; it is served as PLAINTEXT`);
+    const reason = `listener.security.protocol.map names no security protocol of Kafka for the listener ${name}`;
+    if (hasSecurity || container.jaasPath !== undefined) throw container.files.failure(reason);
+    if (isMapComplete) container.warn(`${reason}; it is served as PLAINTEXT`);
   }
 }
 
@@ -131,8 +131,8 @@ function clientListeners(
       const endpoint = advertised.get(name);
       const advertisedPort = endpoint?.port;
       const port = bound.get(name)?.port ?? advertisedPort ?? DEFAULT_PORT;
-      const isInFile = endpoint !== undefined && hostNames.includes(endpoint.host);
-      const addressInFile = isInFile ? `${endpoint.host}:${endpoint.port}` : undefined;
+      const isOnComposeNetwork = endpoint !== undefined && hostNames.includes(endpoint.host);
+      const networkAddress = isOnComposeNetwork ? `${endpoint.host}:${endpoint.port}` : undefined;
       const advertisedHost = endpoint?.host || undefined;
       return {
         name,
@@ -140,13 +140,13 @@ function clientListeners(
         advertisedPort,
         securityProtocol: protocols.get(name) ?? name,
         advertisedHost,
-        addressInFile,
+        networkAddress,
       };
     });
   }
   const port = Number(properties.get('port') ?? environment['BROKER_PORT'] ?? DEFAULT_PORT);
   const advertisedPort = Number(properties.get('advertised.port') ?? environment['ADVERTISED_PORT'] ?? port);
-  return [{ name: 'PLAINTEXT', port, advertisedPort, securityProtocol: 'PLAINTEXT', addressInFile: undefined }];
+  return [{ name: 'PLAINTEXT', port, advertisedPort, securityProtocol: 'PLAINTEXT', networkAddress: undefined }];
 }
 
 interface Endpoint {

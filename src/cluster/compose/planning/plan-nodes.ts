@@ -7,13 +7,13 @@ import { makeNodePassword } from '../../../security/setup/choice.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../layout.ts';
 import { makeNode } from '../../spec/plan.ts';
 import type { Container } from '../container/container.ts';
-import { UNSERVED_PROPERTY } from '../container/image-variables.ts';
+import { UNSUPPORTED_PROPERTY } from '../container/image-variables.ts';
 import { clusterIdVariable, keepsData, nodeIdOf } from '../container/images.ts';
-import { authorizerOf, isProtected, SECURITY_PROPERTY } from '../container/protection.ts';
+import { authorizerOf, hasSecurity, SECURITY_PROPERTY } from '../container/protection.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ServicePorts } from './listeners.ts';
-import type { FormerCluster, PlannedCluster, ServiceAddress } from './plan.ts';
-import type { PortChoice } from './port-choice.ts';
+import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
+import type { PortAllocator } from './port-choice.ts';
 import type { ServedListener } from './served-listeners.ts';
 
 /** Properties that the launcher sets itself, because addresses inside containers are useless outside. */
@@ -25,66 +25,81 @@ const LAUNCHER_PROPERTIES = new Set([
 ]);
 
 /** A Kafka service and the settings that were read from it. */
-export interface Member {
+export interface KafkaService {
   readonly service: ComposeService;
   readonly container: Container;
   readonly properties: ReadonlyMap<string, string>;
   readonly ports: ServicePorts;
 }
 
-export async function planCluster<F extends FormerCluster>(
-  members: readonly Member[],
-  listeners: ReadonlyMap<Member, readonly ServedListener[]>,
+export async function planCluster<F extends ExistingCluster>(
+  kafkaServices: readonly KafkaService[],
+  listeners: ReadonlyMap<KafkaService, readonly ServedListener[]>,
   servicesOfFile: ReadonlySet<string>,
-  former: F | undefined,
-  ports: PortChoice,
+  existing: F | undefined,
+  ports: PortAllocator,
   random: Random,
 ): Promise<Omit<PlannedCluster<F>, 'quorum' | 'zooKeeper'>> {
   // Nodes from another file of the project stay unchanged.
-  const kept = (former?.spec.nodes ?? []).filter(({ id }) => !servicesOfFile.has(former?.serviceNames.get(id) ?? ''));
-  const nodes: NodeSpec[] = [...kept];
-  const serviceNames = new Map(kept.map(({ id }) => [id, former?.serviceNames.get(id) ?? '']));
+  const otherFileNodes = (existing?.spec.nodes ?? []).filter(
+    ({ id }) => !servicesOfFile.has(existing?.serviceNames.get(id) ?? ''),
+  );
+  const nodes: NodeSpec[] = [...otherFileNodes];
+  const serviceNames = new Map(otherFileNodes.map(({ id }) => [id, existing?.serviceNames.get(id) ?? '']));
   const addresses: Record<string, ServiceAddress> = {};
-  const nodeOrigins = { ...former?.spec.nodeOrigins };
-  const containers = members.map(({ container }) => container);
-  const authorizers = new Map(members.map((member) => [member, authorizerOf(member.container, containers)]));
+  const nodeOrigins = { ...existing?.spec.nodeOrigins };
+  const containers = kafkaServices.map(({ container }) => container);
+  const authorizers = new Map(
+    kafkaServices.map((kafkaService) => [kafkaService, authorizerOf(kafkaService.container, containers)]),
+  );
   const isSecured =
-    [...listeners.values()].flat().some(isProtected) || [...authorizers.values()].some((own) => 'super.users' in own);
-  const security = securityOf(isSecured, former?.spec, kept.length > 0, random);
-  for (const member of members) {
-    const { service, properties } = member;
-    const known = [...(former?.serviceNames ?? [])].find(([, name]) => name === service.name)?.[0];
-    const id = freeId(nodes, nodeIdOf(service, properties) ?? known);
-    const old = former?.spec.nodes.find((node) => node.id === id && former.serviceNames.get(id) === service.name);
-    const role = roleOf(properties, former === undefined ? nodes.length < votersOf(members) : isVoter(old));
-    const place = {
+    [...listeners.values()].flat().some(hasSecurity) ||
+    [...authorizers.values()].some((authorizer) => 'super.users' in authorizer);
+  const security = securityOf(isSecured, existing?.spec, otherFileNodes.length > 0, random);
+  for (const kafkaService of kafkaServices) {
+    const { service, properties } = kafkaService;
+    const previousId = [...(existing?.serviceNames ?? [])].find(([, name]) => name === service.name)?.[0];
+    const id = freeId(nodes, nodeIdOf(service, properties) ?? previousId);
+    const previousNode = existing?.spec.nodes.find(
+      (node) => node.id === id && existing.serviceNames.get(id) === service.name,
+    );
+    const role = roleOf(
+      properties,
+      existing === undefined ? nodes.length < defaultVoterCount(kafkaServices) : isVoter(previousNode),
+    );
+    const options = {
       id,
       role,
-      old,
-      listeners: listeners.get(member) ?? [],
+      previousNode,
+      listeners: listeners.get(kafkaService) ?? [],
       isSecured,
-      authorizer: authorizers.get(member),
+      authorizer: authorizers.get(kafkaService),
     };
-    const { node, address } = await planNode(member, place, ports, random);
+    const { node, address } = await planNode(kafkaService, options, ports, random);
     nodes.push(node);
     nodeOrigins[id] = Object.fromEntries(
-      [...member.container.origins].filter(([name]) => !LAUNCHER_PROPERTIES.has(name)),
+      [...kafkaService.container.origins].filter(([name]) => !LAUNCHER_PROPERTIES.has(name)),
     );
     serviceNames.set(id, service.name);
     addresses[service.name] = address;
   }
   const order = (node: NodeSpec): number => {
-    const at = former?.spec.nodes.findIndex(({ id }) => id === node.id) ?? -1;
-    return at < 0 ? nodes.length : at;
+    const index = existing?.spec.nodes.findIndex(({ id }) => id === node.id) ?? -1;
+    return index < 0 ? nodes.length : index;
   };
   nodes.sort((one, other) => order(one) - order(other));
-  if (former !== undefined) checkSameVoters(former.spec.nodes, nodes);
+  if (existing !== undefined) checkSameVoters(existing.spec.nodes, nodes);
   const clusterId =
-    former?.spec.clusterId ?? members.map(clusterIdOf).find((found) => found !== undefined) ?? randomUuid(random);
-  const keeping = [...members.map(({ service }) => keepsData(service)), kept.length > 0 && former?.keepsData];
+    existing?.spec.clusterId ??
+    kafkaServices.map(clusterIdOf).find((found) => found !== undefined) ??
+    randomUuid(random);
+  const persistence = [
+    ...kafkaServices.map(({ service }) => keepsData(service)),
+    otherFileNodes.length > 0 && existing?.keepsData,
+  ];
   const brokerCount = nodes.filter((node) => node.port !== undefined).length;
   return {
-    former,
+    existing,
     spec: {
       version: 1,
       clusterId,
@@ -97,7 +112,7 @@ export async function planCluster<F extends FormerCluster>(
     },
     serviceNames,
     addresses,
-    keepsData: keeping.includes('always') ? 'always' : keeping.includes(true),
+    keepsData: persistence.includes('always') ? 'always' : persistence.includes(true),
   };
 }
 
@@ -107,11 +122,11 @@ export async function planCluster<F extends FormerCluster>(
  */
 function securityOf(
   isSecured: boolean,
-  former: ClusterSpec | undefined,
+  existing: ClusterSpec | undefined,
   hasOtherNodes: boolean,
   random: Random,
 ): ClusterSecurity | undefined {
-  const before = former?.security?.isInternal ? former.security : undefined;
+  const before = existing?.security?.isInternal ? existing.security : undefined;
   if (hasOtherNodes && isSecured !== (before !== undefined)) {
     throw new ClusterError(
       'the cluster has brokers of another file, and only one of the files has SASL, SSL or ACLs; name both files with -f',
@@ -130,13 +145,13 @@ function securityOf(
   );
 }
 
-export function propertiesOfAll(listeners: readonly ServedListener[]): Record<string, string> {
+export function mergeListenerProperties(listeners: readonly ServedListener[]): Record<string, string> {
   return Object.fromEntries(listeners.flatMap(({ properties }) => Object.entries(properties)));
 }
 
-function freeId(nodes: readonly NodeSpec[], wanted: number | undefined): number {
+function freeId(nodes: readonly NodeSpec[], preferredId: number | undefined): number {
   const used = new Set(nodes.map((node) => node.id));
-  if (wanted !== undefined && !used.has(wanted)) return wanted;
+  if (preferredId !== undefined && !used.has(preferredId)) return preferredId;
   for (let id = 1; ; id++) if (!used.has(id)) return id;
 }
 
@@ -158,7 +173,7 @@ interface Role {
  * The number of controllers in files that set no roles (those with ZooKeeper): the first three brokers, or the first of fewer. This
  * never changes afterwards.
  */
-function votersOf(brokers: readonly Member[]): number {
+function defaultVoterCount(brokers: readonly KafkaService[]): number {
   return brokers.length >= 3 ? 3 : 1;
 }
 
@@ -171,11 +186,11 @@ export function roleOf(properties: ReadonlyMap<string, string>, mayVote: boolean
   return { isBroker: roles.includes('broker'), isController: roles.includes('controller') };
 }
 
-interface Place {
+interface NodePlanOptions {
   readonly id: number;
   readonly role: Role;
   /** The earlier node of this service. */
-  readonly old: NodeSpec | undefined;
+  readonly previousNode: NodeSpec | undefined;
   readonly listeners: readonly ServedListener[];
   /** True when nodes and the launcher have a listener of their own. */
   readonly isSecured: boolean;
@@ -183,63 +198,68 @@ interface Place {
 }
 
 async function planNode(
-  { service, properties, ports: own }: Member,
-  { id, role, old, listeners, isSecured, authorizer }: Place,
-  ports: PortChoice,
+  { service, properties, ports: servicePorts }: KafkaService,
+  { id, role, previousNode, listeners, isSecured, authorizer }: NodePlanOptions,
+  ports: PortAllocator,
   random: Random,
 ): Promise<{ node: NodeSpec; address: ServiceAddress }> {
-  const before = old?.port === undefined ? [] : [old.port, ...(old.extraPorts ?? [])];
+  const before = previousNode?.port === undefined ? [] : [previousNode.port, ...(previousNode.extraPorts ?? [])];
   const brokerPorts: number[] = [];
   for (const [i, { name }] of role.isBroker ? listeners.entries() : []) {
-    const published = own.published.get(name) ?? 0;
-    const inContainer = own.listeners.find((listener) => listener.name === name)?.port;
-    const former = before.length === listeners.length ? before[i] : undefined;
-    brokerPorts.push(published > 0 ? published : await ports.free([former, inContainer]));
+    const published = servicePorts.published.get(name) ?? 0;
+    const inContainer = servicePorts.listeners.find((listener) => listener.name === name)?.port;
+    const existing = before.length === listeners.length ? before[i] : undefined;
+    brokerPorts.push(published > 0 ? published : await ports.allocate([existing, inContainer]));
   }
-  const controllerPort = role.isController ? (old?.controllerPort ?? (await ports.free([]))) : undefined;
+  const controllerPort = role.isController ? (previousNode?.controllerPort ?? (await ports.allocate([]))) : undefined;
   const secured =
     isSecured && role.isBroker
       ? {
           listeners: listeners.map(({ properties: _, ...listener }) => listener),
-          internalPort: await ports.free([old?.internalPort]),
+          internalPort: await ports.allocate([previousNode?.internalPort]),
         }
       : {};
   const [first, ...extraPorts] = brokerPorts;
-  const made = makeNode(id, first, controllerPort, random, true);
-  const known = old === undefined ? {} : { directoryId: old.directoryId, isInitialVoter: old.isInitialVoter };
+  const baseNode = makeNode(id, first, controllerPort, random, true);
+  const identity =
+    previousNode === undefined
+      ? {}
+      : { directoryId: previousNode.directoryId, isInitialVoter: previousNode.isInitialVoter };
   const rack = properties.get('broker.rack');
   const overrides = Object.fromEntries(
     [...properties].filter(
-      ([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
+      ([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSUPPORTED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
     ),
   );
-  const byContainerPort = own.listeners.map(({ name, port }) => {
-    const at = listeners.findIndex((listener) => listener.name === name);
-    return [port, brokerPorts[at] ?? first ?? 0] as const;
+  const byContainerPort = servicePorts.listeners.map(({ name, port }) => {
+    const index = listeners.findIndex((listener) => listener.name === name);
+    return [port, brokerPorts[index] ?? first ?? 0] as const;
   });
-  const controllers = own.controllerPorts.map((port) => [port, controllerPort ?? 0] as const);
+  const controllers = servicePorts.controllerPorts.map((port) => [port, controllerPort ?? 0] as const);
   return {
     node: {
-      ...made,
-      ...known,
+      ...baseNode,
+      ...identity,
       ...(rack === undefined ? {} : { rack }),
       extraPorts,
       ...secured,
-      overrides: { ...overrides, ...propertiesOfAll(listeners), ...authorizer },
+      overrides: { ...overrides, ...mergeListenerProperties(listeners), ...authorizer },
     },
     address: {
       nodeId: id,
       hostNames: service.hostNames,
       ports: Object.fromEntries([[0, first ?? 0], ...controllers, ...byContainerPort]),
-      inFile: own.listeners.flatMap(({ addressInFile }) => (addressInFile === undefined ? [] : [addressInFile])),
-      servedPorts: own.listeners.flatMap(({ name, port }) =>
+      inFile: servicePorts.listeners.flatMap(({ networkAddress }) =>
+        networkAddress === undefined ? [] : [networkAddress],
+      ),
+      servedPorts: servicePorts.listeners.flatMap(({ name, port }) =>
         listeners.some((served) => served.name === name) ? port : [],
       ),
     },
   };
 }
 
-function clusterIdOf({ service }: Member): string | undefined {
+function clusterIdOf({ service }: KafkaService): string | undefined {
   const id = clusterIdVariable(service);
   return id !== undefined && isUuid(id) ? id : undefined;
 }

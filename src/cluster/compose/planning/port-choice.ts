@@ -2,9 +2,9 @@ import { ClusterError, PortError } from '../../layout.ts';
 import { claimPorts, isFree } from '../../spec/ports.ts';
 
 /** Assigns ports of this machine to the services of a file; no port is assigned twice. */
-export class PortChoice {
+export class PortAllocator {
   readonly #held: ReadonlySet<number>;
-  readonly #given = new Set<number>();
+  readonly #assigned = new Set<number>();
 
   /** Nodes of the file listen on the ports in `held`; they release them before the new nodes start. */
   constructor(held: ReadonlySet<number>) {
@@ -13,28 +13,28 @@ export class PortChoice {
 
   /** Assigns a port that the file publishes. Throws ClusterError when it is in use. */
   async claim(port: number, service: string): Promise<void> {
-    const remedy = 'publish another port in the file';
+    const hint = 'publish another port in the file';
     const inUseBy = (holder: string): string =>
-      `service ${service} publishes port ${port}, which is in use by ${holder}; stop that one, or ${remedy}`;
-    if (this.#given.has(port)) throw new ClusterError(inUseBy('another service of the file'));
-    if (!(await this.#isFree(port))) throw new PortError(port, inUseBy('another program'), remedy);
-    this.#given.add(port);
+      `service ${service} publishes port ${port}, which is in use by ${holder}; stop that one, or ${hint}`;
+    if (this.#assigned.has(port)) throw new ClusterError(inUseBy('another service of the file'));
+    if (!(await this.#isFree(port))) throw new PortError(port, inUseBy('another program'), hint);
+    this.#assigned.add(port);
   }
 
   /** Assigns a port if it is free. */
-  async take(port: number): Promise<boolean> {
-    if (port === 0 || this.#given.has(port) || !(await this.#isFree(port))) return false;
-    this.#given.add(port);
+  async tryReserve(port: number): Promise<boolean> {
+    if (port === 0 || this.#assigned.has(port) || !(await this.#isFree(port))) return false;
+    this.#assigned.add(port);
     return true;
   }
 
   /** Assigns the first free port of `preferred`, or any other free port. */
-  async free(preferred: readonly (number | undefined)[]): Promise<number> {
-    for (const port of preferred) if (port !== undefined && (await this.take(port))) return port;
+  async allocate(preferred: readonly (number | undefined)[]): Promise<number> {
+    for (const port of preferred) if (port !== undefined && (await this.tryReserve(port))) return port;
     for (;;) {
       const [port = 0] = await claimPorts([0]);
-      if (this.#given.has(port)) continue;
-      this.#given.add(port);
+      if (this.#assigned.has(port)) continue;
+      this.#assigned.add(port);
       return port;
     }
   }

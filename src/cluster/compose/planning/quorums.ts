@@ -1,13 +1,13 @@
 import { groupBy } from '../../../client/admin/by-topic.ts';
 import { listOf } from '../../../configs/properties.ts';
-import { kindOf } from '../container/images.ts';
+import { serviceKindOf } from '../container/images.ts';
 import type { ComposeService } from '../project/service.ts';
 
 /** Returns the properties that decide which cluster a broker belongs to. */
 export type QuorumSettings = (broker: ComposeService) => ReadonlyMap<string, string>;
 
 /** Disjoint sets. A key that belongs to two sets joins them. */
-class Union {
+class UnionFind {
   readonly #parents = new Map<string, string>();
 
   find(key: string): string {
@@ -34,9 +34,9 @@ export function clustersOf(
   services: readonly ComposeService[],
   settingsOf: QuorumSettings,
 ): ComposeService[][] {
-  const union = new Union();
+  const union = new UnionFind();
   // The servers of a ZooKeeper ensemble belong together; brokers may name any of them.
-  for (const zookeeper of services.filter((service) => kindOf(service) === 'zookeeper')) {
+  for (const zookeeper of services.filter((service) => serviceKindOf(service) === 'zookeeper')) {
     const { ZOO_SERVERS = '', ZOOKEEPER_SERVERS = '' } = zookeeper.environment;
     for (const server of `${ZOO_SERVERS} ${ZOOKEEPER_SERVERS}`.split(/[\s;,]+/)) {
       const host = server.replace(/^server\.\d+=/, '').replace(/:.*/, '');
@@ -51,14 +51,14 @@ export function clustersOf(
 }
 
 /** Returns keys that identify a cluster's quorum. Brokers of another file with one of these keys belong to it too. */
-export function quorumOf(brokers: readonly ComposeService[], settingsOf: QuorumSettings): string[] {
+export function quorumKeysOf(brokers: readonly ComposeService[], settingsOf: QuorumSettings): string[] {
   return [...new Set(brokers.flatMap((broker) => [`broker ${broker.name}`, ...keysOf(broker, settingsOf(broker))]))];
 }
 
 function zooKeeperOf(broker: ComposeService, properties: ReadonlyMap<string, string>) {
   const connect = properties.get('zookeeper.connect') ?? broker.environment['ZOOKEEPER_CONNECT'];
-  const [, hosts = '', directory = ''] = /^([^/]*)(\/.*)?$/.exec(connect ?? '') ?? [];
-  return { hosts, directory };
+  const [, hosts = '', chroot = ''] = /^([^/]*)(\/.*)?$/.exec(connect ?? '') ?? [];
+  return { hosts, chroot };
 }
 
 /** The addresses, each with the chroot, at which Docker would publish the ZooKeeper of a cluster's brokers. */
@@ -67,31 +67,31 @@ export function publishedZooKeeper(
   services: readonly ComposeService[],
   settingsOf: QuorumSettings,
 ): string[] {
-  const servers = services.filter((service) => kindOf(service) === 'zookeeper');
+  const servers = services.filter((service) => serviceKindOf(service) === 'zookeeper');
   // Brokers may name only a part of their ensemble.
-  const isOnlyCluster = services.filter((service) => kindOf(service) === 'broker').length === brokers.length;
+  const isOnlyCluster = services.filter((service) => serviceKindOf(service) === 'broker').length === brokers.length;
   const addresses = brokers.flatMap((broker) => {
-    const { hosts, directory } = zooKeeperOf(broker, settingsOf(broker));
+    const { hosts, chroot } = zooKeeperOf(broker, settingsOf(broker));
     const ports = listOf(hosts).flatMap((address) => {
-      const named = servers.find(({ hostNames }) => hostNames.includes(hostOf(address)));
+      const namedServer = servers.find(({ hostNames }) => hostNames.includes(hostOf(address)));
       const port = Number(/:(\d+)$/.exec(address)?.[1]);
       return servers.flatMap((server) => {
-        const own = server.isOnHostNetwork ? [port] : server.ports.map(({ host }) => host);
-        return isOnlyCluster || (named ? server === named : own.includes(port)) ? own : [];
+        const serverPorts = server.isOnHostNetwork ? [port] : server.ports.map(({ host }) => host);
+        return isOnlyCluster || (namedServer ? server === namedServer : serverPorts.includes(port)) ? serverPorts : [];
       });
     });
-    return ports.filter(Boolean).map((port) => `localhost:${port}${directory}`);
+    return ports.filter(Boolean).map((port) => `localhost:${port}${chroot}`);
   });
   return [...new Set(addresses)];
 }
 
 function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>): string[] {
-  const { hosts, directory } = zooKeeperOf(broker, properties);
+  const { hosts, chroot } = zooKeeperOf(broker, properties);
   if (hosts !== '') {
     // Brokers with different chroots in one ZooKeeper belong to different clusters.
-    return directory === '' || directory === '/'
+    return chroot === '' || chroot === '/'
       ? hosts.split(',').map((host) => `zk ${hostOf(host)}`)
-      : [`zk ${hosts}${directory}`];
+      : [`zk ${hosts}${chroot}`];
   }
   const voters = properties.get('controller.quorum.voters') ?? properties.get('controller.quorum.bootstrap.servers');
   const controllers = (voters ?? '')

@@ -1,10 +1,10 @@
 import type { NodeSpec } from '../../layout.ts';
 import type { PublishedPort } from '../document/ports.ts';
 import type { ComposeService } from '../project/service.ts';
-import type { FormerCluster, PlannedCluster } from './plan.ts';
-import type { PortChoice } from './port-choice.ts';
+import type { ExistingCluster, PlannedCluster } from './plan.ts';
+import type { PortAllocator } from './port-choice.ts';
 
-const USUAL_PORT = 8081;
+const DEFAULT_REGISTRY_PORT = 8081;
 
 /** The variables for the level of compatibility. Confluent's first one is the newer name. */
 const LEVEL_VARIABLES = [
@@ -15,31 +15,31 @@ const LEVEL_VARIABLES = [
 const TOPIC_VARIABLES = ['SCHEMA_REGISTRY_KAFKASTORE_TOPIC', 'KARAPACE_TOPIC_NAME'];
 const TOPIC = '_schemas';
 /** The variables that enable authentication or TLS for a registry's own clients. */
-const PROTECTING_VARIABLE =
+const SECURITY_VARIABLE =
   /^(?:SCHEMA_REGISTRY_(?:AUTHENTICATION_|SSL_|OAUTH|.*EXTENSION_CLASS|REST_SERVLET_INIT)|KARAPACE_(?:REGISTRY_AUTHFILE|SERVER_TLS_|SASL_OAUTHBEARER_))/;
 
 /**
  * True when the compose file leaves a registry unsecured, and anyone can write its topic through a PLAINTEXT listener
  * anyway.
  */
-function staysOpen({ environment }: ComposeService, { listeners = [], overrides = {} }: NodeSpec): boolean {
-  const isProtected =
+function staysUnsecured({ environment }: ComposeService, { listeners = [], overrides = {} }: NodeSpec): boolean {
+  const hasSecurity =
     /https:/i.test(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '') ||
     Object.entries(environment).some(
-      ([name, value]) => PROTECTING_VARIABLE.test(name) && !/^(?:none|false|)$/i.test(value),
+      ([name, value]) => SECURITY_VARIABLE.test(name) && !/^(?:none|false|)$/i.test(value),
     );
-  const hasOpenListener = listeners.some(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
-  return !isProtected && hasOpenListener && !overrides['authorizer.class.name'];
+  const hasPlaintextListener = listeners.some(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  return !hasSecurity && hasPlaintextListener && !overrides['authorizer.class.name'];
 }
 
-export function wantedLevel({ environment }: ComposeService): string | undefined {
+export function compatibilityLevelOf({ environment }: ComposeService): string | undefined {
   return LEVEL_VARIABLES.map((name) => environment[name]).find((level) => level !== undefined && level !== '');
 }
 
 /** The port on which a registry listens in its container, and the port for it on this machine. */
 export function registryPort({ environment, ports }: ComposeService): PublishedPort {
   const listener = /:(\d+)/.exec(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '')?.[1];
-  const container = Number(listener ?? environment['KARAPACE_PORT'] ?? USUAL_PORT);
+  const container = Number(listener ?? environment['KARAPACE_PORT'] ?? DEFAULT_REGISTRY_PORT);
   return ports.find((port) => port.container === container) ?? ports[0] ?? { host: 0, container };
 }
 
@@ -49,22 +49,24 @@ export function clusterOfRegistry<C>(
   clusters: readonly C[],
   hostNamesOf: (cluster: C) => readonly string[],
 ): C | undefined {
-  const named = new Set(Object.values(environment).flatMap((value) => value.match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []));
-  return clusters.find((cluster) => hostNamesOf(cluster).some((name) => named.has(name))) ?? clusters[0];
+  const referencedHosts = new Set(
+    Object.values(environment).flatMap((value) => value.match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []),
+  );
+  return clusters.find((cluster) => hostNamesOf(cluster).some((name) => referencedHosts.has(name))) ?? clusters[0];
 }
 
 /**
  * Assigns the schema registries of a file to brokers, each on the port that its service publishes. Several registries
  * of one cluster go to different brokers if possible, so that one stays available while a broker is down.
  */
-export async function placeRegistries<F extends FormerCluster>(
+export async function assignRegistries<F extends ExistingCluster>(
   registries: readonly ComposeService[],
   clusters: readonly PlannedCluster<F>[],
-  ports: PortChoice,
+  ports: PortAllocator,
 ): Promise<readonly PlannedCluster<F>[]> {
-  const placed = [...clusters];
+  const assigned = [...clusters];
   for (const registry of registries) {
-    const cluster = clusterOfRegistry(registry, placed, ({ addresses }) =>
+    const cluster = clusterOfRegistry(registry, assigned, ({ addresses }) =>
       Object.values(addresses).flatMap(({ hostNames }) => hostNames),
     );
     if (cluster === undefined) continue;
@@ -74,16 +76,16 @@ export async function placeRegistries<F extends FormerCluster>(
     const [node] = brokers.sort((one, other) => registryCount(one) - registryCount(other));
     if (node === undefined) continue;
     const { host, container } = registryPort(registry);
-    const former = cluster.former?.spec.nodes.map(({ registryPorts }) => registryPorts?.[registry.name]) ?? [];
+    const previousPorts = cluster.existing?.spec.nodes.map(({ registryPorts }) => registryPorts?.[registry.name]) ?? [];
     if (host !== 0) await ports.claim(host, registry.name);
-    const port = host === 0 ? await ports.free([...former, container]) : host;
+    const port = host === 0 ? await ports.allocate([...previousPorts, container]) : host;
     const others = (node.openRegistries ?? []).filter((name) => name !== registry.name);
-    const openRegistries = staysOpen(registry, node) ? [...others, registry.name] : others;
+    const openRegistries = staysUnsecured(registry, node) ? [...others, registry.name] : others;
     const changed = { ...node, registryPorts: { ...node.registryPorts, [registry.name]: port }, openRegistries };
     const nodes = cluster.spec.nodes.map((other) => (other === node ? changed : other));
-    placed[placed.indexOf(cluster)] = { ...cluster, spec: { ...cluster.spec, nodes } };
+    assigned[assigned.indexOf(cluster)] = { ...cluster, spec: { ...cluster.spec, nodes } };
   }
-  return placed;
+  return assigned;
 }
 
 function registryCount({ registryPorts = {} }: NodeSpec): number {
@@ -91,10 +93,7 @@ function registryCount({ registryPorts = {} }: NodeSpec): number {
 }
 
 /** Names registries that no broker serves, and those whose schemas are in another topic than the file says. */
-export function remarksOnRegistries(
-  registries: readonly ComposeService[],
-  clusters: readonly PlannedCluster[],
-): string[] {
+export function registryNotices(registries: readonly ComposeService[], clusters: readonly PlannedCluster[]): string[] {
   const served = clusters.flatMap(({ spec }) => spec.nodes.flatMap((node) => Object.keys(node.registryPorts ?? {})));
   return registries.flatMap(({ name, environment }) => {
     if (!served.includes(name)) return [`not run, because the file has no Kafka broker that could serve it: ${name}`];

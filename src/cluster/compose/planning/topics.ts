@@ -5,7 +5,7 @@ import { commandsOf, type ReadScript } from '../shell/shell.ts';
 import { UNKNOWN } from '../shell/words.ts';
 
 /** A topic that the compose file creates. */
-export interface WantedTopic {
+export interface DeclaredTopic {
   readonly name: string;
   /** The default is the brokers' `num.partitions`. */
   readonly partitions: number | undefined;
@@ -17,7 +17,7 @@ export interface WantedTopic {
 }
 
 /** Reads `KAFKA_CREATE_TOPICS`: `name:partitions:replicas[:cleanup.policy],...`. Debezium's images call it `CREATE_TOPICS`. */
-export function topicsOfVariable({ name: service, environment }: ComposeService): WantedTopic[] {
+export function topicsOfVariable({ name: service, environment }: ComposeService): DeclaredTopic[] {
   const separator = environment['KAFKA_CREATE_TOPICS_SEPARATOR'] || ',';
   const text = environment['KAFKA_CREATE_TOPICS'] ?? environment['CREATE_TOPICS'] ?? '';
   return text.split(separator).flatMap((topic) => {
@@ -28,20 +28,26 @@ export function topicsOfVariable({ name: service, environment }: ComposeService)
     }
     const configs: Record<string, string> = policy === '' ? {} : { 'cleanup.policy': policy };
     return [
-      { name, partitions: count(partitions), replicationFactor: count(replicas), configs, bootstrapServer: service },
+      {
+        name,
+        partitions: parseCount(partitions),
+        replicationFactor: parseCount(replicas),
+        configs,
+        bootstrapServer: service,
+      },
     ];
   });
 }
 
 /** Configs that the compose file sets for a topic with `kafka-configs --alter`. */
-export interface WantedConfigs {
+export interface DeclaredConfigs {
   readonly topic: string;
   readonly configs: Readonly<Record<string, string>>;
   readonly bootstrapServer: string;
 }
 
 /** Users, ACLs or quotas that a service of the compose file creates. */
-export interface WantedGrant {
+export interface DeclaredGrant {
   readonly service: string;
   readonly users: readonly ScramUser[];
   /** A command of `kafka-acls` or `kafka-configs`, without the options for the connection; empty for users. */
@@ -50,89 +56,90 @@ export interface WantedGrant {
 }
 
 /** The topics, configs, users, ACLs and quotas that the command of a service makes. */
-export interface CommandResults {
-  readonly topics: readonly WantedTopic[];
-  readonly configs: readonly WantedConfigs[];
-  readonly grants: readonly WantedGrant[];
+export interface CommandEffects {
+  readonly topics: readonly DeclaredTopic[];
+  readonly configs: readonly DeclaredConfigs[];
+  readonly grants: readonly DeclaredGrant[];
   /** The other commands of Kafka's tools, such as `kafka-topics --delete`. */
   readonly skipped: readonly string[];
   /** True when a topic or config depends on a value that is known only when the script runs. */
-  readonly isUnclear: boolean;
+  readonly hasDynamicValues: boolean;
 }
 
 /**
  * Finds `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram` in a service's
  * command and its scripts. `readScript` takes the path inside the container.
  */
-export function resultsOfCommand(
+export function effectsOfCommand(
   { name, command, environment }: ComposeService,
   readScript: ReadScript,
-): CommandResults {
-  const commands = commandsOf(command, environment, readScript).map((words) => ({
-    words,
-    topics: topicOf(words),
-    configs: configsOf(words),
-    grants: [...usersOf(words, name), ...aclsOf(words, name), ...quotasOf(words, name)],
+): CommandEffects {
+  const commands = commandsOf(command, environment, readScript).map((args) => ({
+    args,
+    topics: topicOf(args),
+    configs: configsOf(args),
+    grants: [...usersOf(args, name), ...aclsOf(args, name), ...quotasOf(args, name)],
   }));
-  const isClear = (wanted: object): boolean => !JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
-  const skipped = commands.flatMap(({ words, topics, configs, grants }) => {
+  const isStatic = (declared: object): boolean =>
+    !JSON.stringify({ ...declared, bootstrapServer: '' }).includes(UNKNOWN);
+  const skipped = commands.flatMap(({ args, topics, configs, grants }) => {
     const found = [...topics, ...configs, ...grants];
-    const isDone = found.length > 0 ? found.every(isClear) : words.some((word) => STARTS_BROKER.test(toolOf(word)));
-    return isDone && !words.some((word) => word.startsWith('--delete-config')) ? [] : commandName(words);
+    const isHandled = found.length > 0 ? found.every(isStatic) : args.some((arg) => STARTS_BROKER.test(toolOf(arg)));
+    return isHandled && !args.some((arg) => arg.startsWith('--delete-config')) ? [] : commandName(args);
   });
   return {
-    topics: commands.flatMap(({ topics }) => topics).filter(isClear),
-    configs: commands.flatMap(({ configs }) => configs).filter(isClear),
-    grants: commands.flatMap(({ grants }) => grants).filter(isClear),
+    topics: commands.flatMap(({ topics }) => topics).filter(isStatic),
+    configs: commands.flatMap(({ configs }) => configs).filter(isStatic),
+    grants: commands.flatMap(({ grants }) => grants).filter(isStatic),
     skipped: [...new Set(skipped)],
-    isUnclear: !commands.every(({ topics, configs }) => [...topics, ...configs].every(isClear)),
+    hasDynamicValues: !commands.every(({ topics, configs }) => [...topics, ...configs].every(isStatic)),
   };
 }
 
 const STARTS_BROKER = /^kafka-(?:server-start|storage)$/;
 
-const toolOf = (word: string): string => word.replace(/^.*\/|\.sh$/g, '');
+const toolOf = (arg: string): string => arg.replace(/^.*\/|\.sh$/g, '');
 
-const PRINTING_TOOL = /^kafka-(?:broker-api-versions|get-offsets|log-dirs|dump-log|groups|jmx)$/;
-const PRINTING_WORD =
+const READ_ONLY_TOOL = /^kafka-(?:broker-api-versions|get-offsets|log-dirs|dump-log|groups|jmx)$/;
+const READ_ONLY_ARG =
   /^(?:--(?:list|describe|help|version|verify|generate|dry-run)|list|describe(?:-producers)?|cluster-id|list-endpoints|find-hanging)$/;
 
 /** True for a command that changes nothing. Scripts use such commands to wait for the broker, or to show their result. */
-function onlyPrints(tool: string, words: readonly string[]): boolean {
-  if (tool.endsWith('console-consumer')) return !words.some((word) => /^--group\b|group\.id=/.test(word));
+function isReadOnlyCommand(tool: string, args: readonly string[]): boolean {
+  if (tool.endsWith('console-consumer')) return !args.some((arg) => /^--group\b|group\.id=/.test(arg));
   // `--topic list` names a topic.
-  const isAction = (word: string, i: number): boolean => word.startsWith('--') || !words[i - 1]?.startsWith('--');
-  return PRINTING_TOOL.test(tool) || words.some((word, i) => PRINTING_WORD.test(word) && isAction(word, i));
+  const isAction = (arg: string, i: number): boolean => arg.startsWith('--') || !args[i - 1]?.startsWith('--');
+  return READ_ONLY_TOOL.test(tool) || args.some((arg, i) => READ_ONLY_ARG.test(arg) && isAction(arg, i));
 }
 
 /** Names a command of a Kafka tool that changes something, without its values, which may be passwords. Others get no name. */
-function commandName(words: readonly string[]): string[] {
+function commandName(args: readonly string[]): string[] {
   // A tool may follow `exec` or `timeout 10`. A host may have such a name, too, and `cub kafka-ready` only waits.
-  const tool = words
+  const tool = args
     .map(toolOf)
-    .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || words[i + 1]?.startsWith('--')));
-  if (tool === undefined || onlyPrints(tool, words)) return [];
-  const options = [...(optionsOf(words, tool) ?? [])].flatMap(([name, values]) => {
+    .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || args[i + 1]?.startsWith('--')));
+  if (tool === undefined || isReadOnlyCommand(tool, args)) return [];
+  const options = [...(optionsOf(args, tool) ?? [])].flatMap(([name, values]) => {
     if (name === 'entity-type') return `--${name} ${values[0]}`;
     return values.length === 0 || /^(?:add|delete)-/.test(name) ? `--${name}` : [];
   });
   return [[tool, ...options].join(' ').replaceAll(UNKNOWN, '?')];
 }
 
-function count(text = ''): number | undefined {
+function parseCount(text = ''): number | undefined {
   return /^\d+$/.test(text) ? Number(text) : undefined;
 }
 
 /** Returns the options of a Kafka tool with their values; undefined when the command is another one. */
-function optionsOf(words: readonly string[], tool: string): Map<string, string[]> | undefined {
-  const start = words.findIndex((word) => toolOf(word) === tool);
+function optionsOf(args: readonly string[], tool: string): Map<string, string[]> | undefined {
+  const start = args.findIndex((arg) => toolOf(arg) === tool);
   if (start < 0) return undefined;
   const options = new Map<string, string[]>();
   let last: string[] = [];
-  for (const word of words.slice(start + 1)) {
-    const [, name, value] = /^--?([a-z][\w-]*)(?:=(.*))?$/s.exec(word) ?? [];
+  for (const arg of args.slice(start + 1)) {
+    const [, name, value] = /^--?([a-z][\w-]*)(?:=(.*))?$/s.exec(arg) ?? [];
     if (name === undefined) {
-      last.push(word);
+      last.push(arg);
     } else {
       last = options.get(name) ?? [];
       if (value !== undefined) last.push(value);
@@ -154,28 +161,28 @@ function pairsOf(texts: readonly string[]): Record<string, string> {
   return Object.fromEntries(texts.map((text) => [text.replace(/=.*$/s, ''), text.replace(/^[^=]*=?/, '')]));
 }
 
-function topicOf(words: readonly string[]): WantedTopic[] {
-  const options = optionsOf(words, 'kafka-topics');
+function topicOf(args: readonly string[]): DeclaredTopic[] {
+  const options = optionsOf(args, 'kafka-topics');
   const name = options && firstOf(options, 'topic');
   if (options === undefined || !options.has('create') || name === undefined || name === '') return [];
   const [partitions, replicationFactor] = ['partitions', 'replication-factor'].map((option) =>
     firstOf(options, option),
   );
   // An unknown count is marked in the name, because the parsed numbers cannot carry the mark.
-  const unclear = [partitions, replicationFactor].some((value) => value?.includes(UNKNOWN)) ? UNKNOWN : '';
+  const unknownMarker = [partitions, replicationFactor].some((value) => value?.includes(UNKNOWN)) ? UNKNOWN : '';
   return [
     {
-      name: name + unclear,
-      partitions: count(partitions),
-      replicationFactor: count(replicationFactor),
+      name: name + unknownMarker,
+      partitions: parseCount(partitions),
+      replicationFactor: parseCount(replicationFactor),
       configs: pairsOf(options.get('config') ?? []),
       bootstrapServer: bootstrapServerOf(options),
     },
   ];
 }
 
-function configsOf(words: readonly string[]): WantedConfigs[] {
-  const options = optionsOf(words, 'kafka-configs');
+function configsOf(args: readonly string[]): DeclaredConfigs[] {
+  const options = optionsOf(args, 'kafka-configs');
   const topic = options && (firstOf(options, 'topic') ?? firstOf(options, 'entity-name'));
   const isOfTopic = options?.has('topic') === true || (options && firstOf(options, 'entity-type')) === 'topics';
   const added = options && firstOf(options, 'add-config');
@@ -190,9 +197,9 @@ function addedConfigs(text: string): [string, string][] {
 }
 
 /** The users of `kafka-configs --alter --entity-type users` and of `kafka-storage format --add-scram`. */
-function usersOf(words: readonly string[], service: string): WantedGrant[] {
-  const configs = optionsOf(words, 'kafka-configs');
-  const texts = configs?.get('add-config') ?? optionsOf(words, 'kafka-storage')?.get('add-scram') ?? [];
+function usersOf(args: readonly string[], service: string): DeclaredGrant[] {
+  const configs = optionsOf(args, 'kafka-configs');
+  const texts = configs?.get('add-config') ?? optionsOf(args, 'kafka-storage')?.get('add-scram') ?? [];
   const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(
     ([, mechanism = '', list = '']) => {
       const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
@@ -206,25 +213,25 @@ function usersOf(words: readonly string[], service: string): WantedGrant[] {
 
 const CONNECTION_OPTION = /^(?:bootstrap-|command-config$|authorizer|zk-tls-config-file$)/;
 
-function aclsOf(words: readonly string[], service: string): WantedGrant[] {
-  const options = optionsOf(words, 'kafka-acls');
+function aclsOf(args: readonly string[], service: string): DeclaredGrant[] {
+  const options = optionsOf(args, 'kafka-acls');
   if (options === undefined || !options.has('add')) return [];
-  const args = [...options]
+  const aclArgs = [...options]
     .filter(([name]) => !CONNECTION_OPTION.test(name))
     .flatMap(([name, values]) =>
       values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value]),
     );
-  return [{ service, users: [], command: ['kafka-acls', ...args], bootstrapServer: bootstrapServerOf(options) }];
+  return [{ service, users: [], command: ['kafka-acls', ...aclArgs], bootstrapServer: bootstrapServerOf(options) }];
 }
 
 const ENTITY_OPTION = /^--(?:entity-(?:type|name|default)|(?:user|client|ip)(?:-defaults)?)(?:=|$)/;
 
 /** The quotas of `kafka-configs --alter` for users, clients and addresses. */
-function quotasOf(words: readonly string[], service: string): WantedGrant[] {
-  const options = optionsOf(words, 'kafka-configs');
+function quotasOf(args: readonly string[], service: string): DeclaredGrant[] {
+  const options = optionsOf(args, 'kafka-configs');
   if (options === undefined || !options.has('alter')) return [];
   // The order of these options tells which name belongs to which type.
-  const entity = words.filter((word, i) => ENTITY_OPTION.test(word.startsWith('--') ? word : (words[i - 1] ?? '')));
+  const entity = args.filter((arg, i) => ENTITY_OPTION.test(arg.startsWith('--') ? arg : (args[i - 1] ?? '')));
   const hasQuotas =
     entity.length > 0 && (options.get('entity-type') ?? []).every((type) => /^(?:user|client|ip)s$/.test(type));
   // With ZooKeeper, one command could set passwords and quotas.

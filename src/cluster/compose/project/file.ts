@@ -4,9 +4,9 @@ import { homeDirectory } from '../../../base/system/files/user-directories.ts';
 import { ClusterError } from '../../layout.ts';
 import { checkMerged } from '../document/checks.ts';
 import { DocumentReader } from '../document/document.ts';
-import { type Environment, Interpolation, type Lookup } from '../document/interpolation.ts';
-import { excerpt, type Problem, Reading } from '../document/reading.ts';
-import { noteBadLines, projectVariables } from '../document/variables.ts';
+import { type Environment, Interpolation, type VariableLookup } from '../document/interpolation.ts';
+import { type ComposeProblem, excerpt, ParseContext } from '../document/reading.ts';
+import { projectVariables, reportBadLines } from '../document/variables.ts';
 import { type Layer, readLayers } from '../document/yaml-file.ts';
 import { isMap, type YamlMap } from '../document/yaml-values.ts';
 import { checkReferences } from './problems.ts';
@@ -18,11 +18,11 @@ export interface ComposeFile {
   /** True when the user gave the name (-p, COMPOSE_PROJECT_NAME). The name then means the same project in every directory. */
   readonly isNamedByUser: boolean;
   /** The name under which the release 0.2.0 stored the project, when it took the name of an included file. */
-  readonly formerProject: string | undefined;
+  readonly legacyProjectName: string | undefined;
   /** The path of the first file. */
   readonly path: string;
   /** The project's directory. */
-  readonly folder: string;
+  readonly directory: string;
   readonly services: readonly ComposeService[];
   /** All services, also those that a command does not select. */
   readonly allServices: readonly ComposeService[];
@@ -30,7 +30,7 @@ export interface ComposeFile {
   /** The content of all files merged, with the variables replaced. */
   readonly document: Readonly<YamlMap>;
   /** The errors and warnings that Docker would give. The project can be stopped and shown despite them. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ComposeProblem[];
 }
 
 /** Command line options for a project. */
@@ -43,12 +43,12 @@ export interface ProjectOptions {
   readonly envFiles?: readonly string[];
   readonly cwd?: string;
   /** True when the files were not named with -f. The `.env` in `cwd` then counts, too. */
-  readonly areFound?: boolean;
+  readonly areDiscovered?: boolean;
   /** The {@link ParseContext} to continue with, when file discovery has already created one. */
-  readonly reading?: Reading;
+  readonly context?: ParseContext;
 }
 
-function withoutOddCharacters(name: string): string {
+function stripInvalidCharacters(name: string): string {
   return name
     .toLowerCase()
     .replaceAll(/[^a-z0-9_-]/g, '')
@@ -56,8 +56,8 @@ function withoutOddCharacters(name: string): string {
 }
 
 /** Converts a text to a valid project name: lower-case letters, digits, `-` and `_`, starting with a letter or a digit. */
-export function normalProjectName(name: string): string {
-  return withoutOddCharacters(name) || 'compose';
+export function normalizeProjectName(name: string): string {
+  return stripInvalidCharacters(name) || 'compose';
 }
 
 /**
@@ -70,46 +70,52 @@ export function readComposeFile(
   env: Environment,
   options: ProjectOptions = {},
 ): ComposeFile {
-  const folder = options.projectDirectory ?? dirname(resolve(paths[0] ?? ''));
-  const { reading = new Reading(fileSystem), envFiles = [], cwd = folder, profiles = [] } = options;
-  const where = paths.join(', ');
-  const folders = options.areFound === true && options.projectDirectory === undefined ? [cwd, folder] : [folder];
-  const variables = projectVariables({ env, envFiles, cwd, folders }, reading);
-  const layers = paths.flatMap((path) => readLayers(path, reading));
-  const given = options.projectName || variables.lookup('COMPOSE_PROJECT_NAME');
-  const named = given || nameIn(layers, variables.lookup, reading);
-  const project = normalProjectName(named || basename(folder));
-  if (given && given !== project)
-    reading.note({ text: `Docker rejects the project name ${excerpt(given)}; the project is called ${project}` });
-  const lookup: Lookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? project : variables.lookup(name));
-  const reader = new DocumentReader(reading);
-  const document = reader.read(layers, { folder, home: homeDirectory(env), lookup, parents: [] });
-  if (!isMap(document['services'])) throw new ClusterError(`${where} has no services`);
-  checkMerged(document, where, reading);
+  const directory = options.projectDirectory ?? dirname(resolve(paths[0] ?? ''));
+  const { context = new ParseContext(fileSystem), envFiles = [], cwd = directory, profiles = [] } = options;
+  const fileNames = paths.join(', ');
+  const directories =
+    options.areDiscovered === true && options.projectDirectory === undefined ? [cwd, directory] : [directory];
+  const variables = projectVariables({ env, envFiles, cwd, directories }, context);
+  const layers = paths.flatMap((path) => readLayers(path, context));
+  const explicitName = options.projectName || variables.lookup('COMPOSE_PROJECT_NAME');
+  const configuredName = explicitName || nameIn(layers, variables.lookup, context);
+  const project = normalizeProjectName(configuredName || basename(directory));
+  if (explicitName && explicitName !== project)
+    context.report({
+      readText: `Docker rejects the project name ${excerpt(explicitName)}; the project is called ${project}`,
+    });
+  const lookup: VariableLookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? project : variables.lookup(name));
+  const reader = new DocumentReader(context);
+  const document = reader.read(layers, { directory, home: homeDirectory(env), lookup, parents: [] });
+  if (!isMap(document['services'])) throw new ClusterError(`${fileNames} has no services`);
+  checkMerged(document, fileNames, context);
   const services = Object.keys(document['services']).map((name) =>
-    new ServiceReader(name, document, lookup, reading).read(),
+    new ServiceReader(name, document, lookup, context).read(),
   );
-  const listed = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
-  const activeProfiles = profiles.length > 0 ? profiles : listed.filter((profile) => profile !== '');
-  checkReferences({ services, document, activeProfiles }, reading);
-  noteBadLines([...variables.badLines, ...reader.badLines], reading);
+  const envProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
+  const activeProfiles = profiles.length > 0 ? profiles : envProfiles.filter((profile) => profile !== '');
+  checkReferences({ services, document, activeProfiles }, context);
+  reportBadLines([...variables.badLines, ...reader.badLines], context);
   return {
     project,
     isNamedByUser: Boolean(options.projectName || env['COMPOSE_PROJECT_NAME']),
-    formerProject: named || reader.includedName === undefined ? undefined : normalProjectName(reader.includedName),
+    legacyProjectName:
+      configuredName || reader.includedName === undefined ? undefined : normalizeProjectName(reader.includedName),
     path: resolve(paths[0] ?? ''),
-    folder,
+    directory,
     services,
     allServices: services,
     activeProfiles,
     document,
-    problems: reading.problems,
+    problems: context.problems,
   };
 }
 
 /** The last `name` of the files; empty when they have none. */
-function nameIn(layers: readonly Layer[], lookup: Lookup, reading: Reading): string {
+function nameIn(layers: readonly Layer[], lookup: VariableLookup, context: ParseContext): string {
   const layer = layers.findLast(({ content: { name } }) => typeof name === 'string' && name !== '');
   if (layer === undefined) return '';
-  return withoutOddCharacters(new Interpolation(lookup, layer.path, reading).of(String(layer.content['name'])));
+  return stripInvalidCharacters(
+    new Interpolation(lookup, layer.path, context).interpolate(String(layer.content['name'])),
+  );
 }

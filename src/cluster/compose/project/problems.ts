@@ -1,10 +1,10 @@
 /** Checks the cross-references of a compose project, and decides which problems are fatal. */
 import { similarName } from '../../../base/text/closest.ts';
 import { ClusterError } from '../../layout.ts';
-import { kindOf } from '../container/images.ts';
+import { serviceKindOf } from '../container/images.ts';
 import { isVolumeName } from '../document/mounts.ts';
-import type { Reading } from '../document/reading.ts';
-import { isMap, isOn, mapOf, namesOf, textOf, type YamlMap } from '../document/yaml-values.ts';
+import type { ParseContext } from '../document/reading.ts';
+import { booleanOf, isMap, mapOf, namesOf, textOf, type YamlMap } from '../document/yaml-values.ts';
 import type { ComposeFile } from './file.ts';
 import type { ComposeService } from './service.ts';
 
@@ -19,7 +19,7 @@ export function isActive({ profiles }: ComposeService, activeProfiles: readonly 
 /** Reports references to undefined services, volumes and networks, and mutually exclusive keys. */
 export function checkReferences(
   { services, document, activeProfiles }: Pick<ComposeFile, 'services' | 'document' | 'activeProfiles'>,
-  reading: Reading,
+  context: ParseContext,
 ): void {
   const byName = new Map(services.map((service) => [service.name, service]));
   const contentOf = (name: string): YamlMap => mapOf(mapOf(document['services'])[name]);
@@ -29,65 +29,69 @@ export function checkReferences(
   for (const service of services) {
     const { name, mounts, dependsOn, scale } = service;
     const content = contentOf(name);
-    const note = (text: string): void =>
-      reading.note({ text: `${name}: ${text}`, service: name, needsActiveService: true });
+    const report = (text: string): void =>
+      context.report({ readText: `${name}: ${text}`, service: name, needsActiveService: true });
     if (!hasImage(name)) {
       // An override file with a misspelt name would leave the real service without its settings.
-      const meant = similarName(name, withImage);
-      const real = byName.get(meant ?? '');
+      const suggestion = similarName(name, withImage);
+      const intended = byName.get(suggestion ?? '');
       const hasSettings = Object.keys(service.environment).some((variable) => /^KAFKA_(?!CLUSTERS)/.test(variable));
-      const isLost =
-        hasSettings && real !== undefined && kindOf(real) === 'broker' && isActive(service, activeProfiles);
-      if (isLost) reading.note({ text: `${name} has no image; did you mean the service ${meant}?`, isGrave: true });
-      else note('it has neither an image nor a build');
+      const losesSettings =
+        hasSettings &&
+        intended !== undefined &&
+        serviceKindOf(intended) === 'broker' &&
+        isActive(service, activeProfiles);
+      if (losesSettings)
+        context.report({ readText: `${name} has no image; did you mean the service ${suggestion}?`, isFatal: true });
+      else report('it has neither an image nor a build');
     }
     for (const { source } of mounts)
       if (isVolumeName(source) && !(source in mapOf(document['volumes'])))
-        note(`the volume ${source} is not defined under volumes; a host directory is written ./${source}`);
+        report(`the volume ${source} is not defined under volumes; a host directory is written ./${source}`);
     for (const network of namesOf(content['networks']))
       if (network !== 'default' && !(network in mapOf(document['networks'])))
-        note(`the network ${network} is not defined under networks`);
+        report(`the network ${network} is not defined under networks`);
     if (content['network_mode'] && namesOf(content['networks']).length > 0)
-      note('it has both network_mode and networks');
+      report('it has both network_mode and networks');
     for (const other of dependsOn) {
       const needed = byName.get(other);
-      const isRequired = isOn(mapOf(mapOf(content['depends_on'])[other])['required'], true);
-      if (needed === undefined) note(`it depends on ${other}, which is not a service`);
+      const isRequired = booleanOf(mapOf(mapOf(content['depends_on'])[other])['required'], true);
+      if (needed === undefined) report(`it depends on ${other}, which is not a service`);
       else if (isRequired && !isActive(needed, activeProfiles) && isActive(service, activeProfiles))
-        note(`it depends on ${other}, whose profile is not active`);
+        report(`it depends on ${other}, whose profile is not active`);
     }
     const container = isActive(service, activeProfiles) ? textOf(content['container_name']) : '';
-    if (containers.has(container)) note(`${containers.get(container)} has the same container_name`);
+    if (containers.has(container)) report(`${containers.get(container)} has the same container_name`);
     if (container !== '') containers.set(container, name);
-    if (!Number.isInteger(scale) || scale < 0) note('its scale is not a number of containers');
-    else if (scale > 1 && container !== '') note('it has a container_name, but more than one container');
-    else if (scale > 1 && kindOf(service) === 'broker') note(`ottla runs one broker for it, not ${scale}`);
+    if (!Number.isInteger(scale) || scale < 0) report('its scale is not a number of containers');
+    else if (scale > 1 && container !== '') report('it has a container_name, but more than one container');
+    else if (scale > 1 && serviceKindOf(service) === 'broker') report(`ottla runs one broker for it, not ${scale}`);
   }
-  const circle = serviceInCircle(services.filter((service) => isActive(service, activeProfiles)));
-  if (circle !== undefined) reading.note({ text: `depends_on has a cycle, starting at ${circle}` });
+  const cycle = findServiceBlockedByCycle(services.filter((service) => isActive(service, activeProfiles)));
+  if (cycle !== undefined) context.report({ readText: `depends_on has a cycle, starting at ${cycle}` });
   for (const section of ['volumes', 'networks', 'secrets', 'configs'])
     for (const [name, value] of Object.entries(mapOf(document[section])))
       if (isMap(mapOf(value)['external']))
-        reading.note({ text: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
+        context.report({ readText: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
 }
 
 /** Sorts the services topologically by `depends_on`. Returns one that a cycle keeps from starting. */
-function serviceInCircle(services: readonly ComposeService[]): string | undefined {
-  const waiting = new Map(services.map(({ name }): [string, string[]] => [name, []]));
-  const missing = new Map<string, number>();
+function findServiceBlockedByCycle(services: readonly ComposeService[]): string | undefined {
+  const dependents = new Map(services.map(({ name }): [string, string[]] => [name, []]));
+  const pendingCounts = new Map<string, number>();
   for (const { name, dependsOn } of services)
-    missing.set(name, dependsOn.filter((other) => waiting.get(other)?.push(name) !== undefined).length);
-  const started = [...missing].flatMap(([name, count]) => (count === 0 ? [name] : []));
+    pendingCounts.set(name, dependsOn.filter((other) => dependents.get(other)?.push(name) !== undefined).length);
+  const started = [...pendingCounts].flatMap(([name, count]) => (count === 0 ? [name] : []));
   for (const name of started) {
-    for (const next of waiting.get(name) ?? []) {
-      missing.set(next, (missing.get(next) ?? 0) - 1);
-      if (missing.get(next) === 0) started.push(next);
+    for (const next of dependents.get(name) ?? []) {
+      pendingCounts.set(next, (pendingCounts.get(next) ?? 0) - 1);
+      if (pendingCounts.get(next) === 0) started.push(next);
     }
   }
-  return [...missing].find(([, count]) => count > 0)?.[0];
+  return [...pendingCounts].find(([, count]) => count > 0)?.[0];
 }
 
-function shortened(texts: readonly string[]): string[] {
+function limitMessages(texts: readonly string[]): string[] {
   const unique = [...new Set(texts)];
   return unique.length > MAX_SHOWN ? [...unique.slice(0, MAX_SHOWN), `and ${unique.length - MAX_SHOWN} more`] : unique;
 }
@@ -105,12 +109,14 @@ export class ComposeError extends ClusterError {
 /** Returns the warnings about a file. Throws ComposeError when a problem would change a service that ottla runs. */
 export function warningsOf({ services, problems, activeProfiles }: ComposeFile): string[] {
   const active = services.filter((service) => isActive(service, activeProfiles));
-  const run = active.filter((service) => service.scale !== 0 && !['other', 'zookeeper'].includes(kindOf(service)));
+  const run = active.filter(
+    (service) => service.scale !== 0 && !['other', 'zookeeper'].includes(serviceKindOf(service)),
+  );
   const [activeNames, runNames] = [active, run].map((list) => new Set(list.map(({ name }) => name)));
-  const grave = problems.filter(({ service, isGrave }) => isGrave && (service === undefined || runNames?.has(service)));
-  if (grave.length > 0) throw new ComposeError(shortened(grave.map(({ text }) => text)));
-  const shown = problems.filter(
+  const fatal = problems.filter(({ service, isFatal }) => isFatal && (service === undefined || runNames?.has(service)));
+  if (fatal.length > 0) throw new ComposeError(limitMessages(fatal.map(({ readText }) => readText)));
+  const relevant = problems.filter(
     ({ service, needsActiveService }) => service === undefined || !needsActiveService || activeNames?.has(service),
   );
-  return shortened(shown.map(({ text }) => text));
+  return limitMessages(relevant.map(({ readText }) => readText));
 }

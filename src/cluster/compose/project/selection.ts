@@ -1,6 +1,6 @@
 import { ClusterError } from '../../layout.ts';
 import { propertiesOf } from '../container/image-variables.ts';
-import { kindOf } from '../container/images.ts';
+import { serviceKindOf } from '../container/images.ts';
 import { clustersOf, type QuorumSettings } from '../planning/quorums.ts';
 import { clusterOfRegistry } from '../planning/schema-registry.ts';
 import type { ComposeFile } from './file.ts';
@@ -27,9 +27,9 @@ export function selectServices(
     selected.add(name);
   }
   for (const name of selected) for (const other of byName.get(name)?.dependsOn ?? []) selected.add(other);
-  const brokers = file.services.filter((service) => kindOf(service) === 'broker');
+  const brokers = file.services.filter((service) => serviceKindOf(service) === 'broker');
   const clusters = clustersOf(brokers, file.services, settingsOf);
-  const registries = file.services.filter((service) => kindOf(service) === 'registry');
+  const registries = file.services.filter((service) => serviceKindOf(service) === 'registry');
   const brokersFor = (registry: ComposeService): readonly ComposeService[] =>
     clusterOfRegistry(registry, clusters, (cluster) => cluster.flatMap(({ hostNames }) => hostNames)) ?? [];
   for (const registry of registries)

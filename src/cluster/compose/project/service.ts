@@ -3,10 +3,10 @@ import { posix } from 'node:path';
 import { TextError } from '../../../base/text/decode.ts';
 import { ClusterError } from '../../layout.ts';
 import { readEnvFile } from '../document/env-file.ts';
-import type { Lookup } from '../document/interpolation.ts';
+import type { VariableLookup } from '../document/interpolation.ts';
 import { type Mount, mountOf } from '../document/mounts.ts';
 import { type PublishedPort, readPorts } from '../document/ports.ts';
-import { excerpt, type Reading } from '../document/reading.ts';
+import { excerpt, type ParseContext } from '../document/reading.ts';
 import { isMap, itemsOf, mapOf, namesOf, textOf, variablesOf, type YamlMap } from '../document/yaml-values.ts';
 import { splitWords } from '../shell/shell.ts';
 
@@ -48,15 +48,15 @@ export class ServiceReader {
   readonly #name: string;
   readonly #service: YamlMap;
   readonly #document: YamlMap;
-  readonly #lookup: Lookup;
-  readonly #reading: Reading;
+  readonly #lookup: VariableLookup;
+  readonly #context: ParseContext;
 
-  constructor(name: string, document: YamlMap, lookup: Lookup, reading: Reading) {
+  constructor(name: string, document: YamlMap, lookup: VariableLookup, context: ParseContext) {
     this.#name = name;
     this.#service = mapOf(mapOf(document['services'])[name]);
     this.#document = document;
     this.#lookup = lookup;
-    this.#reading = reading;
+    this.#context = context;
   }
 
   /**
@@ -81,8 +81,8 @@ export class ServiceReader {
     };
   }
 
-  #note(text: string, isGrave: boolean, needsActiveService = true): void {
-    this.#reading.note({ text: `${this.#name}: ${text}`, service: this.#name, isGrave, needsActiveService });
+  #report(text: string, isFatal: boolean, needsActiveService = true): void {
+    this.#context.report({ readText: `${this.#name}: ${text}`, service: this.#name, isFatal, needsActiveService });
   }
 
   #ports(): PublishedPort[] {
@@ -90,8 +90,8 @@ export class ServiceReader {
     const unique = new Map<string, PublishedPort>();
     for (const entry of itemsOf(this.#service['ports'])) {
       const { ports, problem } = readPorts(entry);
-      this.#reading.countValues(ports.length, `the ports of ${this.#name}`);
-      if (problem !== undefined) this.#note(problem.text, problem.isGrave, false);
+      this.#context.countValues(ports.length, `the ports of ${this.#name}`);
+      if (problem !== undefined) this.#report(problem.text, problem.isFatal, false);
       for (const port of ports) unique.set(`${port.host}:${port.container}`, port);
     }
     return [...unique.values()];
@@ -106,10 +106,10 @@ export class ServiceReader {
   #volumes(): Mount[] {
     const services = mapOf(this.#document['services']);
     const byTarget = new Map<string, Mount>();
-    const lenders = itemsOf(this.#service['volumes_from']).map((item) => textOf(item).split(':'));
-    for (const [lender = '', mode] of [...lenders, [this.#name]]) {
-      for (const volume of itemsOf(mapOf(services[lender])['volumes'])) {
-        this.#reading.countValues(1, `the volumes of ${this.#name}`);
+    const sourceServices = itemsOf(this.#service['volumes_from']).map((item) => textOf(item).split(':'));
+    for (const [sourceService = '', mode] of [...sourceServices, [this.#name]]) {
+      for (const volume of itemsOf(mapOf(services[sourceService])['volumes'])) {
+        this.#context.countValues(1, `the volumes of ${this.#name}`);
         const mount = mountOf(volume, this.#document['volumes']);
         byTarget.set(mount.target, mode === 'ro' ? { ...mount, isReadOnly: true } : mount);
       }
@@ -121,7 +121,7 @@ export class ServiceReader {
   #files(section: 'secrets' | 'configs', directory: string): Mount[] {
     return itemsOf(this.#service[section]).flatMap((item): Mount[] => {
       const name = textOf(isMap(item) ? item['source'] : item);
-      const what = `the ${section.slice(0, -1)} ${name}`;
+      const label = `the ${section.slice(0, -1)} ${name}`;
       const defined = mapOf(this.#document[section])[name];
       const { file, environment, content } = mapOf(defined);
       const target = posix.resolve(directory, textOf(mapOf(item)['target']) || name);
@@ -129,62 +129,67 @@ export class ServiceReader {
       const text = environment === undefined ? content : this.#variable(textOf(environment));
       if (text !== undefined) return [{ ...mount, content: textOf(text) }];
       if (mount.source !== '') {
-        if (!this.#reading.fileSystem.exists(mount.source))
-          this.#note(`the file ${mount.source} of ${what} does not exist`, true);
+        if (!this.#context.fileSystem.exists(mount.source))
+          this.#report(`the file ${mount.source} of ${label} does not exist`, true);
         return [mount];
       }
-      if (environment !== undefined) this.#note(`${what} needs the variable ${textOf(environment)}`, true);
-      else if (defined === undefined) this.#note(`${what} is not defined under ${section}`, true);
-      else this.#note(`${what} has no file, so ottla cannot read it`, false);
+      if (environment !== undefined) this.#report(`${label} needs the variable ${textOf(environment)}`, true);
+      else if (defined === undefined) this.#report(`${label} is not defined under ${section}`, true);
+      else this.#report(`${label} has no file, so ottla cannot read it`, false);
       return [];
     });
   }
 
   #variable(name: string): string | undefined {
     const value = this.#lookup(name);
-    this.#reading.usedVariables.add(name);
-    this.#reading.countCharacters(value?.length ?? 0, `the variables of ${this.#name}`);
+    this.#context.usedVariables.add(name);
+    this.#context.countCharacters(value?.length ?? 0, `the variables of ${this.#name}`);
     return value;
   }
 
   /** Reads the `env_file`s, then the service's own variables. One without a value gets the launcher's value. */
   #environment(command: string): Record<string, string> {
-    const own = Object.entries(variablesOf(this.#service['environment'])).map(
+    const inline = Object.entries(variablesOf(this.#service['environment'])).map(
       ([name, value]) => [name, value ?? this.#variable(name)] as const,
     );
-    const ownValues = new Map(own);
-    const found = new Map<string, string>();
-    const lookup: Lookup = (name) => this.#lookup(name) ?? ownValues.get(name);
-    const wordsOfCommand = new Set(command.match(/(?<=\$\{?)\w+/g));
-    const matters = (name: string): boolean => IMAGE_VARIABLE.test(name) || wordsOfCommand.has(name);
-    for (const file of itemsOf(this.#service['env_file'])) this.#readEnvFile(file, found, lookup, matters);
-    for (const [name, value] of own) {
+    const inlineValues = new Map(inline);
+    const variables = new Map<string, string>();
+    const lookup: VariableLookup = (name) => this.#lookup(name) ?? inlineValues.get(name);
+    const commandVariables = new Set(command.match(/(?<=\$\{?)\w+/g));
+    const isRelevant = (name: string): boolean => IMAGE_VARIABLE.test(name) || commandVariables.has(name);
+    for (const file of itemsOf(this.#service['env_file'])) this.#readEnvFile(file, variables, lookup, isRelevant);
+    for (const [name, value] of inline) {
       if (/\s$|^[\w.]+:\s/.test(name)) {
         const [start = ''] = name.split(/[\s:]/, 1);
-        this.#note(`the variable ${excerpt(start)} is not written as NAME=value`, matters(start), false);
+        this.#report(`the variable ${excerpt(start)} is not written as NAME=value`, isRelevant(start), false);
       }
-      if (value === undefined) found.delete(name);
-      else found.set(name, value);
+      if (value === undefined) variables.delete(name);
+      else variables.set(name, value);
     }
-    return Object.fromEntries(found);
+    return Object.fromEntries(variables);
   }
 
-  #readEnvFile(file: unknown, found: Map<string, string>, lookup: Lookup, matters: (name: string) => boolean): void {
+  #readEnvFile(
+    file: unknown,
+    variables: Map<string, string>,
+    lookup: VariableLookup,
+    isRelevant: (name: string) => boolean,
+  ): void {
     const { path, required, format } = isMap(file) ? file : { path: file };
     // The checks of the schema report an entry without a path.
     if (typeof path !== 'string') return;
     try {
-      const options = { lookup, reading: this.#reading, isRaw: format === 'raw', service: this.#name };
-      for (const { text, words } of readEnvFile(path, found, options))
-        this.#note(
+      const options = { lookup, context: this.#context, isRaw: format === 'raw', service: this.#name };
+      for (const { text, words } of readEnvFile(path, variables, options))
+        this.#report(
           text,
-          words.some((word) => matters(word) || this.#reading.usedVariables.has(word)),
+          words.some((word) => isRelevant(word) || this.#context.usedVariables.has(word)),
         );
     } catch (error) {
       if (!(error instanceof ClusterError && error.cause instanceof TextError)) throw error;
-      if (error.cause.problem !== 'missing') this.#note(`the env_file ${error.message}`, true);
+      if (error.cause.problem !== 'missing') this.#report(`the env_file ${error.message}`, true);
       else if (!/^(?:false|n|no|off|0)$/i.test(textOf(required)))
-        this.#note(`the env_file ${path} does not exist; create it, or give it "required: false"`, true);
+        this.#report(`the env_file ${path} does not exist; create it, or give it "required: false"`, true);
     }
   }
 }

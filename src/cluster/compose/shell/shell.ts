@@ -3,7 +3,7 @@
  * simple commands such as `echo`, `seq` and `cut` are evaluated. Conditions are ignored: the commands of all branches count.
  * Everything else is UNKNOWN.
  */
-import { PRINTERS } from './printers.ts';
+import { BUILTINS } from './printers.ts';
 import { type Command, type Commands, type Input, parseScript, wordsOf } from './syntax.ts';
 import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './words.ts';
 
@@ -32,13 +32,13 @@ export function commandsOf(
   variables: Variables,
   readScript: ReadScript = () => undefined,
 ): string[][] {
-  const reader = new ShellReader(variables, readScript);
-  reader.run(words, new Lines(UNKNOWN));
-  return reader.commands;
+  const interpreter = new ShellInterpreter(variables, readScript);
+  interpreter.run(words, new InputLines(UNKNOWN));
+  return interpreter.commands;
 }
 
 /** The lines that commands read from their input, one after the other. */
-class Lines {
+class InputLines {
   #rest: string;
 
   constructor(text: string) {
@@ -60,7 +60,7 @@ class Lines {
   }
 }
 
-class ShellReader implements Scope {
+class ShellInterpreter implements Scope {
   readonly commands: string[][] = [];
   readonly #variables: Map<string, readonly string[]>;
   readonly #functions = new Map<string, Command>();
@@ -84,11 +84,11 @@ class ShellReader implements Scope {
   }
 
   outputOf(script: string): string {
-    return this.#runAll(parseScript(script), new Lines(UNKNOWN));
+    return this.#runAll(parseScript(script), new InputLines(UNKNOWN));
   }
 
   /** Runs a command whose words are expanded. Returns its output. */
-  run(words: readonly string[], input: Lines): string {
+  run(words: readonly string[], input: InputLines): string {
     const [name = '', ...args] = words;
     if (name === '' || ++this.#commandCount > MAX_COMMANDS) return '';
     const body = this.#functions.get(name);
@@ -101,15 +101,15 @@ class ShellReader implements Scope {
       (word, i) => (i === 0 || word.endsWith('.sh')) && this.#readScript(word) !== undefined,
     );
     if (script >= 0 || name === 'source' || name === '.') return this.#runScript(words.slice(Math.max(script, 0)));
-    const printer = PRINTERS.get(name);
-    if (printer !== undefined) return printer(args, () => input.all());
+    const builtin = BUILTINS.get(name);
+    if (builtin !== undefined) return builtin(args, () => input.all());
     switch (name) {
       case 'cat':
         return args.length === 0 ? input.all() : args.map((path) => this.#readScript(path) ?? UNKNOWN).join('');
       case 'read':
         return this.#read(args, input);
       case 'xargs':
-        return this.#runForEach(args, input.all());
+        return this.#runXargs(args, input.all());
       case 'shift':
         this.#arguments = this.#arguments.slice(Number(args[0] ?? 1));
         return '';
@@ -123,7 +123,7 @@ class ShellReader implements Scope {
   }
 
   // The words after `sh`: `-c 'commands'`, or a script and its arguments.
-  #runShell(words: readonly string[], input: Lines): string {
+  #runShell(words: readonly string[], input: InputLines): string {
     const option = words.findIndex(isCommandOption);
     if (option >= 0) return this.#runAll(parseScript(words.slice(option + 1).join(' ')), input);
     return this.#runScript(words.slice(words.findIndex((word) => !word.startsWith('-'))));
@@ -142,7 +142,7 @@ class ShellReader implements Scope {
     return output;
   }
 
-  #runAll(commands: Commands, input: Lines): string {
+  #runAll(commands: Commands, input: InputLines): string {
     if (this.#depth > MAX_DEPTH) return UNKNOWN;
     this.#depth++;
     const output = commands.map((command) => this.#runOne(command, input)).join('');
@@ -150,9 +150,9 @@ class ShellReader implements Scope {
     return output;
   }
 
-  #runOne(command: Command, outerInput: Lines): string {
-    const own = 'input' in command && command.input !== undefined ? this.#linesOf(command.input) : undefined;
-    const input = own ?? outerInput;
+  #runOne(command: Command, outerInput: InputLines): string {
+    const redirected = 'input' in command && command.input !== undefined ? this.#linesOf(command.input) : undefined;
+    const input = redirected ?? outerInput;
     switch (command.kind) {
       case 'function':
         this.#functions.set(command.name, command.body);
@@ -160,7 +160,7 @@ class ShellReader implements Scope {
       case 'group':
         return this.#runAll(command.body, input);
       case 'pipeline':
-        return command.commands.reduce((lines, part) => new Lines(this.#runOne(part, lines)), input).all();
+        return command.commands.reduce((lines, part) => new InputLines(this.#runOne(part, lines)), input).all();
       case 'for':
         return this.#runFor(command, input);
       case 'loop':
@@ -170,22 +170,22 @@ class ShellReader implements Scope {
     }
   }
 
-  #linesOf({ kind, text }: Input): Lines {
+  #linesOf({ kind, text }: Input): InputLines {
     switch (kind) {
       case 'literal':
-        return new Lines(text);
+        return new InputLines(text);
       case 'document':
-        return new Lines(expandText(`"${text.replaceAll('"', '\\"')}"`, this));
+        return new InputLines(expandText(`"${text.replaceAll('"', '\\"')}"`, this));
       case 'word':
-        return new Lines(`${expandText(text, this)}\n`);
+        return new InputLines(`${expandText(text, this)}\n`);
       case 'script':
-        return new Lines(this.outputOf(text));
+        return new InputLines(this.outputOf(text));
       default:
-        return new Lines(this.#readScript(expandText(text, this)) ?? UNKNOWN);
+        return new InputLines(this.#readScript(expandText(text, this)) ?? UNKNOWN);
     }
   }
 
-  #runFor({ variable, words, body }: Command & { readonly kind: 'for' }, input: Lines): string {
+  #runFor({ variable, words, body }: Command & { readonly kind: 'for' }, input: InputLines): string {
     const run = (value: string): string => {
       this.#variables.set(variable, [value]);
       return this.#runAll(body, input);
@@ -197,29 +197,29 @@ class ShellReader implements Scope {
   }
 
   // A loop with `read` runs once for each line. Other loops wait for something; they run once.
-  #runLoop({ condition, body }: Command & { readonly kind: 'loop' }, input: Lines): string {
-    const isReading = condition.some((command) => command.kind === 'simple' && command.words.includes('read'));
+  #runLoop({ condition, body }: Command & { readonly kind: 'loop' }, input: InputLines): string {
+    const hasRead = condition.some((command) => command.kind === 'simple' && command.words.includes('read'));
     let output = '';
     for (let line: string | undefined = ''; line !== UNKNOWN && this.#commandCount < MAX_COMMANDS; ) {
       this.#runAll(condition, input);
-      line = isReading ? this.#lastLine : UNKNOWN;
+      line = hasRead ? this.#lastLine : UNKNOWN;
       if (line === undefined) break;
       output += this.#runAll(body, input);
     }
     return output;
   }
 
-  #runSimple(written: readonly string[], input: Lines): string {
-    if (DECLARATION.test(written[0] ?? '')) {
-      for (const word of written) this.#assign(word);
+  #runSimple(rawWords: readonly string[], input: InputLines): string {
+    if (DECLARATION.test(rawWords[0] ?? '')) {
+      for (const word of rawWords) this.#assign(word);
       return '';
     }
-    const commandAt = written.findIndex((word) => !ASSIGNMENT.test(word));
+    const commandIndex = rawWords.findIndex((word) => !ASSIGNMENT.test(word));
     const before = new Map(this.#variables);
-    const assigned = written.slice(0, commandAt < 0 ? undefined : commandAt).map((word) => this.#assign(word));
-    if (commandAt < 0) return '';
+    const assigned = rawWords.slice(0, commandIndex < 0 ? undefined : commandIndex).map((word) => this.#assign(word));
+    if (commandIndex < 0) return '';
     const output = this.run(
-      written.slice(commandAt).flatMap((word) => expandWord(word, this)),
+      rawWords.slice(commandIndex).flatMap((word) => expandWord(word, this)),
       input,
     );
     // `NAME=value command` sets the variable only for this command.
@@ -238,7 +238,7 @@ class ShellReader implements Scope {
     return name;
   }
 
-  #read(args: readonly string[], input: Lines): string {
+  #read(args: readonly string[], input: InputLines): string {
     const names = args.filter((arg, i) => !arg.startsWith('-') && !/^-[dpnt]$/.test(args[i - 1] ?? ''));
     const line = input.next();
     this.#lastLine = line;
@@ -257,11 +257,13 @@ class ShellReader implements Scope {
   }
 
   // `xargs [-I {}] [-n 1] command`.
-  #runForEach(args: readonly string[], text: string): string {
-    const [, place, inner] = /^(?:.*\0)?-I\0?([^\0]+)\0(.*)$/s.exec(args.join('\0')) ?? [];
-    if (place !== undefined && inner !== undefined) {
+  #runXargs(args: readonly string[], text: string): string {
+    const [, placeholder, inner] = /^(?:.*\0)?-I\0?([^\0]+)\0(.*)$/s.exec(args.join('\0')) ?? [];
+    if (placeholder !== undefined && inner !== undefined) {
       const lines = text.split('\n').filter((line) => line !== '');
-      return lines.map((line) => this.run(inner.replaceAll(place, line).split('\0'), new Lines(''))).join('');
+      return lines
+        .map((line) => this.run(inner.replaceAll(placeholder, line).split('\0'), new InputLines('')))
+        .join('');
     }
     const [, count, command = ''] = /^(?:-[rt]\0)*(?:-[nL]\0?(\d+)\0)?(?:-[rt]\0)*(.*)$/s.exec(args.join('\0')) ?? [];
     const words = text.split(/\s+/).filter((word) => word !== '');
@@ -269,7 +271,7 @@ class ShellReader implements Scope {
     const groups = Array.from({ length: Math.ceil(words.length / size) }, (_, i) =>
       words.slice(i * size, (i + 1) * size),
     );
-    return groups.map((group) => this.run([...command.split('\0'), ...group], new Lines(''))).join('');
+    return groups.map((group) => this.run([...command.split('\0'), ...group], new InputLines(''))).join('');
   }
 }
 

@@ -21,11 +21,11 @@ export type Commands = readonly Command[];
 
 /** Returns the position after the `closing` character, or undefined when it is missing. */
 function endOf(text: string, from: number, closing: string): number | undefined {
-  for (let at = from; at < text.length; ) {
-    const character = text.charAt(at);
-    if (character === closing) return at + 1;
-    if (character === '(' && closing === ')') at = endOf(text, at + 1, ')') ?? at + 1;
-    else at = character === "'" && closing === '"' ? at + 1 : skip(text, at);
+  for (let position = from; position < text.length; ) {
+    const character = text.charAt(position);
+    if (character === closing) return position + 1;
+    if (character === '(' && closing === ')') position = endOf(text, position + 1, ')') ?? position + 1;
+    else position = character === "'" && closing === '"' ? position + 1 : skipUnit(text, position);
   }
   return undefined;
 }
@@ -34,17 +34,17 @@ function endOf(text: string, from: number, closing: string): number | undefined 
  * Returns the position after the character, the quoted text or the `$(...)` at `position`. An unterminated quote is a
  * character.
  */
-export function skip(text: string, at: number): number {
-  const first = text.charAt(at);
-  const pair = text.slice(at, at + 2);
-  if (first === '\\') return at + 2;
+export function skipUnit(text: string, position: number): number {
+  const first = text.charAt(position);
+  const pair = text.slice(position, position + 2);
+  if (first === '\\') return position + 2;
   if (first === "'" || first === '`') {
-    const end = text.indexOf(first, at + 1);
-    return end < 0 ? at + 1 : end + 1;
+    const end = text.indexOf(first, position + 1);
+    return end < 0 ? position + 1 : end + 1;
   }
-  if (first === '"') return endOf(text, at + 1, '"') ?? at + 1;
-  if (pair === '$(') return endOf(text, at + 2, ')') ?? at + 1;
-  return (pair === '${' ? endOf(text, at + 2, '}') : undefined) ?? at + 1;
+  if (first === '"') return endOf(text, position + 1, '"') ?? position + 1;
+  if (pair === '$(') return endOf(text, position + 2, ')') ?? position + 1;
+  return (pair === '${' ? endOf(text, position + 2, '}') : undefined) ?? position + 1;
 }
 
 type Token = { readonly word: string } | { readonly operator: string } | { readonly input: Input };
@@ -57,16 +57,16 @@ const TEST = /\[\[\s[^\n]*?\s\]\]/y;
 const WORD_END = /[\s;&|()<>]/;
 
 /** A here-document whose lines start after the current line. */
-interface PendingDocument {
+interface PendingHeredoc {
   readonly input: Input;
-  readonly lastLine: string;
-  readonly hasTabs: boolean;
+  readonly delimiter: string;
+  readonly stripsTabs: boolean;
 }
 
 class Scanner {
   readonly #text: string;
-  #at = 0;
-  #pending: PendingDocument[] = [];
+  #position = 0;
+  #pending: PendingHeredoc[] = [];
 
   constructor(text: string) {
     this.#text = text;
@@ -74,11 +74,11 @@ class Scanner {
 
   tokens(): Token[] {
     const found: Token[] = [];
-    while (this.#at < this.#text.length) {
+    while (this.#position < this.#text.length) {
       if (this.#match(BLANK) !== undefined) continue;
       const operator = this.#match(OPERATOR);
       if (operator !== undefined) {
-        if (operator[0] === '\n') this.#readDocuments();
+        if (operator[0] === '\n') this.#readHeredocs();
         found.push({ operator: operator[0] });
         continue;
       }
@@ -96,23 +96,23 @@ class Scanner {
   }
 
   #match(pattern: RegExp): RegExpExecArray | undefined {
-    pattern.lastIndex = this.#at;
+    pattern.lastIndex = this.#position;
     const match = pattern.exec(this.#text);
-    if (match !== null) this.#at = pattern.lastIndex;
+    if (match !== null) this.#position = pattern.lastIndex;
     return match ?? undefined;
   }
 
   #word(): string {
-    const start = this.#at;
+    const start = this.#position;
     const text = this.#text;
     let end = start;
     while (end < text.length) {
       const isList = text.charAt(end) === '(' && /^\w+\+?=$/.test(text.slice(start, end));
       if (isList) end = endOf(text, end + 1, ')') ?? end + 1;
       else if (WORD_END.test(text.charAt(end))) break;
-      else end = skip(text, end);
+      else end = skipUnit(text, end);
     }
-    this.#at = Math.max(end, start + 1);
+    this.#position = Math.max(end, start + 1);
     return text.slice(start, end);
   }
 
@@ -120,25 +120,25 @@ class Scanner {
     if (operator === '<<' || operator === '<<-') {
       const end = this.#word();
       const input: Input = { kind: /['"\\]/.test(end) ? 'literal' : 'document', text: '' };
-      this.#pending.push({ input, lastLine: end.replaceAll(/['"\\]/g, ''), hasTabs: operator === '<<-' });
+      this.#pending.push({ input, delimiter: end.replaceAll(/['"\\]/g, ''), stripsTabs: operator === '<<-' });
       return input;
     }
-    const isScript = /^<?\(/.test(this.#text.slice(this.#at, this.#at + 2));
+    const isScript = /^<?\(/.test(this.#text.slice(this.#position, this.#position + 2));
     if (!isScript) return { kind: operator === '<' ? 'file' : 'word', text: this.#word() };
-    const start = this.#text.indexOf('(', this.#at) + 1;
+    const start = this.#text.indexOf('(', this.#position) + 1;
     const end = endOf(this.#text, start, ')') ?? this.#text.length;
-    this.#at = end;
+    this.#position = end;
     return { kind: 'script', text: this.#text.slice(start, end - 1) };
   }
 
-  #readDocuments(): void {
-    for (const { input, lastLine, hasTabs } of this.#pending.splice(0)) {
-      while (this.#at < this.#text.length) {
-        const end = this.#text.indexOf('\n', this.#at);
-        const line = this.#text.slice(this.#at, end < 0 ? undefined : end);
-        this.#at = end < 0 ? this.#text.length : end + 1;
-        const content = hasTabs ? line.replace(/^\t+/, '') : line;
-        if (content === lastLine) break;
+  #readHeredocs(): void {
+    for (const { input, delimiter, stripsTabs } of this.#pending.splice(0)) {
+      while (this.#position < this.#text.length) {
+        const end = this.#text.indexOf('\n', this.#position);
+        const line = this.#text.slice(this.#position, end < 0 ? undefined : end);
+        this.#position = end < 0 ? this.#text.length : end + 1;
+        const content = stripsTabs ? line.replace(/^\t+/, '') : line;
+        if (content === delimiter) break;
         input.text += `${content}\n`;
       }
     }
@@ -151,11 +151,11 @@ export function wordsOf(text: string): string[] {
 }
 
 /** Words in front of a command that do not change it. */
-const MARKS: ReadonlySet<string> = new Set(['then', 'else', 'elif', 'do', '!', 'time', 'exec']);
+const PREFIX_KEYWORDS: ReadonlySet<string> = new Set(['then', 'else', 'elif', 'do', '!', 'time', 'exec']);
 
 class Parser {
   readonly #tokens: readonly Token[];
-  #at = 0;
+  #position = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
@@ -164,32 +164,32 @@ class Parser {
   /** Reads commands up to one of the words or operators in `ends`, which is skipped, or to the end of the script. */
   list(...ends: readonly string[]): Command[] {
     const commands: Command[] = [];
-    while (this.#at < this.#tokens.length) {
+    while (this.#position < this.#tokens.length) {
       if (ends.includes(this.#word ?? this.#operator ?? '')) {
-        this.#at++;
+        this.#position++;
         break;
       }
-      if (this.#operator !== undefined && this.#operator !== '(') this.#at++;
+      if (this.#operator !== undefined && this.#operator !== '(') this.#position++;
       else commands.push(this.#pipeline());
     }
     return commands;
   }
 
   get #word(): string | undefined {
-    const token = this.#tokens[this.#at];
+    const token = this.#tokens[this.#position];
     return token !== undefined && 'word' in token ? token.word : undefined;
   }
 
   get #operator(): string | undefined {
-    const token = this.#tokens[this.#at];
+    const token = this.#tokens[this.#position];
     return token !== undefined && 'operator' in token ? token.operator : undefined;
   }
 
   #pipeline(): Command {
     const commands = [this.#command()];
     while (this.#operator === '|' || this.#operator === '|&') {
-      do this.#at++;
-      while (isOperator(this.#tokens[this.#at], '\n'));
+      do this.#position++;
+      while (isOperator(this.#tokens[this.#position], '\n'));
       commands.push(this.#command());
     }
     const [first] = commands;
@@ -197,7 +197,7 @@ class Parser {
   }
 
   #command(): Command {
-    while (MARKS.has(this.#word ?? '')) this.#at++;
+    while (PREFIX_KEYWORDS.has(this.#word ?? '')) this.#position++;
     if (this.#operator === '(') return this.#group(')');
     switch (this.#word) {
       case '{':
@@ -208,7 +208,7 @@ class Parser {
         return this.#cases();
       case 'while':
       case 'until': {
-        this.#at++;
+        this.#position++;
         const condition = this.list('do');
         const body = this.list('done');
         return { kind: 'loop', condition, body, input: this.#input() };
@@ -216,7 +216,7 @@ class Parser {
       case 'for':
         return this.#for();
       case 'function':
-        this.#at++;
+        this.#position++;
         return this.#function();
       default:
         return this.#isFunction() ? this.#function() : this.#simple();
@@ -224,54 +224,54 @@ class Parser {
   }
 
   #group(end: string): Command {
-    this.#at++;
+    this.#position++;
     return { kind: 'group', body: this.list(end), input: this.#input() };
   }
 
   // `case WORD in PATTERN) commands ;; ... esac`: the commands of all patterns.
   #cases(): Command {
     const body: Command[] = [];
-    while (this.#at < this.#tokens.length && this.#word !== 'esac') {
-      if (!isOperator(this.#tokens[this.#at], ')')) {
-        this.#at++;
+    while (this.#position < this.#tokens.length && this.#word !== 'esac') {
+      if (!isOperator(this.#tokens[this.#position], ')')) {
+        this.#position++;
         continue;
       }
-      this.#at++;
-      while (this.#at < this.#tokens.length && !this.#operator?.startsWith(';;') && this.#word !== 'esac') {
-        if (this.#operator !== undefined && this.#operator !== '(') this.#at++;
+      this.#position++;
+      while (this.#position < this.#tokens.length && !this.#operator?.startsWith(';;') && this.#word !== 'esac') {
+        if (this.#operator !== undefined && this.#operator !== '(') this.#position++;
         else body.push(this.#pipeline());
       }
     }
-    this.#at++;
+    this.#position++;
     return { kind: 'group', body, input: undefined };
   }
 
   #for(): Command {
-    this.#at++;
+    this.#position++;
     const variable = this.#word ?? '';
-    this.#at++;
+    this.#position++;
     const words = this.#word === 'in' ? this.#simple().words.slice(1) : ['"$@"'];
     this.list('do');
     return { kind: 'for', variable, words, body: this.list('done') };
   }
 
   #isFunction(): boolean {
-    const [, open, close] = this.#tokens.slice(this.#at, this.#at + 3);
+    const [, open, close] = this.#tokens.slice(this.#position, this.#position + 3);
     return this.#word !== undefined && isOperator(open, '(') && isOperator(close, ')');
   }
 
   #function(): Command {
     const name = this.#word ?? '';
-    this.#at++;
-    while (this.#operator !== undefined && '()\n'.includes(this.#operator)) this.#at++;
+    this.#position++;
+    while (this.#operator !== undefined && '()\n'.includes(this.#operator)) this.#position++;
     return { kind: 'function', name, body: this.#command() };
   }
 
   #simple(): Command & { readonly kind: 'simple' } {
     const words: string[] = [];
     let input: Input | undefined;
-    for (; this.#at < this.#tokens.length && this.#operator === undefined; this.#at++) {
-      const token = this.#tokens[this.#at];
+    for (; this.#position < this.#tokens.length && this.#operator === undefined; this.#position++) {
+      const token = this.#tokens[this.#position];
       if (token !== undefined && 'input' in token) input = token.input;
       else words.push(this.#word ?? '');
     }
@@ -280,9 +280,13 @@ class Parser {
 
   #input(): Input | undefined {
     let input: Input | undefined;
-    for (let token = this.#tokens[this.#at]; token !== undefined && 'input' in token; token = this.#tokens[this.#at]) {
+    for (
+      let token = this.#tokens[this.#position];
+      token !== undefined && 'input' in token;
+      token = this.#tokens[this.#position]
+    ) {
       input = token.input;
-      this.#at++;
+      this.#position++;
     }
     return input;
   }

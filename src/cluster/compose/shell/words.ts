@@ -1,5 +1,5 @@
 /** The expansion of words in shell scripts: quotes, variables, `$(...)` and braces. */
-import { skip } from './syntax.ts';
+import { skipUnit } from './syntax.ts';
 
 /** Stands for everything that is known only when a script runs, such as the output of most programs. */
 export const UNKNOWN = '\uFFFF';
@@ -15,14 +15,14 @@ export interface Scope {
 /** Removes the quotes of a word and replaces nothing. */
 export function withoutQuotes(word: string): string {
   let text = '';
-  for (let at = 0; at < word.length; ) {
-    const end = skip(word, at);
-    const part = word.slice(at, end);
+  for (let position = 0; position < word.length; ) {
+    const end = skipUnit(word, position);
+    const part = word.slice(position, end);
     const isQuoted = part.length > 1 && /^['"]/.test(part);
     if (part.startsWith('\\')) text += part === '\\\n' ? '' : part.slice(1);
     else if (isQuoted) text += part.startsWith("'") ? part.slice(1, -1) : unescaped(part.slice(1, -1));
     else text += part;
-    at = end;
+    position = end;
   }
   return text;
 }
@@ -83,23 +83,23 @@ export function splitFields(text: string, separator: RegExp): string[] {
 /** Expands a word as written to the words that the command gets. */
 export function expandWord(word: string, scope: Scope): string[] {
   const separator = separatorOf(scope.valuesOf('IFS')[0]);
-  return alternativesOf(word).flatMap((alternative) => expanded(alternative, scope, separator));
+  return expandBraces(word).flatMap((alternative) => expandToFields(alternative, scope, separator));
 }
 
 /** Expands a word that stays one word, such as the value in `NAME=value`. */
 export function expandText(word: string, scope: Scope): string {
-  return expanded(word, scope, separatorOf('')).join(' ');
+  return expandToFields(word, scope, separatorOf('')).join(' ');
 }
 
-function expanded(word: string, scope: Scope, separator: RegExp): string[] {
+function expandToFields(word: string, scope: Scope, separator: RegExp): string[] {
   const fields = new Fields(separator);
-  for (let at = 0; at < word.length; ) {
-    const hasEscapes = word.startsWith("$'", at);
-    const end = hasEscapes ? skip(word, at + 1) : endOfPart(word, at);
-    const part = word.slice(at, end);
-    at = end;
+  for (let position = 0; position < word.length; ) {
+    const hasEscapes = word.startsWith("$'", position);
+    const end = hasEscapes ? skipUnit(word, position + 1) : endOfPart(word, position);
+    const part = word.slice(position, end);
+    position = end;
     if (part.length === 1) fields.add(part);
-    else if (hasEscapes) fields.add(withEscapes(part.slice(2, -1)));
+    else if (hasEscapes) fields.add(expandEscapes(part.slice(2, -1)));
     else if (part.startsWith("'")) fields.add(part.slice(1, -1));
     else if (part.startsWith('\\')) fields.add(part === '\\\n' ? '' : part.slice(1));
     else if (part.startsWith('"')) expandQuoted(fields, part.slice(1, -1), scope);
@@ -109,17 +109,17 @@ function expanded(word: string, scope: Scope, separator: RegExp): string[] {
 }
 
 /** Replaces `\n` and `\t`, as `printf`, `echo -e` and `$'...'` do. */
-export function withEscapes(text: string): string {
+export function expandEscapes(text: string): string {
   return text.replaceAll(/\\([nt\\])/g, (_, letter: string) => ({ n: '\n', t: '\t' })[letter] ?? letter);
 }
 
 function expandQuoted(fields: Fields, text: string, scope: Scope): void {
   if (text === '') fields.add('');
-  for (let at = 0; at < text.length; ) {
-    const first = text.charAt(at);
-    const end = first === "'" || first === '"' ? at + 1 : endOfPart(text, at);
-    const part = text.slice(at, end);
-    at = end;
+  for (let position = 0; position < text.length; ) {
+    const first = text.charAt(position);
+    const end = first === "'" || first === '"' ? position + 1 : endOfPart(text, position);
+    const part = text.slice(position, end);
+    position = end;
     if (part.length === 1) fields.add(part);
     else if (first === '\\') fields.add(unescaped(part));
     else if (/^\$(?:@|\{(?:@|\w+\[@\])\})$/.test(part)) fields.addEach(valuesOf(part, scope));
@@ -130,16 +130,16 @@ function expandQuoted(fields: Fields, text: string, scope: Scope): void {
 const VARIABLE = /\$(?:[A-Za-z_]\w*|[\d@*#?$!-])/y;
 
 /** Returns the position after a variable, a substitution, a quoted text or a character. */
-function endOfPart(text: string, at: number): number {
-  VARIABLE.lastIndex = at;
-  return VARIABLE.test(text) ? VARIABLE.lastIndex : skip(text, at);
+function endOfPart(text: string, position: number): number {
+  VARIABLE.lastIndex = position;
+  return VARIABLE.test(text) ? VARIABLE.lastIndex : skipUnit(text, position);
 }
 
 function valuesOf(part: string, scope: Scope): readonly string[] {
   if (part.startsWith('$((')) return [arithmetic(part.slice(3, -2), scope)];
   if (part.startsWith('$(')) return [scope.outputOf(part.slice(2, -1)).replace(/(?<!\n)\n+$/, '')];
   if (part.startsWith('`')) return [scope.outputOf(part.slice(1, -1)).replace(/(?<!\n)\n+$/, '')];
-  return part.startsWith('${') ? parameter(part.slice(2, -1), scope) : scope.valuesOf(part.slice(1));
+  return part.startsWith('${') ? expandParameter(part.slice(2, -1), scope) : scope.valuesOf(part.slice(1));
 }
 
 /** Evaluates sums such as `i + 1`; everything else is {@link UNKNOWN}. */
@@ -152,7 +152,7 @@ function arithmetic(text: string, scope: Scope): string {
 }
 
 /** Evaluates the inner part of `${...}`. */
-function parameter(text: string, scope: Scope): readonly string[] {
+function expandParameter(text: string, scope: Scope): readonly string[] {
   const match = /^(?<length>#?)(?<name>\w+|[@*#])(?:\[(?<index>[^\]]*)\])?(?<rest>.*)$/s.exec(text);
   const { length = '', name = '', index, rest = '' } = match?.groups ?? {};
   const all = scope.valuesOf(name);
@@ -160,14 +160,14 @@ function parameter(text: string, scope: Scope): readonly string[] {
   if (length !== '') return [String(index === undefined ? (all[0] ?? '').length : all.length)];
   const [, fallback] = /^:?[-=](.*)$/s.exec(rest) ?? [];
   if (fallback !== undefined) return values.join('') === '' ? expandWord(`"${fallback}"`, scope) : values;
-  const [, instead] = /^:?\+(.*)$/s.exec(rest) ?? [];
-  if (instead !== undefined) return values.join('') === '' ? [] : expandWord(`"${instead}"`, scope);
-  return rest === '' || rest.startsWith(':?') ? values : values.map((value) => changed(value, rest));
+  const [, alternate] = /^:?\+(.*)$/s.exec(rest) ?? [];
+  if (alternate !== undefined) return values.join('') === '' ? [] : expandWord(`"${alternate}"`, scope);
+  return rest === '' || rest.startsWith(':?') ? values : values.map((value) => applyModifier(value, rest));
 }
 
 /** Applies `%pattern`, `#pattern`, `/pattern/text`, `,,` or `^^` to a value. */
-function changed(value: string, change: string): string {
-  const [, operator = '', pattern = ''] = /^(%%?|##?|\/\/?|,,|\^\^)(.*)$/s.exec(change) ?? [];
+function applyModifier(value: string, modifier: string): string {
+  const [, operator = '', pattern = ''] = /^(%%?|##?|\/\/?|,,|\^\^)(.*)$/s.exec(modifier) ?? [];
   const [searched = '', text = ''] = pattern.split('/');
   switch (operator) {
     case ',,':
@@ -198,7 +198,7 @@ function glob(pattern: string): string {
 }
 
 /** Expands `a{b,c}` and `a{1..3}`, which happens before everything else. */
-function alternativesOf(word: string): string[] {
+function expandBraces(word: string): string[] {
   const [, before = '', list, from, to, after = ''] =
     /^((?:[^'"`\\{]|\$\{[^}]*\})*)(?<!\$)\{(?:([^{}'"]*,[^{}'"]*)|(\d+)\.\.(\d+))\}(.*)$/s.exec(word) ?? [];
   if (list === undefined && from === undefined) return [word];
@@ -206,5 +206,5 @@ function alternativesOf(word: string): string[] {
   const count = Math.min(Math.abs(Number(to) - first) + 1, 10_000);
   const step = Number(to) < first ? -1 : 1;
   const parts = list?.split(',') ?? Array.from({ length: count }, (_, i) => String(first + i * step));
-  return parts.flatMap((part) => alternativesOf(before + part + after));
+  return parts.flatMap((part) => expandBraces(before + part + after));
 }

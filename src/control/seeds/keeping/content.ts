@@ -3,15 +3,15 @@ import type { StateView } from '../../../broker/operations.ts';
 import { digestOf } from '../../states/state.ts';
 
 /** A digest of all that a reseed or a restore would remove or change. Undefined for share groups, whose state the view lacks. */
-export function contentOf({ topics, logs, groups, configs }: StateView): string | undefined {
+export function brokerContentDigest({ topics, logs, groups, configs }: StateView): string | undefined {
   if (groups.some(({ type }) => type === 'share')) return undefined;
-  const facts = [
+  const entries = [
     ...topics.map(({ id, partitions }) => [id, partitions.length]),
     // A log that a full disk has kept from opening is missing in the view, and is empty after the next start.
     ...logs.filter(({ end }) => end > 0),
     ...configs,
     ...groups.flatMap(({ groupId, offsets }) => [groupId, ...offsets.map((offset) => [groupId, offset])]),
   ];
-  const lines = facts.map((fact) => JSON.stringify(fact));
+  const lines = entries.map((entry) => JSON.stringify(entry));
   return digestOf(lines.sort().join());
 }

@@ -10,12 +10,12 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem as disk, type FileHandle } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SEED_COPY_PREFIX } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { Target } from '../../target.ts';
+import type { TestCluster } from '../../target.ts';
 import { chunksOf, MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../reading/chunks.ts';
 import { parseSource } from '../reading/load.ts';
 import type { ParsedSeed } from '../reading/parse.ts';
-import { contentDigest, type DiskFile, type KeptSource, type SeedSource } from '../source.ts';
-import { pathIn, type RememberedSeed, readMemory } from './memory.ts';
+import { contentDigest, type DiskFile, type SeedSource, type StoredSeedSource } from '../source.ts';
+import { readSeedStore, type StoredSeed, seedFilePath } from './memory.ts';
 
 const COPY_CHUNK_BYTES = 256 * 1024;
 
@@ -23,8 +23,8 @@ const COPY_CHUNK_BYTES = 256 * 1024;
  * `json` holds a seed's source texts, and `records` a records file. `held` is an empty marker that pins the copy for a
  * snapshot.
  */
-export function copyPathOf(target: Target, digest: string, kind: 'json' | 'records' | 'held'): string {
-  return pathIn(target, `${SEED_COPY_PREFIX}${digest}.${kind}`);
+export function copyPathOf(target: TestCluster, digest: string, kind: 'json' | 'records' | 'held'): string {
+  return seedFilePath(target, `${SEED_COPY_PREFIX}${digest}.${kind}`);
 }
 
 /** Creates an empty file that only its owner can read. */
@@ -44,11 +44,11 @@ async function digestOfFile(path: string, copy?: FileHandle): Promise<string> {
   return hash.digest('hex');
 }
 
-async function keepFile(target: Target, { path, isUpload = false }: DiskFile): Promise<string> {
+async function storeFile(target: TestCluster, { path, isUpload = false }: DiskFile): Promise<string> {
   const digest = await digestOfFile(path);
-  const place = copyPathOf(target, digest, 'records');
-  if (disk.exists(place)) return digest;
-  const temporary = isUpload ? path : `${place}.tmp`;
+  const copyPath = copyPathOf(target, digest, 'records');
+  if (disk.exists(copyPath)) return digest;
+  const temporary = isUpload ? path : `${copyPath}.tmp`;
   try {
     if (!isUpload) createPrivateFile(temporary);
     const copy = disk.open(temporary, 'write');
@@ -61,20 +61,20 @@ async function keepFile(target: Target, { path, isUpload = false }: DiskFile): P
     } finally {
       copy.close();
     }
-    disk.rename(temporary, place);
+    disk.rename(temporary, copyPath);
   } finally {
     disk.remove(temporary);
   }
   return digest;
 }
 
-function digestsOf(source: RememberedSeed['source']): string[] {
+function digestsOf(source: StoredSeed['source']): string[] {
   return 'digest' in source ? [source.digest, ...Object.values(source.copies)] : [];
 }
 
-function removeUnused(target: Target, digests: readonly string[]): void {
+function removeUnused(target: TestCluster, digests: readonly string[]): void {
   const unused = new Set(digests);
-  for (const { source } of readMemory(target).seeds) {
+  for (const { source } of readSeedStore(target).seeds) {
     if (unused.size === 0) return;
     for (const digest of digestsOf(source)) unused.delete(digest);
   }
@@ -85,7 +85,7 @@ function removeUnused(target: Target, digests: readonly string[]): void {
 }
 
 /** Removes the copies of the given seeds, unless the seed store or a snapshot references them. */
-export function dropCopies(target: Target, seeds: readonly RememberedSeed[]): void {
+export function removeSeedCopies(target: TestCluster, seeds: readonly StoredSeed[]): void {
   removeUnused(
     target,
     seeds.flatMap(({ source }) => digestsOf(source)),
@@ -93,7 +93,7 @@ export function dropCopies(target: Target, seeds: readonly RememberedSeed[]): vo
 }
 
 /** Pins the copies of the given seeds permanently, because a snapshot references them. */
-export function holdCopies(target: Target, seeds: readonly RememberedSeed[]): void {
+export function pinSeedCopies(target: TestCluster, seeds: readonly StoredSeed[]): void {
   const paths = seeds.flatMap(({ source }) => digestsOf(source)).map((digest) => copyPathOf(target, digest, 'held'));
   for (const path of paths) if (!disk.exists(path)) createPrivateFile(path);
 }
@@ -102,54 +102,54 @@ export function holdCopies(target: Target, seeds: readonly RememberedSeed[]): vo
  * Copies a seed to the data directory and runs an action. The copies are then removed unless the seed store references
  * them. Throws KafkaError.
  */
-export async function withCopies<T>(
-  target: Target,
+export async function withSeedCopies<T>(
+  target: TestCluster,
   source: SeedSource,
-  work: (kept: KeptSource) => Promise<T>,
+  action: (storedSource: StoredSeedSource) => Promise<T>,
 ): Promise<T> {
   const { text, files, name, path, recordFiles = {} } = source;
   const digests = new Map<string, string>();
-  const made: string[] = [];
+  const createdDigests: string[] = [];
   let subject = '';
   try {
-    let kept: KeptSource;
+    let storedSource: StoredSeedSource;
     try {
-      for (const [written, file] of Object.entries(recordFiles)) {
-        subject = written;
-        digests.set(written, await keepFile(target, file));
+      for (const [fileName, file] of Object.entries(recordFiles)) {
+        subject = fileName;
+        digests.set(fileName, await storeFile(target, file));
       }
       const copies = Object.fromEntries(digests);
-      kept = { name, path, copies, digest: contentDigest(source, copies) };
-      made.push(kept.digest);
+      storedSource = { name, path, copies, digest: contentDigest(source, copies) };
+      createdDigests.push(storedSource.digest);
       subject = name ?? 'the seed';
-      const place = copyPathOf(target, kept.digest, 'json');
-      if (!disk.exists(place)) disk.writeFileAtomically(place, JSON.stringify({ text, files }), OWNER_ONLY);
+      const copyPath = copyPathOf(target, storedSource.digest, 'json');
+      if (!disk.exists(copyPath)) disk.writeFileAtomically(copyPath, JSON.stringify({ text, files }), OWNER_ONLY);
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const problem = `${subject} cannot be copied to the data directory of the ${target.kind}: ${messageOf(error)}`;
       throw new KafkaError('KAFKA_STORAGE_ERROR', safeLine(problem));
     }
-    return await work(kept);
+    return await action(storedSource);
   } finally {
-    removeUnused(target, [...made, ...digests.values()]);
+    removeUnused(target, [...createdDigests, ...digests.values()]);
   }
 }
 
 /** Parses a stored seed. Throws KafkaError. */
-export async function openSeed(target: Target, source: RememberedSeed['source']): Promise<ParsedSeed> {
+export async function openSeed(target: TestCluster, source: StoredSeed['source']): Promise<ParsedSeed> {
   if (!('digest' in source)) return parseSource(source);
   const { name, digest, copies } = source;
-  const lost = (path: string): KafkaError => {
+  const missingFileError = (path: string): KafkaError => {
     const problem = `${path} had a part of ${name ?? 'a seed'}, and is missing or damaged; remove it and seed again`;
     return new KafkaError('KAFKA_STORAGE_ERROR', safeLine(problem));
   };
-  const recordFiles = Object.entries(copies).map(([written, copy]) => {
+  const recordFiles = Object.entries(copies).map(([fileName, copy]) => {
     const path = copyPathOf(target, copy, 'records');
-    if (!disk.exists(path)) throw lost(path);
-    return [written, { path }] as const;
+    if (!disk.exists(path)) throw missingFileError(path);
+    return [fileName, { path }] as const;
   });
-  const place = copyPathOf(target, digest, 'json');
-  const stored: Partial<SeedSource> = (disk.exists(place) && parseObject(disk.readFile(place).toString())) || {};
-  if (typeof stored.text !== 'string') throw lost(place);
+  const copyPath = copyPathOf(target, digest, 'json');
+  const stored: Partial<SeedSource> = (disk.exists(copyPath) && parseObject(disk.readFile(copyPath).toString())) || {};
+  if (typeof stored.text !== 'string') throw missingFileError(copyPath);
   return parseSource({ name, text: stored.text, files: stored.files, recordFiles: Object.fromEntries(recordFiles) });
 }

@@ -12,36 +12,36 @@ import { parseObject } from '../../../base/json-object.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SEEDS_FILE_NAME } from '../../../base/system/files/safe-removal.ts';
-import type { Target } from '../../target.ts';
-import { digestOf, type KeptSource, type SeedSource } from '../source.ts';
+import type { TestCluster } from '../../target.ts';
+import { digestOf, type SeedSource, type StoredSeedSource } from '../source.ts';
 
-const MAX_KNOWN_FILES = 8;
+const MAX_CACHED_FILES = 8;
 
 /** The names of a seed's topics and groups. */
-export interface SeedParts {
+export interface SeedResources {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
 }
 
 /** A seeding in progress. The end offsets from before it began show how far it got. */
-export interface Progress extends SeedParts {
+export interface SeedProgress extends SeedResources {
   /** The end offsets by `topic-partition`; a missing one is 0. */
   readonly ends: Readonly<Record<string, number>>;
   /** The topics that get no records, because they had some already. */
   readonly filled?: readonly string[] | undefined;
 }
 
-export interface RememberedSeed {
+export interface StoredSeed {
   /** `topics` is the library's option of this name. */
   readonly origin: 'topics' | 'start' | 'call';
   /** Inline text for that option and for seeds stored by release 0.3.0; otherwise a reference to stored copies. */
-  readonly source: KeptSource | SeedSource;
+  readonly source: StoredSeedSource | SeedSource;
   /** The topics and groups that this seed and its earlier versions have written. */
-  readonly written?: SeedParts | undefined;
-  readonly unfinished?: Progress | undefined;
+  readonly written?: SeedResources | undefined;
+  readonly unfinished?: SeedProgress | undefined;
 }
 
-export interface TopicShape {
+export interface SeededTopicSpec {
   readonly name: string;
   readonly partitions: number;
   readonly replicationFactor: number;
@@ -49,38 +49,38 @@ export interface TopicShape {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-export interface SeedMemory {
-  readonly seeds: readonly RememberedSeed[];
+export interface SeedStore {
+  readonly seeds: readonly StoredSeed[];
   /** The partition counts, replication factors and configs of the topics right after seeding. */
-  readonly shapes: readonly TopicShape[];
+  readonly shapes: readonly SeededTopicSpec[];
 }
 
 export interface SeedChange {
   /** The seed whose earlier versions are removed. */
-  readonly like: Pick<RememberedSeed, 'origin' | 'source'>;
+  readonly like: Pick<StoredSeed, 'origin' | 'source'>;
   /** The replacement. */
-  readonly by?: RememberedSeed | undefined;
-  readonly shapes?: readonly TopicShape[];
+  readonly by?: StoredSeed | undefined;
+  readonly shapes?: readonly SeededTopicSpec[];
 }
 
-interface KnownFile {
+interface CachedFile {
   /** Differs when another process has changed the file. */
   readonly stamp: string;
-  readonly memory: SeedMemory;
+  readonly store: SeedStore;
   /** The number of changes that may still be appended. */
-  readonly room: number;
+  readonly appendsLeft: number;
 }
 
-const knownFiles = new Map<string, KnownFile>();
+const fileCache = new Map<string, CachedFile>();
 
 /** The path of a file of seeds in the directory of a broker or cluster. */
-export function pathIn({ folder }: Pick<Target, 'folder'>, name = SEEDS_FILE_NAME): string {
-  if (folder === undefined) throw new KafkaError('UNSUPPORTED_VERSION', 'seeds need the data directory of a broker');
-  return join(folder(), name);
+export function seedFilePath({ directory }: Pick<TestCluster, 'directory'>, name = SEEDS_FILE_NAME): string {
+  if (directory === undefined) throw new KafkaError('UNSUPPORTED_VERSION', 'seeds need the data directory of a broker');
+  return join(directory(), name);
 }
 
 /** True for an earlier version of a seed: the same content, the same file, or the seed of an earlier start. */
-export function isVersionOf({ origin, source }: SeedChange['like']): (other: RememberedSeed) => boolean {
+export function isVersionOf({ origin, source }: SeedChange['like']): (other: StoredSeed) => boolean {
   const digest = digestOf(source);
   return (other) =>
     other.origin !== 'topics' &&
@@ -90,18 +90,18 @@ export function isVersionOf({ origin, source }: SeedChange['like']): (other: Rem
 }
 
 /** Marks topics and groups of a seed as written. */
-export function withWritten({ origin, source, written }: RememberedSeed, parts: SeedParts): RememberedSeed {
-  const both = (name: keyof SeedParts): string[] => [...new Set([...(written?.[name] ?? []), ...parts[name]])];
-  return { origin, source, written: { topics: both('topics'), groups: both('groups') } };
+export function withWritten({ origin, source, written }: StoredSeed, resources: SeedResources): StoredSeed {
+  const union = (name: keyof SeedResources): string[] => [...new Set([...(written?.[name] ?? []), ...resources[name]])];
+  return { origin, source, written: { topics: union('topics'), groups: union('groups') } };
 }
 
-function changed(memory: SeedMemory, { like, by, shapes = [] }: SeedChange): SeedMemory {
+function applyChange(store: SeedStore, { like, by, shapes = [] }: SeedChange): SeedStore {
   const isVersion = isVersionOf(like);
-  const first = memory.seeds.findIndex(isVersion);
-  const seeds = first < 0 ? [...memory.seeds] : memory.seeds.filter((other) => !isVersion(other));
+  const first = store.seeds.findIndex(isVersion);
+  const seeds = first < 0 ? [...store.seeds] : store.seeds.filter((other) => !isVersion(other));
   if (by !== undefined) seeds.splice(first < 0 ? seeds.length : first, 0, by);
   const names = new Set(shapes.map(({ name }) => name));
-  return { seeds, shapes: [...memory.shapes.filter(({ name }) => !names.has(name)), ...shapes] };
+  return { seeds, shapes: [...store.shapes.filter(({ name }) => !names.has(name)), ...shapes] };
 }
 
 function stampOf(path: string): string | undefined {
@@ -109,56 +109,56 @@ function stampOf(path: string): string | undefined {
   return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
 }
 
-function readFile(path: string, stamp: string): KnownFile {
-  const [whole, ...changes] = nodeFileSystem.readFile(path).toString().trimEnd().split('\n').map(parseObject);
-  const { seeds, shapes } = whole ?? {};
+function readFile(path: string, stamp: string): CachedFile {
+  const [snapshot, ...changes] = nodeFileSystem.readFile(path).toString().trimEnd().split('\n').map(parseObject);
+  const { seeds, shapes } = snapshot ?? {};
   // A kill may have left the last line truncated.
-  const isCut = changes.length > 0 && changes.at(-1) === undefined;
-  if (isCut) changes.pop();
+  const isTruncated = changes.length > 0 && changes.at(-1) === undefined;
+  if (isTruncated) changes.pop();
   if (!Array.isArray(seeds) || !Array.isArray(shapes) || changes.some((change) => change?.['like'] === undefined))
     throw new KafkaError('KAFKA_STORAGE_ERROR', `${path} is damaged; remove it, and the next seed is written anew`);
-  const memory = (changes as Partial<SeedChange>[] as SeedChange[]).reduce(changed, { seeds, shapes });
-  return { stamp, memory, room: isCut ? 0 : seeds.length - 1 - changes.length };
+  const store = (changes as Partial<SeedChange>[] as SeedChange[]).reduce(applyChange, { seeds, shapes });
+  return { stamp, store, appendsLeft: isTruncated ? 0 : seeds.length - 1 - changes.length };
 }
 
-function know(path: string, file: KnownFile): KnownFile {
-  knownFiles.delete(path);
-  knownFiles.set(path, file);
-  for (const other of [...knownFiles.keys()].slice(0, -MAX_KNOWN_FILES)) knownFiles.delete(other);
+function cacheFile(path: string, file: CachedFile): CachedFile {
+  fileCache.delete(path);
+  fileCache.set(path, file);
+  for (const other of [...fileCache.keys()].slice(0, -MAX_CACHED_FILES)) fileCache.delete(other);
   return file;
 }
 
-function present(path: string): KnownFile {
+function loadFile(path: string): CachedFile {
   const stamp = stampOf(path);
-  if (stamp === undefined) return { stamp: '', memory: { seeds: [], shapes: [] }, room: 0 };
-  const known = knownFiles.get(path);
-  return known?.stamp === stamp ? known : know(path, readFile(path, stamp));
+  if (stamp === undefined) return { stamp: '', store: { seeds: [], shapes: [] }, appendsLeft: 0 };
+  const cached = fileCache.get(path);
+  return cached?.stamp === stamp ? cached : cacheFile(path, readFile(path, stamp));
 }
 
 /** Throws KafkaError KAFKA_STORAGE_ERROR for a damaged file. */
-export function readMemory(target: Pick<Target, 'folder'>): SeedMemory {
-  return present(pathIn(target)).memory;
+export function readSeedStore(target: Pick<TestCluster, 'directory'>): SeedStore {
+  return loadFile(seedFilePath(target)).store;
 }
 
 /** Rewrites the whole store. */
-export function writeMemory(target: Target, memory: SeedMemory, isSynced = true): void {
-  const path = pathIn(target);
+export function writeSeedStore(target: TestCluster, store: SeedStore, isSynced = true): void {
+  const path = seedFilePath(target);
   const fileSystem = isSynced ? nodeFileSystem : ephemeralFileSystem;
-  knownFiles.delete(path);
-  if (memory.seeds.length > 0) fileSystem.writeFileAtomically(path, JSON.stringify(memory), OWNER_ONLY);
+  fileCache.delete(path);
+  if (store.seeds.length > 0) fileSystem.writeFileAtomically(path, JSON.stringify(store), OWNER_ONLY);
   else if (fileSystem.exists(path)) fileSystem.remove(path);
 }
 
 /** Replaces the earlier versions of a seed. Synchronous, so no other call in this process can interleave. */
-export function changeMemory(target: Target, change: SeedChange): void {
-  const path = pathIn(target);
-  const { memory: before, room } = present(path);
-  const memory = changed(before, change);
-  if (room <= 0 || memory.seeds.length === 0) {
-    writeMemory(target, memory);
+export function updateSeedStore(target: TestCluster, change: SeedChange): void {
+  const path = seedFilePath(target);
+  const { store: before, appendsLeft } = loadFile(path);
+  const store = applyChange(before, change);
+  if (appendsLeft <= 0 || store.seeds.length === 0) {
+    writeSeedStore(target, store);
     return;
   }
-  knownFiles.delete(path);
+  fileCache.delete(path);
   const file = nodeFileSystem.open(path, 'write');
   try {
     file.write([Buffer.from(`\n${JSON.stringify(change)}`)], file.sizeBytes());
@@ -166,5 +166,5 @@ export function changeMemory(target: Target, change: SeedChange): void {
   } finally {
     file.close();
   }
-  know(path, { stamp: stampOf(path) ?? '', memory, room: room - 1 });
+  cacheFile(path, { stamp: stampOf(path) ?? '', store, appendsLeft: appendsLeft - 1 });
 }

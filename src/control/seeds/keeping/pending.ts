@@ -10,16 +10,16 @@ import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { OWNER_ONLY, STATE_FILE_PREFIX } from '../../../base/system/files/safe-removal.ts';
+import { OWNER_ONLY, SNAPSHOT_FILE_PREFIX } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Session } from '../../session.ts';
-import type { Target } from '../../target.ts';
+import type { TestCluster } from '../../target.ts';
 
-const FILE_NAME = `${STATE_FILE_PREFIX}pending.json`;
+const FILE_NAME = `${SNAPSHOT_FILE_PREFIX}pending.json`;
 const TOUCH_MS = 100;
 const AHEAD_MS = 500;
 /** Reserves space for {@link PendingMarker.left}, because the file may be unable to grow on a full disk. */
-const SPARE = ' '.repeat(40);
+const PADDING = ' '.repeat(40);
 
 export interface PendingRestore {
   readonly kind: 'restore';
@@ -32,11 +32,14 @@ export interface PendingRestore {
 }
 
 /** A seed's progress is in the seed store. */
-export type Work = { readonly kind: 'seed' } | { readonly kind: 'reseed'; readonly schemas: boolean } | PendingRestore;
+export type PendingOperation =
+  | { readonly kind: 'seed' }
+  | { readonly kind: 'reseed'; readonly schemas: boolean }
+  | PendingRestore;
 
-export interface Pending {
+export interface PendingMarker {
   /** The operation; undefined when the marker is corrupt. */
-  readonly work: Work | undefined;
+  readonly work: PendingOperation | undefined;
   /** The process that runs or ran the operation. */
   readonly pid: number;
   /** The operation wrote nothing after this time. */
@@ -49,33 +52,33 @@ export interface Pending {
 }
 
 /** Checked on every startup, so that the seeding code is loaded only when needed. */
-export function hasPending(directory: string | undefined): boolean {
+export function hasPendingMarker(directory: string | undefined): boolean {
   return directory !== undefined && existsSync(join(directory, FILE_NAME));
 }
 
 /** An external cluster (OTTLA_USE) has no marker, because its run directory is never reused. */
-function pathOf({ folder, use }: Target): string | undefined {
-  return folder === undefined || use !== undefined ? undefined : join(folder(), FILE_NAME);
+function pathOf({ directory, external }: TestCluster): string | undefined {
+  return directory === undefined || external !== undefined ? undefined : join(directory(), FILE_NAME);
 }
 
-export function readPending(target: Target): Pending | undefined {
+export function readPendingMarker(target: TestCluster): PendingMarker | undefined {
   const path = pathOf(target);
   const stats = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
   if (path === undefined || stats === undefined) return undefined;
-  const { work, pid = 0, left }: Partial<Pending> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
+  const { work, pid = 0, left }: Partial<PendingMarker> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
   return { work, pid, left, untilMs: stats.mtimeMs };
 }
 
 /** The message for an interrupted operation that is not resumed. */
-export function unfinishedText({ work }: Pending, cause?: string): string {
+export function interruptedMessage({ work }: PendingMarker, cause?: string): string {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
-  const remedy = 'To replace all records with the seeds, run ottla clear --reseed, which needs --allow-control';
+  const hint = 'To replace all records with the seeds, run ottla clear --reseed, which needs --allow-control';
   return safeLine(
-    `the last ${work?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${remedy}`,
+    `the last ${work?.kind ?? 'reseed or restore'} was interrupted, so seeded data may be missing.${why} ${hint}`,
   );
 }
 
-export function dropPending(target: Target): void {
+export function removePendingMarker(target: TestCluster): void {
   const path = pathOf(target);
   if (path !== undefined && existsSync(path)) nodeFileSystem.remove(path);
 }
@@ -84,10 +87,10 @@ export function dropPending(target: Target): void {
  * Records that the broker serves clients while a reseed or restore is unfinished, so that a later startup does not undo
  * their writes.
  */
-export function noteOutlived(target: Target, left: string | null): void {
-  const [path, pending] = [pathOf(target), readPending(target)];
+export function markBrokerContinued(target: TestCluster, contentDigest: string | null): void {
+  const [path, pending] = [pathOf(target), readPendingMarker(target)];
   if (path === undefined || pending?.work === undefined || pending.work.kind === 'seed') return;
-  const text = JSON.stringify({ work: pending.work, pid: pending.pid, left });
+  const text = JSON.stringify({ work: pending.work, pid: pending.pid, left: contentDigest });
   try {
     writeFileSync(path, text.padEnd(statSync(path).size), { flag: 'r+' });
   } catch {
@@ -100,12 +103,12 @@ export function noteOutlived(target: Target, left: string | null): void {
  * Like {@link markBrokerContinued}, after a failure. A single broker that is shutting down serves no more clients, so
  * that counts as a kill.
  */
-export async function noteFailure(target: Target): Promise<void> {
+export async function markOperationFailed(target: TestCluster): Promise<void> {
   const [broker] = target.kind === 'broker' ? target.brokers() : [];
   if ((await broker?.operations.condition().catch(() => undefined))?.isStopping) return;
   const view = await broker?.operations.viewState().catch(() => undefined);
-  noteOutlived(target, null);
-  if (view !== undefined) noteOutlived(target, (await import('./content.ts')).contentOf(view) ?? null);
+  markBrokerContinued(target, null);
+  if (view !== undefined) markBrokerContinued(target, (await import('./content.ts')).brokerContentDigest(view) ?? null);
 }
 
 /**
@@ -114,21 +117,21 @@ export async function noteFailure(target: Target): Promise<void> {
  * @param needsMarker false for an operation without seeds, which then runs anyway, since it may free space on a full
  *   disk
  */
-export async function withPending<T>(
+export async function withPendingMarker<T>(
   { target, clock }: Session,
-  work: Work,
+  operation: PendingOperation,
   steps: () => Promise<T>,
-  needsNote = true,
+  needsMarker = true,
 ): Promise<T> {
   const path = pathOf(target);
   if (path === undefined) return steps();
   // No fsync otherwise: suites restore after each test, and snapshots are not synced either.
-  const fileSystem = work.kind === 'reseed' ? nodeFileSystem : ephemeralFileSystem;
+  const fileSystem = operation.kind === 'reseed' ? nodeFileSystem : ephemeralFileSystem;
   try {
-    fileSystem.writeFileAtomically(path, JSON.stringify({ work, pid: process.pid }) + SPARE, OWNER_ONLY);
+    fileSystem.writeFileAtomically(path, JSON.stringify({ work: operation, pid: process.pid }) + PADDING, OWNER_ONLY);
   } catch (error) {
-    if (!needsNote) return steps();
-    const problem = `the ${work.kind} has changed no records, because ${path} cannot be written: ${messageOf(error)}`;
+    if (!needsMarker) return steps();
+    const problem = `the ${operation.kind} has changed no records, because ${path} cannot be written: ${messageOf(error)}`;
     throw new KafkaError('KAFKA_STORAGE_ERROR', problem, { cause: error });
   }
   const touch = (aheadMs: number): void => {
@@ -147,12 +150,12 @@ export async function withPending<T>(
   keepTouching();
   try {
     const result = await steps();
-    dropPending(target);
+    removePendingMarker(target);
     return result;
   } catch (error) {
     timer?.cancel();
     // Do not mask the operation's error.
-    await noteFailure(target).catch(() => {});
+    await markOperationFailed(target).catch(() => {});
     touch(0);
     throw error;
   } finally {

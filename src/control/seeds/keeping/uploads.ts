@@ -3,40 +3,46 @@ import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem as disk } from '../../../base/system/files/file-system.ts';
 import { SEED_COPY_PREFIX } from '../../../base/system/files/safe-removal.ts';
-import { shown } from '../../options.ts';
-import type { Target } from '../../target.ts';
+import { formatInput } from '../../options.ts';
+import type { TestCluster } from '../../target.ts';
 import { MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../reading/chunks.ts';
 import type { DiskFile } from '../source.ts';
 import { createPrivateFile } from './copies.ts';
-import { pathIn } from './memory.ts';
+import { seedFilePath } from './memory.ts';
 
-const ENDING = '.upload';
+const EXTENSION = '.upload';
 /** An upload that has not grown for this long is abandoned. */
 const ABANDONED_MS = 3_600_000;
 
-function pathOf(target: Target, id: string): string {
-  if (/^[\w-]{1,64}$/.test(id)) return pathIn(target, SEED_COPY_PREFIX + id + ENDING);
+function pathOf(target: TestCluster, id: string): string {
+  if (/^[\w-]{1,64}$/.test(id)) return seedFilePath(target, SEED_COPY_PREFIX + id + EXTENSION);
   throw new KafkaError(
     'INVALID_REQUEST',
-    `the id of an upload has 1 to 64 letters, digits, _ and -, received ${shown(id)}`,
+    `the id of an upload has 1 to 64 letters, digits, _ and -, received ${formatInput(id)}`,
   );
 }
 
-function removeAbandoned(target: Target, nowMs: number): void {
-  for (const name of disk.list(pathIn(target, ''))) {
-    const path = name.startsWith(SEED_COPY_PREFIX) && name.endsWith(ENDING) ? pathIn(target, name) : undefined;
+function removeAbandoned(target: TestCluster, nowMs: number): void {
+  for (const name of disk.list(seedFilePath(target, ''))) {
+    const path = name.startsWith(SEED_COPY_PREFIX) && name.endsWith(EXTENSION) ? seedFilePath(target, name) : undefined;
     if (path !== undefined && nowMs - (disk.modifiedMs(path) ?? nowMs) > ABANDONED_MS) disk.remove(path);
   }
 }
 
 /** Appends to an upload, and returns its new size. Position 0 restarts it. Throws KafkaError. */
-export function addPiece(target: Target, id: string, position: string, bytes: Buffer, nowMs: number): number {
+export function appendUploadChunk(
+  target: TestCluster,
+  id: string,
+  position: string,
+  bytes: Buffer,
+  nowMs: number,
+): number {
   const path = pathOf(target, id);
   const sizeBytes = position !== '0' && disk.exists(path) ? disk.fileSizeBytes(path) : 0;
   if (position !== String(sizeBytes))
     throw new KafkaError(
       'INVALID_REQUEST',
-      `position must be ${sizeBytes}, the size of the upload, received ${shown(position)}`,
+      `position must be ${sizeBytes}, the size of the upload, received ${formatInput(position)}`,
     );
   if (sizeBytes + bytes.length > MAX_RECORD_FILES_BYTES) {
     disk.remove(path);
@@ -61,9 +67,9 @@ export function addPiece(target: Target, id: string, position: string, bytes: Bu
 
 /** Runs an action with uploads, given as file name to upload id. Removes those that the action did not consume. */
 export async function withUploads<T>(
-  target: Target,
+  target: TestCluster,
   ids: Readonly<Record<string, string>>,
-  work: (files: Record<string, DiskFile>) => Promise<T>,
+  action: (files: Record<string, DiskFile>) => Promise<T>,
 ): Promise<T> {
   const files = Object.entries(ids).map(([name, id]) => [name, { path: pathOf(target, id), isUpload: true }] as const);
   try {
@@ -71,9 +77,9 @@ export async function withUploads<T>(
     if (missing !== undefined)
       throw new KafkaError(
         'INVALID_REQUEST',
-        `there is no upload ${ids[missing]} for ${shown(missing)}; a seed uses it up`,
+        `there is no upload ${ids[missing]} for ${formatInput(missing)}; a seed uses it up`,
       );
-    return await work(Object.fromEntries(files));
+    return await action(Object.fromEntries(files));
   } finally {
     for (const [, { path }] of files) disk.remove(path);
   }

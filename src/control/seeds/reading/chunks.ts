@@ -17,8 +17,8 @@ export async function* chunksOf(content: FileContent, chunkBytes: number): Async
   const file = 'path' in content ? nodeFileSystem.open(content.path, 'read') : undefined;
   try {
     for (let position = 0; ; position += chunkBytes) {
-      const room = bytes?.subarray(position, position + chunkBytes) ?? Buffer.allocUnsafe(chunkBytes);
-      const chunk = file === undefined ? room : room.subarray(0, file.read(room, 0, chunkBytes, position));
+      const buffer = bytes?.subarray(position, position + chunkBytes) ?? Buffer.allocUnsafe(chunkBytes);
+      const chunk = file === undefined ? buffer : buffer.subarray(0, file.read(buffer, 0, chunkBytes, position));
       if (chunk.length > 0) yield chunk;
       if (chunk.length < chunkBytes) return;
       await sleep(systemClock, 0);

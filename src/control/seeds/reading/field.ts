@@ -1,18 +1,18 @@
 import * as v from 'valibot';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import { isNull, type Tree } from '../../../base/text/tree.ts';
-import { meantName, shown } from '../../options.ts';
+import { formatInput, suggestName } from '../../options.ts';
 import { bytes } from '../../records/fields.ts';
-import { type Place, seedError, startOf } from './place.ts';
+import { type SourceLocation, seedError, truncateText } from './place.ts';
 
-const JSON_WORD = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
+const JSON_LITERAL = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
 const BYTES = bytes('The text of !!binary.');
 /** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_BYTES = 32_767;
 
 /** "did you mean", or else all names. */
-export function hintFor(word: string, known: readonly string[]): string {
-  const similar = meantName(word, known);
+export function hintFor(input: string, known: readonly string[]): string {
+  const similar = suggestName(input, known);
   if (similar !== undefined) return `; did you mean ${similar}?`;
   return known.length === 0 || known.length > 12 ? '' : `; there are ${known.join(', ')}`;
 }
@@ -21,18 +21,18 @@ export function hintFor(word: string, known: readonly string[]): string {
  * A node of a seed document with its source location. Each method reads it as one type, or throws KafkaError
  * INVALID_REQUEST.
  */
-export class Field {
+export class SeedField {
   readonly #tree: Tree;
-  readonly place: Place;
+  readonly place: SourceLocation;
 
-  constructor(tree: Tree, place: Place) {
+  constructor(tree: Tree, location: SourceLocation) {
     this.#tree = tree;
-    this.place = place;
+    this.place = location;
   }
 
   /** A copy whose errors, and those of its children, name the topic. */
-  inTopic(topic: string): Field {
-    return new Field(this.#tree, { ...this.place, topic });
+  inTopic(topic: string): SeedField {
+    return new SeedField(this.#tree, { ...this.place, topic });
   }
 
   get kind(): Tree['kind'] {
@@ -54,32 +54,33 @@ export class Field {
 
   mustBe(expected: string, hint = ''): KafkaError {
     const tree = this.#tree;
-    const scalar = 'text' in tree && (tree.kind === 'plain' ? startOf(tree.text, 200) || 'nothing' : shown(tree.text));
+    const scalar =
+      'text' in tree && (tree.kind === 'plain' ? truncateText(tree.text, 200) || 'nothing' : formatInput(tree.text));
     return this.error(
       `must be ${expected}, received ${scalar || (tree.kind === 'map' ? 'an object' : 'a list')}${hint}`,
     );
   }
 
-  items(expected?: string): Field[] {
+  items(expected?: string): SeedField[] {
     return [...this.eachItem(expected)];
   }
 
-  *eachItem(expected = 'a list'): Generator<Field, void> {
+  *eachItem(expected = 'a list'): Generator<SeedField, void> {
     if (this.#tree.kind !== 'list') throw this.mustBe(expected);
     const { file, field, topic } = this.place;
     for (const [i, item] of this.#tree.items.entries())
-      yield new Field(item, { file, line: item.line, field: `${field}[${i}]`, topic });
+      yield new SeedField(item, { file, line: item.line, field: `${field}[${i}]`, topic });
   }
 
   /** The members of an object with any names. */
-  members(expected = 'an object'): Map<string, Field> {
+  members(expected = 'an object'): Map<string, SeedField> {
     if (this.#tree.kind !== 'map') throw this.mustBe(expected);
     const { file, field, topic } = this.place;
-    const members = new Map<string, Field>();
+    const members = new Map<string, SeedField>();
     for (const [name, { key, value }] of this.#tree.members)
       members.set(
         name,
-        new Field(value, { file, line: key.line, field: field === '' ? name : `${field}.${name}`, topic }),
+        new SeedField(value, { file, line: key.line, field: field === '' ? name : `${field}.${name}`, topic }),
       );
     return members;
   }
@@ -88,15 +89,15 @@ export class Field {
   fields<Name extends string>(
     { entries }: { readonly entries: Readonly<Record<Name, unknown>> },
     isIgnored: (name: string) => boolean = () => false,
-  ): Partial<Record<Name, Field>> {
+  ): Partial<Record<Name, SeedField>> {
     const known = Object.keys(entries);
-    const fields: Partial<Record<string, Field>> = {};
+    const fields: Partial<Record<string, SeedField>> = {};
     for (const [name, member] of this.members(`an object with the fields ${known.join(', ')}`)) {
       if (isIgnored(name)) continue;
       if (!known.includes(name))
         throw seedError(
           { ...this.place, line: member.place.line },
-          `has no field ${shown(name)}${hintFor(name, known)}`,
+          `has no field ${formatInput(name)}${hintFor(name, known)}`,
         );
       if (!member.isNull) fields[name] = member;
     }
@@ -104,7 +105,7 @@ export class Field {
   }
 
   /** Returns a member that must be there. */
-  needs(name: string, member: Field | undefined): Field {
+  require(name: string, member: SeedField | undefined): SeedField {
     if (member === undefined) throw this.error(`needs the field ${name}`);
     return member;
   }
@@ -145,9 +146,9 @@ export class Field {
     const { issues, output } = v.safeParse(schema, input);
     if (issues === undefined) return output;
     const [{ path, message }] = issues;
-    const partOf = (field: Field, { key }: { key: unknown }): Field =>
+    const childOf = (field: SeedField, { key }: { key: unknown }): SeedField =>
       (typeof key === 'number' ? field.items()[key] : field.members().get(String(key))) ?? field;
-    throw (path ?? []).reduce(partOf, this).mustBe(message);
+    throw (path ?? []).reduce(childOf, this).mustBe(message);
   }
 
   /** The bytes of a key, value or header: a scalar as it was written, and anything else as JSON. */
@@ -166,6 +167,6 @@ export class Field {
     }
     if (tree.kind === 'binary') throw this.error('has !!binary inside, which JSON cannot hold');
     if (isNull(tree)) return 'null';
-    return tree.kind === 'plain' && JSON_WORD.test(tree.text) ? tree.text : (tree.json ?? JSON.stringify(tree.text));
+    return tree.kind === 'plain' && JSON_LITERAL.test(tree.text) ? tree.text : (tree.json ?? JSON.stringify(tree.text));
   }
 }

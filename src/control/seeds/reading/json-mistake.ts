@@ -1,17 +1,17 @@
 import { characterName } from '../../../base/text/escape.ts';
 import type { JsonError } from '../../../base/text/json-reader.ts';
-import { startOf } from './place.ts';
+import { truncateText } from './place.ts';
 
-const SHOWN_LENGTH = 30;
+const EXCERPT_LENGTH = 30;
 /** The valid prefix of a JSON string. */
-const GOOD_START = /^"(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*/;
+const VALID_PREFIX = /^"(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*/;
 /** A pattern would overflow its stack in a long string. */
 const MAX_SEARCHED = 10_000;
 
-function stringMistake(rest: string): string {
-  const at = GOOD_START.exec(rest.slice(0, MAX_SEARCHED))?.[0].length ?? 0;
+function describeStringError(rest: string): string {
+  const at = VALID_PREFIX.exec(rest.slice(0, MAX_SEARCHED))?.[0].length ?? 0;
   const [character = '\n', next = ''] = rest.slice(at, at + 2);
-  const string = `the string ${startOf(rest.slice(0, at), SHOWN_LENGTH)}`;
+  const string = `the string ${truncateText(rest.slice(0, at), EXCERPT_LENGTH)}`;
   if (at > MAX_SEARCHED - 6) return `${string} has a wrong escape, a control character or no closing quote`;
   if (character === '\\') return `${string} has \\${next}, which is not a JSON escape; write a backslash as \\\\`;
   if (character === '\n' || character === '\r') return `${string} has no closing quote in its line`;
@@ -19,12 +19,12 @@ function stringMistake(rest: string): string {
 }
 
 /** Describes a JSON syntax error for the user. */
-export function jsonMistake(text: string, { mistake, message }: JsonError): string {
-  if (mistake === undefined) return message;
-  const rest = text.slice(mistake.position);
-  if (mistake.expected === undefined) return stringMistake(rest);
+export function describeJsonError(text: string, { details, message }: JsonError): string {
+  if (details === undefined) return message;
+  const rest = text.slice(details.position);
+  if (details.expected === undefined) return describeStringError(rest);
   const [first] = rest;
-  if (first === undefined) return `expected ${mistake.expected}, found the end`;
-  const line = startOf(rest.slice(0, SHOWN_LENGTH + 1).split(/[\r\n]/)[0] ?? '', SHOWN_LENGTH);
-  return `expected ${mistake.expected}, found ${/[!-~]/.test(first) ? line : characterName(first)}`;
+  if (first === undefined) return `expected ${details.expected}, found the end`;
+  const line = truncateText(rest.slice(0, EXCERPT_LENGTH + 1).split(/[\r\n]/)[0] ?? '', EXCERPT_LENGTH);
+  return `expected ${details.expected}, found ${/[!-~]/.test(first) ? line : characterName(first)}`;
 }

@@ -3,33 +3,33 @@ import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { isPlainFile, readTextFile, TextError } from '../../../base/text/decode.ts';
+import { isRegularFile, readTextFile, TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { seedJson } from '../plain.ts';
 import { contentDigest, type DiskFile, type SeedSource } from '../source.ts';
 import { type FileContent, MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from './chunks.ts';
-import { TO_A_FILE } from './document.ts';
-import { type NamedFiles, type ParsedSeed, parseSeed, withFiles } from './parse.ts';
+import { RECORDS_FILE_HINT } from './document.ts';
+import { type ParsedSeed, parseSeed, type SeedFileResolver, withFiles } from './parse.ts';
 import { recordsOf } from './records-file.ts';
 
 export const MAX_CHARACTERS = 64 * 1024 * 1024;
-const MAX_KEPT = 8;
+const MAX_CACHED = 8;
 /** This many records per file are validated before a broker starts. The rest are validated during planning. */
 const FIRST_RECORDS = 1000;
 
 /** Parsed seeds by content digest and name. Records files are resolved again on each use. */
-const kept = new Map<string, ParsedSeed>();
+const cache = new Map<string, ParsedSeed>();
 
 const keyOf = (source: SeedSource): string => `${contentDigest(source)} ${source.name}`;
 
-function keep(key: string, seed: ParsedSeed): ParsedSeed {
-  kept.set(key, seed);
-  for (const other of [...kept.keys()].slice(0, -MAX_KEPT)) kept.delete(other);
+function cacheSeed(key: string, seed: ParsedSeed): ParsedSeed {
+  cache.set(key, seed);
+  for (const other of [...cache.keys()].slice(0, -MAX_CACHED)) cache.delete(other);
   return seed;
 }
 
 /** Enforces the size limits. Every reference to a file counts, because a YAML alias can repeat it. */
-function limited(files: NamedFiles): NamedFiles {
+function withSizeLimits(files: SeedFileResolver): SeedFileResolver {
   let [characters, bytes] = [0, 0];
   const count = (text: string): string => {
     characters += text.length;
@@ -38,9 +38,9 @@ function limited(files: NamedFiles): NamedFiles {
     return text;
   };
   return {
-    text: (name, shownName) => count(files.text(name, shownName)),
-    records(name, shownName) {
-      const content = files.records(name, shownName);
+    text: (name, displayName) => count(files.text(name, displayName)),
+    records(name, displayName) {
+      const content = files.records(name, displayName);
       if ('text' in content) count(content.text);
       else bytes += nodeFileSystem.fileSizeBytes(content.path);
       if (bytes > MAX_RECORD_FILES_BYTES) throw new Error(TOO_MANY_BYTES);
@@ -59,9 +59,9 @@ export async function parseSource(source: SeedSource): Promise<ParsedSeed> {
   const records = (name: string): FileContent =>
     (Object.hasOwn(recordFiles, name) && recordFiles[name]) || { text: text(name) };
   const key = keyOf(source);
-  const named = limited({ text, records });
-  const known = kept.get(key);
-  return known === undefined ? keep(key, await parseSeed(source, named)) : withFiles(known, named);
+  const resolver = withSizeLimits({ text, records });
+  const cached = cache.get(key);
+  return cached === undefined ? cacheSeed(key, await parseSeed(source, resolver)) : withFiles(cached, resolver);
 }
 
 export const withLineFeeds = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
@@ -74,7 +74,7 @@ function readSeedFile(name: string, cwd: string): SeedSource {
     if (!(error instanceof TextError)) throw error;
     throw new KafkaError(
       'INVALID_REQUEST',
-      safeLine(error.message + (error.problem === 'too large' ? `; ${TO_A_FILE}` : '')),
+      safeLine(error.message + (error.problem === 'too large' ? `; ${RECORDS_FILE_HINT}` : '')),
       { cause: error },
     );
   }
@@ -95,33 +95,33 @@ async function checkFirstRecords({ topics }: ParsedSeed): Promise<void> {
  * @param checkSize may reject the seed before its text is parsed
  */
 export async function loadSeed(
-  given: unknown,
+  input: unknown,
   cwd: string,
   checkSize?: (source: SeedSource) => void,
 ): Promise<SeedSource> {
-  const isUrl = Object.prototype.toString.call(given) === '[object URL]';
-  const name = isUrl ? fileURLToPath(String(given)) : given;
-  const main = typeof name === 'string' ? readSeedFile(name, cwd) : { text: seedJson(given) };
+  const isUrl = Object.prototype.toString.call(input) === '[object URL]';
+  const name = isUrl ? fileURLToPath(String(input)) : input;
+  const main = typeof name === 'string' ? readSeedFile(name, cwd) : { text: seedJson(input) };
   checkSize?.(main);
   const directory = main.path === undefined || name === '/dev/stdin' ? cwd : dirname(main.path);
   const files = new Map<string, string>();
   const recordFiles = new Map<string, DiskFile>();
-  const text = (written: string, shownName: string): string => {
-    const options = { cwd: directory, name: shownName, maxBytes: MAX_CHARACTERS };
-    const content = files.get(written) ?? withLineFeeds(readTextFile(written, options));
-    files.set(written, content);
+  const text = (fileName: string, displayName: string): string => {
+    const options = { cwd: directory, name: displayName, maxBytes: MAX_CHARACTERS };
+    const content = files.get(fileName) ?? withLineFeeds(readTextFile(fileName, options));
+    files.set(fileName, content);
     return content;
   };
-  const records = (written: string, shownName: string): FileContent => {
+  const records = (fileName: string, displayName: string): FileContent => {
     // A pipe gives its content only once.
-    if (!isPlainFile(written, { cwd: directory, name: shownName })) return { text: text(written, shownName) };
-    const file = { path: resolve(directory, written) };
-    recordFiles.set(written, file);
+    if (!isRegularFile(fileName, { cwd: directory, name: displayName })) return { text: text(fileName, displayName) };
+    const file = { path: resolve(directory, fileName) };
+    recordFiles.set(fileName, file);
     return file;
   };
-  const seed = await parseSeed(main, limited({ text, records }));
+  const seed = await parseSeed(main, withSizeLimits({ text, records }));
   await checkFirstRecords(seed);
   const source = { ...main, files: Object.fromEntries(files), recordFiles: Object.fromEntries(recordFiles) };
-  keep(keyOf(source), seed);
+  cacheSeed(keyOf(source), seed);
   return source;
 }

@@ -5,23 +5,23 @@ import * as v from 'valibot';
 import { systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
-import { counted } from '../../../base/text/counts.ts';
-import { inTurns, Pace, type Steps } from '../../../base/waiting/steps.ts';
+import { pluralize } from '../../../base/text/counts.ts';
+import { runStepsAsync, StepBudget, type Steps } from '../../../base/waiting/steps.ts';
 import { readConfig } from '../../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
-import { plainConfigs } from '../../../configs/topic-spec.ts';
-import { wholeNumber } from '../../fields.ts';
-import { shown } from '../../options.ts';
+import { normalizeConfigs } from '../../../configs/topic-spec.ts';
+import { integerField } from '../../fields.ts';
+import { formatInput } from '../../options.ts';
 import { heapLimit } from '../../records/list-limit.ts';
 import { GROUP, REFERENCE, SCHEMA, SCHEMA_TYPES, SEED, TOPIC } from '../fields.ts';
 import type { SeedSource } from '../source.ts';
 import type { FileContent } from './chunks.ts';
-import { readDocument, TO_A_FILE, withInvisibleCause } from './document.ts';
-import { Field, hintFor } from './field.ts';
-import { atPlace, type Place, seedError, Warnings } from './place.ts';
+import { RECORDS_FILE_HINT, readDocument, withInvisibleCharacterHint } from './document.ts';
+import { hintFor, SeedField } from './field.ts';
+import { messageAt, type SourceLocation, seedError, Warnings } from './place.ts';
 import { type ParsedRecord, readRecord } from './records.ts';
 import type { RecordsFile } from './records-file.ts';
-import { earlierTypeOf, isBareName, schemaTypeOf } from './schema-type.ts';
+import { isBareName, legacyTypeOf, schemaTypeOf } from './schema-type.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** The minimum heap that an inline record needs during parsing. */
@@ -30,41 +30,41 @@ const RECORD_HEAP_BYTES = 900;
  * The number of records, topics, schemas or groups parsed between yields to the event loop. Long records count as
  * several.
  */
-const PARTS_A_STEP = 250;
-const BYTES_A_PART = 512;
+const ITEMS_PER_STEP = 250;
+const BYTES_PER_ITEM = 512;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
 const OFFSET_FORMS = 'earliest, latest, or the number of records that the group has read';
 const OFFSET = v.pipe(v.number(OFFSET_FORMS), v.minValue(0, OFFSET_FORMS), v.maxValue(0x7fffffff, OFFSET_FORMS));
 
 export interface ParsedTopic {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly name: string;
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
   readonly configs: Readonly<Record<string, string>>;
   readonly message: string | undefined;
   /** `field` holds the file name as written in the seed. */
-  readonly file: (RecordsFile & { readonly field: Field }) | undefined;
+  readonly file: (RecordsFile & { readonly field: SeedField }) | undefined;
   /** The inline records. They follow those of the file. */
   readonly records: readonly ParsedRecord[];
 }
 
 export interface ParsedSchema {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly subject: string;
   readonly type: string;
   /**
    * The type that release 0.3.0 inferred, if different. It is used when the subject already has the schema with that
    * type.
    */
-  readonly earlierType?: string | undefined;
+  readonly legacyType?: string | undefined;
   readonly text: string;
   readonly references: readonly { name: string; subject: string; version: number | undefined }[];
   readonly compatibility: string | undefined;
 }
 
 interface ParsedOffset {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly topic: string;
   /** Undefined for all partitions. */
   readonly partition: number | undefined;
@@ -72,7 +72,7 @@ interface ParsedOffset {
 }
 
 export interface ParsedGroup {
-  readonly place: Place;
+  readonly place: SourceLocation;
   readonly id: string;
   readonly offsets: readonly ParsedOffset[];
 }
@@ -85,25 +85,25 @@ export interface ParsedSeed {
 }
 
 /** Resolves the files that a seed references. Both methods throw an Error with the cause. */
-export interface NamedFiles {
+export interface SeedFileResolver {
   /** The text of a schema, with `\n` as line ends. */
-  text(name: string, shownName: string): string;
-  records(name: string, shownName: string): FileContent;
+  text(name: string, displayName: string): string;
+  records(name: string, displayName: string): FileContent;
 }
 
-function fileOf<T>(field: Field, open: (name: string, shownName: string) => T): { name: string; content: T } {
-  const written = field.name();
+function fileOf<T>(field: SeedField, open: (name: string, displayName: string) => T): { name: string; content: T } {
+  const rawName = field.name();
   const { file } = field.place;
-  const name = file === undefined || isAbsolute(written) ? written : join(dirname(file), written);
+  const name = file === undefined || isAbsolute(rawName) ? rawName : join(dirname(file), rawName);
   try {
-    return { name, content: open(written, name) };
+    return { name, content: open(rawName, name) };
   } catch (error) {
     throw field.error(`: ${messageOf(error)}`);
   }
 }
 
 /** The same seed with other files of records. */
-export function withFiles(seed: ParsedSeed, files: NamedFiles): ParsedSeed {
+export function withFiles(seed: ParsedSeed, files: SeedFileResolver): ParsedSeed {
   const topics = seed.topics.map(({ file, ...topic }) => ({
     ...topic,
     file: file && { ...file, ...fileOf(file.field, files.records) },
@@ -111,21 +111,21 @@ export function withFiles(seed: ParsedSeed, files: NamedFiles): ParsedSeed {
   return { ...seed, topics };
 }
 
-function topicName(field: Field): string {
+function topicName(field: SeedField): string {
   const name = field.text();
   if (!TOPIC_NAME.test(name)) throw field.mustBe("a topic's name: 1 to 249 letters, digits, dots, _ and -");
   if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) throw field.error(`: ${name} is written by the broker`);
   return name;
 }
 
-function configOf(name: string, field: Field, warnings: Warnings): [string, string] {
+function configOf(name: string, field: SeedField, warnings: Warnings): [string, string] {
   const definition = TOPIC_TABLE.get(name);
   if (definition === undefined) throw field.error(`is not a topic config${hintFor(name, [...TOPIC_TABLE.keys()])}`);
   const isList = definition.type === 'LIST' && field.kind === 'list';
   const text = isList ? field.items().map((item) => item.text()) : field.text('a string, a number, true or false');
   try {
-    const warn = (warning: string): void => warnings.add(atPlace(field.place, `: ${warning}`));
-    const { [name]: plain = '' } = plainConfigs({ [name]: text }, warn);
+    const warn = (warning: string): void => warnings.add(messageAt(field.place, `: ${warning}`));
+    const { [name]: plain = '' } = normalizeConfigs({ [name]: text }, warn);
     readConfig(definition, plain);
     return [name, plain];
   } catch (error) {
@@ -134,26 +134,33 @@ function configOf(name: string, field: Field, warnings: Warnings): [string, stri
 }
 
 /** In Kafka's protocol -1 asks for the default. */
-function countOf(field: Field | undefined, max?: number): number | undefined {
+function countOf(field: SeedField | undefined, max?: number): number | undefined {
   return field === undefined || (field.kind === 'plain' && field.text() === '-1')
     ? undefined
-    : field.as(wholeNumber('A count.', 1, max));
+    : field.as(integerField('A count.', 1, max));
 }
 
 /** Inline records are all held in the heap. Too many would crash the process, which may be the broker. */
-async function checkRoom(topics: readonly Field[]): Promise<void> {
+async function checkHeapLimit(topics: readonly SeedField[]): Promise<void> {
   const maxRecords = Math.floor((await heapLimit()).maxBytes / RECORD_HEAP_BYTES);
   let count = 0;
   for (const topic of topics) {
     const records = topic.kind === 'map' ? topic.members().get('records') : undefined;
     count += records?.length ?? 0;
     if (records && count > maxRecords)
-      throw records.error(`: the heap of this process has room for ${counted(maxRecords, 'record')}; ${TO_A_FILE}`);
+      throw records.error(
+        `: the heap of this process has room for ${pluralize(maxRecords, 'record')}; ${RECORDS_FILE_HINT}`,
+      );
   }
 }
 
-function* readTopic(topic: Field, files: NamedFiles, warnings: Warnings, pace: Pace): Steps<ParsedTopic> {
-  const name = topicName(topic.kind === 'map' ? topic.needs('name', topic.fields(TOPIC).name) : topic);
+function* readTopic(
+  topic: SeedField,
+  files: SeedFileResolver,
+  warnings: Warnings,
+  pace: StepBudget,
+): Steps<ParsedTopic> {
+  const name = topicName(topic.kind === 'map' ? topic.require('name', topic.fields(TOPIC).name) : topic);
   const fields = topic.kind === 'map' ? topic.inTopic(name).fields(TOPIC) : {};
   const needsSchema = fields.schema?.as(TOPIC.entries.schema) ?? false;
   const partitions = countOf(fields.partitions);
@@ -164,7 +171,7 @@ function* readTopic(topic: Field, files: NamedFiles, warnings: Warnings, pace: P
     const record = readRecord(item, needsSchema);
     if (partitions !== undefined) checkPartition(name, record, partitions);
     records.push(record);
-    if (pace.isDue(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_A_PART)) yield;
+    if (pace.shouldYield(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_PER_ITEM)) yield;
   }
   return {
     ...{ place: topic.place, name, partitions, file, records },
@@ -183,19 +190,19 @@ export function checkPartition(
   partitions: number,
 ): void {
   if (partition < partitions) return;
-  const has = partitions === 1 ? 'only the partition 0' : `the partitions 0 to ${partitions - 1}`;
-  throw seedError({ ...place, topic: undefined }, `: ${topic} has ${has}, received partition ${partition}`);
+  const available = partitions === 1 ? 'only the partition 0' : `the partitions 0 to ${partitions - 1}`;
+  throw seedError({ ...place, topic: undefined }, `: ${topic} has ${available}, received partition ${partition}`);
 }
 
-function guessedType(entry: Field, fileName: string, text: string, warnings: Warnings): string {
+function guessedType(entry: SeedField, fileName: string, text: string, warnings: Warnings): string {
   const type = schemaTypeOf(fileName, text);
   const subject = fileName || 'the schema';
   // Release 0.3.0 accepted these, such as `properties` next to Avro's `doc`.
-  if (type === 'unclear' && earlierTypeOf(fileName, text) === 'JSON') return 'JSON';
+  if (type === 'unclear' && legacyTypeOf(fileName, text) === 'JSON') return 'JSON';
   if (type === 'unclear') throw entry.error(`: ${subject} does not show its type; add type: AVRO or type: JSON`);
   if (type !== 'either') return type;
   warnings.add(
-    atPlace(
+    messageAt(
       entry.place,
       `: ${subject} fits both Avro and JSON Schema, and is taken for Avro; add type: AVRO or type: JSON`,
     ),
@@ -203,7 +210,7 @@ function guessedType(entry: Field, fileName: string, text: string, warnings: War
   return 'AVRO';
 }
 
-function readSchema(entry: Field, files: NamedFiles, warnings: Warnings): ParsedSchema {
+function readSchema(entry: SeedField, files: SeedFileResolver, warnings: Warnings): ParsedSchema {
   const { subject, file, schema, type, references, compatibility } = entry.fields(SCHEMA);
   if ((file === undefined) === (schema === undefined)) throw entry.error('needs either the field file or schema');
   const isInline = schema?.kind === 'map' || schema?.kind === 'list';
@@ -213,18 +220,18 @@ function readSchema(entry: Field, files: NamedFiles, warnings: Warnings): Parsed
   if (schema && /^\S+\.(?:avsc|proto|json)$/.test(text)) throw schema.error('names a file; did you mean file?');
   const typeName = type?.text().toUpperCase() ?? guessedType(entry, name, text, warnings);
   if (type && !SCHEMA_TYPES.some((known) => known === typeName)) throw type.mustBe(`one of ${SCHEMA_TYPES.join(', ')}`);
-  const earlierType = type === undefined ? earlierTypeOf(name, text) : undefined;
+  const legacyType = type === undefined ? legacyTypeOf(name, text) : undefined;
   return {
     place: entry.place,
-    ...(earlierType !== undefined && earlierType !== typeName && { earlierType }),
-    subject: entry.needs('subject', subject).name(),
+    ...(legacyType !== undefined && legacyType !== typeName && { legacyType }),
+    subject: entry.require('subject', subject).name(),
     type: typeName,
     text: typeName === 'AVRO' && isBareName(text) ? JSON.stringify(text.trim()) : text,
     references: (references?.items() ?? []).map((reference) => {
       const fields = reference.fields(REFERENCE);
       return {
-        name: reference.needs('name', fields.name).name(),
-        subject: reference.needs('subject', fields.subject).name(),
+        name: reference.require('name', fields.name).name(),
+        subject: reference.require('subject', fields.subject).name(),
         version: countOf(fields.version),
       };
     }),
@@ -232,18 +239,18 @@ function readSchema(entry: Field, files: NamedFiles, warnings: Warnings): Parsed
   };
 }
 
-function readOffset(field: Field, topic: string, partition?: string): ParsedOffset {
+function readOffset(field: SeedField, topic: string, partition?: string): ParsedOffset {
   if (partition !== undefined && !/^(?:0|[1-9]\d{0,8})$/.test(partition))
-    throw field.error(`: a partition is a number, received ${shown(partition)}`);
+    throw field.error(`: a partition is a number, received ${formatInput(partition)}`);
   const text = field.text(OFFSET_FORMS);
   const offset = text === 'earliest' || text === 'latest' ? text : field.as(OFFSET);
   return { place: field.place, topic, partition: partition === undefined ? undefined : Number(partition), offset };
 }
 
-function readGroup(group: Field): ParsedGroup {
+function readGroup(group: SeedField): ParsedGroup {
   const fields = group.fields(GROUP);
-  const id = group.needs('id', fields.id).name();
-  const byTopic = group.needs('offsets', fields.offsets).members('an object with an offset for each topic');
+  const id = group.require('id', fields.id).name();
+  const byTopic = group.require('offsets', fields.offsets).members('an object with an offset for each topic');
   const offsets = [...byTopic].flatMap(([topic, field]) =>
     field.kind === 'map'
       ? Array.from(field.members(), ([partition, offset]) => readOffset(offset, topic, partition))
@@ -253,12 +260,15 @@ function readGroup(group: Field): ParsedGroup {
   return { place: group.place, id, offsets };
 }
 
-function checkUnique<T extends { readonly place: Place }>(parts: readonly T[], nameOf: (part: T) => string): void {
+function checkUnique<T extends { readonly place: SourceLocation }>(
+  items: readonly T[],
+  nameOf: (item: T) => string,
+): void {
   const seen = new Map<string, T>();
-  for (const part of parts) {
-    const first = seen.get(nameOf(part));
-    if (first !== undefined) throw seedError(part.place, `: ${nameOf(part)} is also ${first.place.field}`);
-    seen.set(nameOf(part), part);
+  for (const item of items) {
+    const first = seen.get(nameOf(item));
+    if (first !== undefined) throw seedError(item.place, `: ${nameOf(item)} is also ${first.place.field}`);
+    seen.set(nameOf(item), item);
   }
 }
 
@@ -274,27 +284,27 @@ export function checkCollisions(topics: readonly ParsedTopic[], others: readonly
   }
 }
 
-function* readParts(
-  topicFields: readonly Field[],
-  fields: { readonly schemas?: Field; readonly groups?: Field },
-  files: NamedFiles,
+function* readSections(
+  topicFields: readonly SeedField[],
+  fields: { readonly schemas?: SeedField; readonly groups?: SeedField },
+  files: SeedFileResolver,
   warnings: Warnings,
 ): Steps<ParsedSeed> {
-  const pace = new Pace(PARTS_A_STEP);
+  const pace = new StepBudget(ITEMS_PER_STEP);
   const [topics, schemas, groups]: [ParsedTopic[], ParsedSchema[], ParsedGroup[]] = [[], [], []];
   for (const topic of topicFields) {
     topics.push(yield* readTopic(topic, files, warnings, pace));
-    if (pace.isDue()) yield;
+    if (pace.shouldYield()) yield;
   }
   for (const field of fields.schemas?.eachItem() ?? []) {
     const schema = readSchema(field, files, warnings);
     schemas.push(schema);
-    if (pace.isDue(1 + schema.text.length / BYTES_A_PART)) yield;
+    if (pace.shouldYield(1 + schema.text.length / BYTES_PER_ITEM)) yield;
   }
   for (const field of fields.groups?.eachItem() ?? []) {
     const group = readGroup(field);
     groups.push(group);
-    if (pace.isDue(group.offsets.length)) yield;
+    if (pace.shouldYield(group.offsets.length)) yield;
   }
   checkUnique(topics, ({ name }) => name);
   checkUnique(groups, ({ id }) => id);
@@ -303,17 +313,19 @@ function* readParts(
 }
 
 /** Throws KafkaError with the file, line and field. Yields to the event loop while parsing a large seed. */
-export async function parseSeed({ text, name: file }: SeedSource, files: NamedFiles): Promise<ParsedSeed> {
+export async function parseSeed({ text, name: file }: SeedSource, files: SeedFileResolver): Promise<ParsedSeed> {
   const warnings = new Warnings();
   const lines = text.replaceAll(/\r\n?/g, '\n');
   try {
     const tree = await readDocument(lines, file, warnings);
     // Fields that begin with `x-` hold anchors, as in compose files.
-    const fields = new Field(tree, { file, line: tree.line, field: '' }).fields(SEED, (name) => name.startsWith('x-'));
+    const fields = new SeedField(tree, { file, line: tree.line, field: '' }).fields(SEED, (name) =>
+      name.startsWith('x-'),
+    );
     const topicFields = fields.topics?.items() ?? [];
-    await checkRoom(topicFields);
-    return await inTurns(readParts(topicFields, fields, files, warnings), systemClock);
+    await checkHeapLimit(topicFields);
+    return await runStepsAsync(readSections(topicFields, fields, files, warnings), systemClock);
   } catch (error) {
-    throw withInvisibleCause(error, lines);
+    throw withInvisibleCharacterHint(error, lines);
   }
 }

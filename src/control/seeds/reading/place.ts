@@ -9,7 +9,7 @@ const MAX_WARNINGS = 10;
 export const INVISIBLE = /[\u0085\u00a0\u00ad\u1680\u180e\u2000-\u200f\u2028-\u202f\u205f-\u2069\u3000\ufeff]/;
 
 /** A location in a seed. For a seed that is not a file, only `field` applies. */
-export interface Place {
+export interface SourceLocation {
   readonly file: string | undefined;
   readonly line: number;
   /** Such as `topics[0].records[2]`; empty for the whole seed or line. */
@@ -18,7 +18,7 @@ export interface Place {
   readonly topic?: string | undefined;
 }
 
-export function startOf(text: string, length: number): string {
+export function truncateText(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length).toWellFormed()}…` : text;
 }
 
@@ -26,18 +26,19 @@ export function startOf(text: string, length: number): string {
  * Prefixes a message with its location. `rest` either continues the field name, or starts with a colon and stands
  * alone.
  */
-export function atPlace({ file, line, field, topic }: Place, rest: string): string {
-  const isOwnSentence = rest[0] === ':';
-  const subject = startOf(field, MAX_FIELD_LENGTH) || (file !== undefined && isOwnSentence ? undefined : 'the seed');
-  const place = [file && `${file}:${line}`, subject].filter(Boolean).join(': ');
-  const problem = startOf(rest, MAX_PROBLEM_LENGTH);
+export function messageAt({ file, line, field, topic }: SourceLocation, rest: string): string {
+  const isStandalone = rest[0] === ':';
+  const subject =
+    truncateText(field, MAX_FIELD_LENGTH) || (file !== undefined && isStandalone ? undefined : 'the seed');
+  const location = [file && `${file}:${line}`, subject].filter(Boolean).join(': ');
+  const problem = truncateText(rest, MAX_PROBLEM_LENGTH);
   const [invisible] = INVISIBLE.exec(`${subject} ${problem}`) ?? [];
   const notes = (invisible ? `; it has ${characterName(invisible)}` : '') + (topic ? ` (topic ${topic})` : '');
-  return safeLine((isOwnSentence ? place + problem : `${place} ${problem}`) + notes);
+  return safeLine((isStandalone ? location + problem : `${location} ${problem}`) + notes);
 }
 
-export function seedError(place: Place, rest: string, errorName = 'INVALID_REQUEST'): KafkaError {
-  return new KafkaError(errorName, atPlace(place, rest));
+export function seedError(location: SourceLocation, rest: string, errorName = 'INVALID_REQUEST'): KafkaError {
+  return new KafkaError(errorName, messageAt(location, rest));
 }
 
 /** Collects warnings about ambiguous input in a seed, at most one per kind. */
@@ -49,11 +50,11 @@ export class Warnings {
   }
 
   /** False when a warning of this kind would not be shown. */
-  wants(kind: string): boolean {
+  accepts(kind: string): boolean {
     return this.#byKind.size < MAX_WARNINGS && !this.#byKind.has(kind);
   }
 
   add(text: string, kind = text): void {
-    if (this.wants(kind)) this.#byKind.set(kind, text);
+    if (this.accepts(kind)) this.#byKind.set(kind, text);
   }
 }

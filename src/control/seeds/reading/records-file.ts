@@ -9,22 +9,22 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { jsonAt } from '../../../base/text/json-members.ts';
 import { JsonError, JsonReader } from '../../../base/text/json-reader.ts';
 import { readJson } from '../../../base/text/json-values.ts';
-import { Input } from '../../../base/text/lines/input.ts';
+import { RecordInput } from '../../../base/text/lines/input.ts';
 import { LineError } from '../../../base/text/lines/line-scanner.ts';
-import { hasOddDigits, unitHint } from '../../../base/text/time-units.ts';
-import { NoValueError, type PartNotes, recordFromJson, recordFromValidJson } from '../../../client/record-json.ts';
-import { withoutWrongHeaders } from '../../../registry/serde/schema-marks.ts';
-import { shown } from '../../options.ts';
+import { isImplausibleTimestamp, unitHint } from '../../../base/text/time-units.ts';
+import { type EncodingInfo, NoValueError, recordFromJson, recordFromValidJson } from '../../../client/record-json.ts';
+import { withoutStaleSchemaHeaders } from '../../../registry/serde/schema-marks.ts';
+import { formatInput } from '../../options.ts';
 import { chunksOf, type FileContent } from './chunks.ts';
-import { Field } from './field.ts';
-import { jsonMistake } from './json-mistake.ts';
-import { atPlace, type Place, seedError, type Warnings } from './place.ts';
-import { type ParsedRecord, UNDER_VALUE } from './records.ts';
-import { type Time, timeOf } from './times.ts';
+import { SeedField } from './field.ts';
+import { describeJsonError } from './json-mistake.ts';
+import { messageAt, type SourceLocation, seedError, type Warnings } from './place.ts';
+import { type ParsedRecord, VALUE_FIELD_HINT } from './records.ts';
+import { type SeedTimestamp, timeOf } from './times.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
-export const RECORDS_A_PIECE = 2000;
+export const RECORDS_PER_CHUNK = 2000;
 
 export interface RecordsFile {
   /** The name for errors. */
@@ -34,7 +34,7 @@ export interface RecordsFile {
 }
 
 /** The options of one pass over the records: validation or writing. */
-export interface Pass {
+export interface PassOptions {
   readonly warnings?: Warnings;
   /** True when an earlier pass has already validated the JSON syntax. */
   readonly isChecked?: boolean;
@@ -49,79 +49,91 @@ interface TopicRecords {
 const NOT_ENCODED = 'the record had a schema, and is written as plain JSON; give its topic schema: true to encode it';
 
 /** True for an exported key or value that holds decoded JSON instead of the original bytes. */
-const isDecoded = (notes: PartNotes | undefined): boolean => notes?.original !== undefined && notes.form === 'json';
+const isDecoded = (metadata: EncodingInfo | undefined): boolean =>
+  metadata?.original !== undefined && metadata.form === 'json';
 
 /** The error for an entry that is invalid JSON or not a record. */
-function errorOf(error: unknown, text: string, place: Place): KafkaError {
+function errorOf(error: unknown, text: string, location: SourceLocation): KafkaError {
   if (error instanceof KafkaError) return error;
-  if (error instanceof NoValueError) return seedError(place, `: ${error.message}; ${UNDER_VALUE}`);
+  if (error instanceof NoValueError) return seedError(location, `: ${error.message}; ${VALUE_FIELD_HINT}`);
   try {
     const reader = new JsonReader(text);
     readJson(reader);
     reader.end();
-  } catch (mistake) {
-    if (!(mistake instanceof JsonError)) throw mistake;
-    const line = place.line + mistake.line - 1;
-    return seedError({ ...place, line }, `: it is not valid JSON: ${jsonMistake(text, mistake)}`);
+  } catch (syntaxError) {
+    if (!(syntaxError instanceof JsonError)) throw syntaxError;
+    const line = location.line + syntaxError.line - 1;
+    return seedError({ ...location, line }, `: it is not valid JSON: ${describeJsonError(text, syntaxError)}`);
   }
   const time = jsonAt(text, ['timestamp']) ?? '';
-  return seedError(place, `: ${messageOf(error)}${Number.isSafeInteger(Number(time)) ? '' : unitHint(time)}`);
+  return seedError(location, `: ${messageOf(error)}${Number.isSafeInteger(Number(time)) ? '' : unitHint(time)}`);
 }
 
 /** Returns a function that turns an entry into a record, or into undefined when it is blank. The topic in an entry does not count. */
-function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { warnings, isChecked }: Pass) {
+function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { warnings, isChecked }: PassOptions) {
   const parse = isChecked ? recordFromValidJson : recordFromJson;
-  let place: Place = { file, line: 0, field: '', topic };
-  let time: Time | undefined;
+  let location: SourceLocation = { file, line: 0, field: '', topic };
+  let time: SeedTimestamp | undefined;
   const onUnknownField = (name: string): void => {
     const kind = `field ${file} ${name}`;
-    if (warnings?.wants(kind))
-      warnings.add(atPlace(place, `: the field ${shown(name)} is unknown and is ignored`), kind);
+    if (warnings?.accepts(kind))
+      warnings.add(messageAt(location, `: the field ${formatInput(name)} is unknown and is ignored`), kind);
   };
   const readTime = (text: string): number | undefined => {
-    time = timeOf(new Field({ kind: 'quoted', line: place.line, text }, { ...place, field: 'timestamp' }));
+    time = timeOf(new SeedField({ kind: 'quoted', line: location.line, text }, { ...location, field: 'timestamp' }));
     return time.timestampMs;
   };
-  const takeTime = (): Time | undefined => {
+  const takeTime = (): SeedTimestamp | undefined => {
     const taken = time;
     time = undefined;
     return taken;
   };
   return (entry: Buffer, line: number): ParsedRecord | undefined => {
-    place = { file, line, field: '', topic };
+    location = { file, line, field: '', topic };
     const text = entry.toString().trim();
     if (text === '') return undefined;
-    if (text.includes('\ufffd') && !isUtf8(entry)) throw seedError(place, ': it is not UTF-8; save the file as UTF-8');
+    if (text.includes('\ufffd') && !isUtf8(entry))
+      throw seedError(location, ': it is not UTF-8; save the file as UTF-8');
     try {
       const read = parse(text, onUnknownField, readTime);
-      const { key, value, headers, partition, timestampMs, keyNotes, valueNotes } = needsSchema
+      const { key, value, headers, partition, timestampMs, keyEncodingInfo, valueEncodingInfo } = needsSchema
         ? read
-        : withoutWrongHeaders(read);
-      if (!needsSchema && (isDecoded(keyNotes) || isDecoded(valueNotes)) && warnings?.wants(`decoded ${topic}`))
-        warnings.add(atPlace(place, `: ${NOT_ENCODED}`), `decoded ${topic}`);
-      const given = takeTime();
+        : withoutStaleSchemaHeaders(read);
+      if (
+        !needsSchema &&
+        (isDecoded(keyEncodingInfo) || isDecoded(valueEncodingInfo)) &&
+        warnings?.accepts(`decoded ${topic}`)
+      )
+        warnings.add(messageAt(location, `: ${NOT_ENCODED}`), `decoded ${topic}`);
+      const parsedTime = takeTime();
       return {
         key,
         value,
         headers,
         partition,
         timestampMs,
-        keyNotes,
-        valueNotes,
-        place,
+        keyEncodingInfo,
+        valueEncodingInfo,
+        place: location,
         needsSchema,
         isFromLine: true,
-        relativeMs: given?.relativeMs,
-        timeWarning: given?.timeWarning,
-        hasOddDigits: given ? given.hasOddDigits : timestampMs !== undefined && hasOddDigits(timestampMs),
+        relativeMs: parsedTime?.relativeMs,
+        timeWarning: parsedTime?.timeWarning,
+        hasOddDigits: parsedTime
+          ? parsedTime.hasOddDigits
+          : timestampMs !== undefined && isImplausibleTimestamp(timestampMs),
       };
     } catch (error) {
-      throw errorOf(error, text, place);
+      throw errorOf(error, text, location);
     }
   };
 }
 
-async function* recordsOfFile(file: RecordsFile, topic: string, pass: Pass): AsyncGenerator<ParsedRecord[], void> {
+async function* recordsOfFile(
+  file: RecordsFile,
+  topic: string,
+  pass: PassOptions,
+): AsyncGenerator<ParsedRecord[], void> {
   const read = entryReader(file, topic, pass);
   let entries: Buffer[] = [];
   let lines: number[] = [];
@@ -132,18 +144,18 @@ async function* recordsOfFile(file: RecordsFile, topic: string, pass: Pass): Asy
     maxBytes: MAX_LINE_BYTES,
     onNotUtf8: undefined,
   } as const;
-  const input = new Input(settings, (entry, line) => {
+  const input = new RecordInput(settings, (entry, line) => {
     entries.push(entry);
     lines.push(line);
   });
-  function* take(cut: () => void): Generator<ParsedRecord[]> {
+  function* drain(split: () => void): Generator<ParsedRecord[]> {
     try {
-      cut();
+      split();
     } finally {
       // Parse earlier entries first: an error in one of them often causes the splitter's error.
-      for (let start = 0; start < entries.length; start += RECORDS_A_PIECE) {
+      for (let start = 0; start < entries.length; start += RECORDS_PER_CHUNK) {
         const records: ParsedRecord[] = [];
-        for (let i = start; i < Math.min(entries.length, start + RECORDS_A_PIECE); i++) {
+        for (let i = start; i < Math.min(entries.length, start + RECORDS_PER_CHUNK); i++) {
           const record = read(entries[i] as Buffer, lines[i] as number);
           if (record !== undefined) records.push(record);
         }
@@ -153,8 +165,8 @@ async function* recordsOfFile(file: RecordsFile, topic: string, pass: Pass): Asy
     }
   }
   try {
-    for await (const chunk of chunksOf(file.content, CHUNK_BYTES)) yield* take(() => input.push(chunk));
-    yield* take(() => input.end());
+    for await (const chunk of chunksOf(file.content, CHUNK_BYTES)) yield* drain(() => input.push(chunk));
+    yield* drain(() => input.end());
   } catch (error) {
     if (error instanceof LineError)
       throw seedError({ file: file.name, line: error.lineNumber, field: '', topic }, `: ${error.reason}`);
@@ -167,12 +179,12 @@ async function* recordsOfFile(file: RecordsFile, topic: string, pass: Pass): Asy
 /** The records of a topic in their order. Throws KafkaError INVALID_REQUEST with the file, the line and the topic. */
 export async function* recordsOf(
   { name, file, records }: TopicRecords,
-  pass: Pass = {},
+  pass: PassOptions = {},
 ): AsyncGenerator<readonly ParsedRecord[], void> {
   if (file !== undefined) yield* recordsOfFile(file, name, pass);
-  for (let start = 0; start < records.length; start += RECORDS_A_PIECE) {
+  for (let start = 0; start < records.length; start += RECORDS_PER_CHUNK) {
     // Yield to the event loop, so that an in-process broker stays responsive.
     if (start > 0) await sleep(systemClock, 0);
-    yield records.slice(start, start + RECORDS_A_PIECE);
+    yield records.slice(start, start + RECORDS_PER_CHUNK);
   }
 }

@@ -1,41 +1,43 @@
 /** Parses the inline records of a seed. */
-import { sameName, similarName } from '../../../base/text/closest.ts';
+import { resolveAlias, similarName } from '../../../base/text/closest.ts';
 import { characterName } from '../../../base/text/escape.ts';
 import type { RecordFromJson } from '../../../client/record-json.ts';
-import { meantName, shown } from '../../options.ts';
+import { formatInput, suggestName } from '../../options.ts';
 import { producerRecord, recordToWrite } from '../../records/fields.ts';
 import { RECORD } from '../fields.ts';
-import type { Field } from './field.ts';
-import { INVISIBLE, type Place } from './place.ts';
-import { type Time, timeOf } from './times.ts';
+import type { SeedField } from './field.ts';
+import { INVISIBLE, type SourceLocation } from './place.ts';
+import { type SeedTimestamp, timeOf } from './times.ts';
 
 const HEADER = { entries: { name: true, value: true } };
-export const UNDER_VALUE = 'put the content of a record under "value", as in {"value": {"item": "tea"}}';
+export const VALUE_FIELD_HINT = 'put the content of a record under "value", as in {"value": {"item": "tea"}}';
 const RECORD_FIELDS = Object.keys(RECORD.entries);
 const FIELD_WITHOUT_SPACE = new RegExp(`^(?:${RECORD_FIELDS.join('|')}):(${INVISIBLE.source})`);
 
-export interface ParsedRecord extends Omit<RecordFromJson, 'topic'>, Time {
-  readonly place: Place;
+export interface ParsedRecord extends Omit<RecordFromJson, 'topic'>, SeedTimestamp {
+  readonly place: SourceLocation;
   readonly needsSchema: boolean;
   readonly isFromLine: boolean;
 }
 
-function headerOf(header: Field): object {
+function headerOf(header: SeedField): object {
   const { name, value } = header.fields(HEADER);
-  return { name: header.needs('name', name).text(), value: value?.base64 ?? null };
+  return { name: header.require('name', name).text(), value: value?.base64 ?? null };
 }
 
 /** An object with unknown fields and no `value` is most likely meant as the value. */
-function checkIsRecord(record: Field): void {
+function checkIsRecord(record: SeedField): void {
   const names = [...record.members().keys()];
-  const foreign = names.find((name) => !RECORD_FIELDS.includes(name));
-  if (foreign === undefined || names.some((name) => meantName(name, RECORD_FIELDS)?.startsWith('value'))) return;
-  const meant = sameName(foreign, RECORD_FIELDS) ?? similarName(foreign, RECORD_FIELDS);
-  throw record.error(`has no field ${shown(foreign)}; ${meant ? `did you mean ${meant}? If not, ` : ''}${UNDER_VALUE}`);
+  const unknownField = names.find((name) => !RECORD_FIELDS.includes(name));
+  if (unknownField === undefined || names.some((name) => suggestName(name, RECORD_FIELDS)?.startsWith('value'))) return;
+  const suggestion = resolveAlias(unknownField, RECORD_FIELDS) ?? similarName(unknownField, RECORD_FIELDS);
+  throw record.error(
+    `has no field ${formatInput(unknownField)}; ${suggestion ? `did you mean ${suggestion}? If not, ` : ''}${VALUE_FIELD_HINT}`,
+  );
 }
 
 /** @param needsSchema the topic's default for `schema` */
-export function readRecord(record: Field, needsSchema: boolean): ParsedRecord {
+export function readRecord(record: SeedField, needsSchema: boolean): ParsedRecord {
   if (record.kind === 'list' || record.isNull) throw record.mustBe('a string or an object with key, value and more');
   const [, invisible] = (record.kind === 'plain' && FIELD_WITHOUT_SPACE.exec(record.text())) || [];
   if (invisible !== undefined)

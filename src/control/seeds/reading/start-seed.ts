@@ -3,31 +3,31 @@
  * start with them.
  */
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isWrittenEarlier } from '../keeping/earlier-release.ts';
+import { isWrittenByLegacyRelease } from '../keeping/earlier-release.ts';
 import type { SeedSource } from '../source.ts';
 import { loadSeed } from './load.ts';
 
-export interface StartPlace {
+export interface StartupSeedOptions {
   readonly cwd: string;
   /** The data directory that holds the seed store; undefined for a new one. */
-  readonly folder: () => string | undefined;
+  readonly dataDir: () => string | undefined;
   readonly warn: (warning: string) => void;
 }
 
 /** Returns undefined for an invalid seed that release 0.3.0 has already written. Throws KafkaError INVALID_REQUEST. */
-export async function loadStartSeed(
-  given: unknown,
-  { cwd, folder, warn }: StartPlace,
+export async function loadStartupSeed(
+  input: unknown,
+  { cwd, dataDir, warn }: StartupSeedOptions,
 ): Promise<SeedSource | undefined> {
   let source: SeedSource | undefined;
   try {
-    return await loadSeed(given, cwd, (read) => {
+    return await loadSeed(input, cwd, (read) => {
       source = read;
     });
   } catch (error) {
     if (!(error instanceof KafkaError) || source === undefined) throw error;
-    const path = folder();
-    if (path === undefined || !isWrittenEarlier(path, source, cwd)) throw error;
+    const path = dataDir();
+    if (path === undefined || !isWrittenByLegacyRelease(path, source, cwd)) throw error;
     warn(`an earlier release has written this seed, and its data stays. Fix it before a reseed: ${error.message}`);
     return undefined;
   }

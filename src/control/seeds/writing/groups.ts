@@ -1,6 +1,6 @@
 /** Checks and commits the group offsets of a seed. */
 
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
@@ -27,15 +27,15 @@ export interface GroupCommit {
  */
 export async function checkNoMembers(client: KafkaClient, groups: readonly ParsedGroup[]): Promise<Set<string>> {
   if (groups.length === 0) return new Set();
-  const listed = new Map((await listGroups(client)).groups.map((group) => [group.groupId, group]));
+  const listings = new Map((await listGroups(client)).groups.map((group) => [group.groupId, group]));
   for (const { id, place } of groups) {
-    const { groupState = 'Empty', groupType = '' } = listed.get(id) ?? {};
+    const { groupState = 'Empty', groupType = '' } = listings.get(id) ?? {};
     if (groupType.toLowerCase() === 'share') throw seedError(place, `: ${id} is a share group, not a consumer group`);
     if (groupState === 'Empty' || groupState === 'Dead') continue;
     const problem = `: the group ${id} has members, and Kafka lets only them commit; close its consumers first`;
     throw seedError(place, problem, 'NON_EMPTY_GROUP');
   }
-  return new Set(listed.keys());
+  return new Set(listings.keys());
 }
 
 /**
@@ -47,19 +47,23 @@ export function resolveOffsets(
   topics: ReadonlyMap<string, KnownTopic>,
   ranges: ReadonlyMap<string, OffsetRange>,
 ): GroupCommit {
-  const offsets = group.offsets.flatMap((given) => {
-    const { place, topic, offset } = given;
+  const offsets = group.offsets.flatMap((seedOffset) => {
+    const { place, topic, offset } = seedOffset;
     const known = topics.get(topic);
     if (known === undefined)
       throw seedError(place, `: there is no topic ${topic}${hintFor(topic, [...topics.keys()])}`);
-    checkPartition(topic, given, known.partitions);
-    const partitions = given.partition === undefined ? [...Array(known.partitions).keys()] : [given.partition];
+    checkPartition(topic, seedOffset, known.partitions);
+    const partitions =
+      seedOffset.partition === undefined ? [...Array(known.partitions).keys()] : [seedOffset.partition];
     return partitions.map((partition) => {
       const { first = 0, end = 0 } = ranges.get(partitionName(topic, partition)) ?? {};
-      const real = offset === 'latest' ? end : first + (offset === 'earliest' ? 0 : offset);
-      if (real <= end) return { topic, partition, offset: real };
-      const has = counted(end - first, 'record');
-      throw seedError(place, `: the partition ${partition} of ${topic} has ${has}, received the offset ${offset}`);
+      const absolute = offset === 'latest' ? end : first + (offset === 'earliest' ? 0 : offset);
+      if (absolute <= end) return { topic, partition, offset: absolute };
+      const countText = pluralize(end - first, 'record');
+      throw seedError(
+        place,
+        `: the partition ${partition} of ${topic} has ${countText}, received the offset ${offset}`,
+      );
     });
   });
   return { group, offsets };

@@ -2,8 +2,8 @@
 
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { otherUnitOf, unitDoubt, unitHint } from '../../../base/text/time-units.ts';
-import { Pace } from '../../../base/waiting/steps.ts';
+import { guessTimestampUnit, timestampUnitWarning, unitHint } from '../../../base/text/time-units.ts';
+import { StepBudget } from '../../../base/waiting/steps.ts';
 import { partitionOfKey } from '../../../client/producer/partitioner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { partitionName } from '../../../client/types.ts';
@@ -12,9 +12,9 @@ import { BatchBuilder } from '../../../records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
 import type { Session } from '../../session.ts';
 import { checkPartition, type ParsedTopic } from '../reading/parse.ts';
-import { atPlace, type Place, seedError, type Warnings } from '../reading/place.ts';
+import { messageAt, type SourceLocation, seedError, type Warnings } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
-import { RECORDS_A_PIECE } from '../reading/records-file.ts';
+import { RECORDS_PER_CHUNK } from '../reading/records-file.ts';
 import type { RecordSource } from './schemas.ts';
 import type { KnownTopic } from './topics.ts';
 
@@ -23,7 +23,7 @@ const BATCH_OVERHEAD_BYTES = 100;
 const HEADER_OVERHEAD_BYTES = 10;
 const RECORD_OVERHEAD_BYTES = 20;
 /** The producer is flushed when about this many bytes are unacknowledged. */
-const UNANSWERED_BYTES = 1024 * 1024;
+const MAX_IN_FLIGHT_BYTES = 1024 * 1024;
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 
 /** The records of a topic that are to be written. */
@@ -34,12 +34,12 @@ export interface TopicWrite {
   readonly counts: readonly number[];
   /** For each partition: how many of them an earlier attempt has written. */
   readonly skips: readonly number[];
-  readonly isBehindOthers: boolean;
+  readonly hasExistingRecords: boolean;
 }
 
 /** A config that is a limit. */
-function limitOf({ effective }: KnownTopic, name: string): number {
-  return Number(effective.get(name) ?? Number.POSITIVE_INFINITY);
+function limitOf({ effectiveConfigs }: KnownTopic, name: string): number {
+  return Number(effectiveConfigs.get(name) ?? Number.POSITIVE_INFINITY);
 }
 
 /** The smaller of the two limits of a batch. */
@@ -64,11 +64,11 @@ function sizeProblem({ key, value, headers }: ParsedRecord, topic: KnownTopic): 
   const batch = new BatchBuilder();
   batch.append(0, key, value, headers);
   const { sizeBytes } = batch;
-  const codec = CODECS.find((name) => name === topic.effective.get('compression.type'));
+  const codec = CODECS.find((name) => name === topic.effectiveConfigs.get('compression.type'));
   const maxBytes = limitOf(topic, 'max.message.bytes');
   if (sizeBytes > maxBytes)
     return `the record needs ${sizeBytes} bytes, and max.message.bytes of its topic is ${maxBytes}`;
-  const level = topic.effective.get(`compression.${codec}.level`);
+  const level = topic.effectiveConfigs.get(`compression.${codec}.level`);
   const storedBytes = codec ? batch.finish({ codec, level: level ? Number(level) : undefined }).length : sizeBytes;
   if (storedBytes <= limit.bytes) return undefined;
   return `the record needs ${storedBytes} bytes${codec ? ` with ${codec}` : ''}, and ${limit.name} of its topic is ${limit.bytes}`;
@@ -76,23 +76,23 @@ function sizeProblem({ key, value, headers }: ParsedRecord, topic: KnownTopic): 
 
 /** Returns a function that finds the problem of a record. */
 function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => string | undefined {
-  const needsKeys = topic.effective.get('cleanup.policy')?.includes('compact') === true;
-  const isStamped = topic.effective.get('message.timestamp.type') === 'LogAppendTime';
+  const needsKeys = topic.effectiveConfigs.get('cleanup.policy')?.includes('compact') === true;
+  const usesLogAppendTime = topic.effectiveConfigs.get('message.timestamp.type') === 'LogAppendTime';
   const limitsMs = {
     before: limitOf(topic, 'message.timestamp.before.max.ms'),
     after: limitOf(topic, 'message.timestamp.after.max.ms'),
   };
   const safeBytes = batchLimitOf(topic).bytes / 2 - BATCH_OVERHEAD_BYTES;
   const timeProblem = (record: ParsedRecord): string | undefined => {
-    const givenMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
+    const timestampMs = record.relativeMs === undefined ? record.timestampMs : nowMs + record.relativeMs;
     // Every exported line has a timestamp, also when nobody cares about it.
-    if (givenMs === undefined || (isStamped && record.isFromLine)) return undefined;
-    if (givenMs < 0) return 'the time is before 1970';
-    if (isStamped) return 'the topic has message.timestamp.type LogAppendTime, so the timestamp would be lost';
-    const side = givenMs > nowMs ? 'after' : 'before';
-    if (Math.abs(givenMs - nowMs) <= limitsMs[side]) return undefined;
+    if (timestampMs === undefined || (usesLogAppendTime && record.isFromLine)) return undefined;
+    if (timestampMs < 0) return 'the time is before 1970';
+    if (usesLogAppendTime) return 'the topic has message.timestamp.type LogAppendTime, so the timestamp would be lost';
+    const side = timestampMs > nowMs ? 'after' : 'before';
+    if (Math.abs(timestampMs - nowMs) <= limitsMs[side]) return undefined;
     const limit = `message.timestamp.${side}.max.ms of its topic is ${limitsMs[side]}`;
-    const hint = record.hasOddDigits ? unitHint(String(givenMs)) : '';
+    const hint = record.hasOddDigits ? unitHint(String(timestampMs)) : '';
     return `the time is too far in the ${side === 'after' ? 'future' : 'past'}: ${limit}${hint}`;
   };
   return (record) => {
@@ -114,7 +114,7 @@ function partitionerOf({ partitions }: KnownTopic): (record: ParsedRecord) => nu
  */
 function replicaProblem(topic: KnownTopic): string | undefined {
   const { name, replicationFactor: replicas } = topic;
-  const minimum = Number(topic.effective.get('min.insync.replicas') ?? 1);
+  const minimum = Number(topic.effectiveConfigs.get('min.insync.replicas') ?? 1);
   return replicas > 0 && minimum > replicas
     ? `${name} has min.insync.replicas ${minimum}, but its replicationFactor is ${replicas}`
     : undefined;
@@ -136,8 +136,8 @@ export async function checkRecords(
       const problem = problemOf(record);
       if (problem !== undefined) throw seedError(record.place, `: ${problem}`);
       if (record.hasOddDigits) warnOfUnit(record, warnings);
-      if (record.timeWarning !== undefined && warnings.wants(`time ${topic.name}`))
-        warnings.add(atPlace(record.place, `: ${record.timeWarning}`), `time ${topic.name}`);
+      if (record.timeWarning !== undefined && warnings.accepts(`time ${topic.name}`))
+        warnings.add(messageAt(record.place, `: ${record.timeWarning}`), `time ${topic.name}`);
       const partition = partitionOf(record);
       counts[partition] = (counts[partition] ?? 0) + 1;
     }
@@ -145,17 +145,20 @@ export async function checkRecords(
   const problem = counts.some((count) => count > 0) ? replicaProblem(topic) : undefined;
   if (problem !== undefined)
     warnings.add(
-      atPlace(parsed.place, `: ${problem}, so a write waits only for these; an older Kafka rejects it`),
+      messageAt(parsed.place, `: ${problem}, so a write waits only for these; an older Kafka rejects it`),
       'replicas',
     );
   return counts;
 }
 
 function warnOfUnit({ timestampMs = 0, place }: ParsedRecord, warnings: Warnings): void {
-  const unit = otherUnitOf(String(timestampMs));
+  const unit = guessTimestampUnit(String(timestampMs));
   const kind = `${unit} ${place.topic}`;
-  if (unit === undefined || !warnings.wants(kind)) return;
-  warnings.add(atPlace(place, `: ${unitDoubt(timestampMs)}; write a date such as 2026-12-17T06:00Z`), kind);
+  if (unit === undefined || !warnings.accepts(kind)) return;
+  warnings.add(
+    messageAt(place, `: ${timestampUnitWarning(timestampMs)}; write a date such as 2026-12-17T06:00Z`),
+    kind,
+  );
 }
 
 /** Sends records, and tracks each one's source location until it is acknowledged. */
@@ -163,8 +166,8 @@ class Sender {
   readonly #writes: ReadonlyMap<string, TopicWrite>;
   readonly #acknowledged: Map<string, number>;
   /** By topic and partition: the source locations of the unacknowledged records, in order. */
-  readonly #waiting = new Map<string, Place[][]>();
-  #unansweredBytes = 0;
+  readonly #inFlight = new Map<string, SourceLocation[][]>();
+  #inFlightBytes = 0;
   /** Throws the error of the first failed batch. */
   #failure: (() => Promise<never>) | undefined;
 
@@ -173,36 +176,36 @@ class Sender {
     this.#acknowledged = acknowledged;
   }
 
-  readonly take = ({ topic, partition, recordCount, error }: BatchResult): void => {
-    const [first] = this.#waiting.get(topic)?.[partition]?.splice(0, recordCount) ?? [];
+  readonly onBatch = ({ topic, partition, recordCount, error }: BatchResult): void => {
+    const [first] = this.#inFlight.get(topic)?.[partition]?.splice(0, recordCount) ?? [];
     const name = partitionName(topic, partition);
     if (error === undefined) this.#acknowledged.set(name, (this.#acknowledged.get(name) ?? 0) + recordCount);
     else this.#failure ??= () => this.#failAt(topic, first, error);
   };
 
-  async #failAt(name: string, place: Place | undefined, thrown: unknown): Promise<never> {
+  async #failAt(name: string, location: SourceLocation | undefined, thrown: unknown): Promise<never> {
     const error = await withCause(thrown);
     const write = this.#writes.get(name);
     if (write === undefined || !(error instanceof KafkaError)) throw error;
     const cause = (error.errorName === 'NOT_ENOUGH_REPLICAS' && replicaProblem(write.topic)) || error.message;
     const problem = `: the broker rejects the records from here on: ${cause}`;
-    throw seedError({ ...(place ?? write.parsed.place), topic: name }, problem, error.errorName);
+    throw seedError({ ...(location ?? write.parsed.place), topic: name }, problem, error.errorName);
   }
 
   async sendAll(producer: Producer, source: RecordSource, nowMs: number): Promise<void> {
     const connect = (name: string) =>
       producer.connectTopic(name).catch((error: unknown) => this.#failAt(name, undefined, error));
     await Promise.all(Array.from(this.#writes.keys(), connect));
-    const pace = new Pace(RECORDS_A_PIECE);
+    const pace = new StepBudget(RECORDS_PER_CHUNK);
     for (const write of this.#writes.values()) {
-      if (pace.isDue(write.parsed.records.length)) await sleep(systemClock, 0);
+      if (pace.shouldYield(write.parsed.records.length)) await sleep(systemClock, 0);
       await this.#send(producer, source, write, nowMs);
     }
     await this.#flush(producer);
   }
 
   async #flush(producer: Producer): Promise<void> {
-    this.#unansweredBytes = 0;
+    this.#inFlightBytes = 0;
     await producer.flush();
     if (this.#failure !== undefined) await this.#failure();
   }
@@ -211,10 +214,10 @@ class Sender {
   async #send(producer: Producer, source: RecordSource, write: TopicWrite, nowMs: number): Promise<void> {
     const { parsed, topic, counts } = write;
     const skips = [...write.skips];
-    const waiting = counts.map((): Place[] => []);
-    this.#waiting.set(topic.name, waiting);
+    const inFlight = counts.map((): SourceLocation[] => []);
+    this.#inFlight.set(topic.name, inFlight);
     // Appends to a non-empty topic cannot be rolled back, so they wait until all earlier writes have succeeded.
-    if (write.isBehindOthers) await this.#flush(producer);
+    if (write.hasExistingRecords) await this.#flush(producer);
     const partitionOf = partitionerOf(topic);
     const earliestMs = nowMs - Math.floor(limitOf(topic, 'message.timestamp.before.max.ms') / 2);
     let nextMs = nowMs - counts.reduce((sum, count) => sum + count, 0);
@@ -222,22 +225,22 @@ class Sender {
       for (const record of records) {
         const { key, value, headers, relativeMs, place } = record;
         const partition = partitionOf(record);
-        const ownMs = Math.max(earliestMs, nextMs++);
+        const defaultTimestampMs = Math.max(earliestMs, nextMs++);
         const skip = skips[partition] ?? 0;
         if (skip > 0) {
           skips[partition] = skip - 1;
           continue;
         }
         if (this.#failure !== undefined) await this.#failure();
-        const timestampMs = relativeMs === undefined ? (record.timestampMs ?? ownMs) : nowMs + relativeMs;
+        const timestampMs = relativeMs === undefined ? (record.timestampMs ?? defaultTimestampMs) : nowMs + relativeMs;
         try {
           producer.send(topic.name, { key, value, headers, partition, timestampMs });
         } catch (error) {
           await this.#failAt(topic.name, place, error);
         }
-        waiting[partition]?.push(place);
-        this.#unansweredBytes += contentBytes(record) + RECORD_OVERHEAD_BYTES;
-        if (this.#unansweredBytes > UNANSWERED_BYTES) await this.#flush(producer);
+        inFlight[partition]?.push(place);
+        this.#inFlightBytes += contentBytes(record) + RECORD_OVERHEAD_BYTES;
+        if (this.#inFlightBytes > MAX_IN_FLIGHT_BYTES) await this.#flush(producer);
       }
     }
   }
@@ -256,19 +259,20 @@ export async function writeRecords(
 ): Promise<void> {
   if (writes.length === 0) return;
   const sender = new Sender(
-    writes.toSorted((a, b) => Number(a.isBehindOthers) - Number(b.isBehindOthers)),
+    writes.toSorted((a, b) => Number(a.hasExistingRecords) - Number(b.hasExistingRecords)),
     acknowledged,
   );
   const leastLimit = writes.reduce(
     (least, { topic }) => Math.min(least, batchLimitOf(topic).bytes),
     Number.POSITIVE_INFINITY,
   );
-  const use = {
+  const producerOptions = {
     topics: writes.map(({ topic }) => topic.name),
     maxBatchBytes: Math.floor(leastLimit / 2),
     // An older Kafka rejects such a topic with a retriable error, which would be retried until the timeout.
-    triesOnce: session.target.use !== undefined && writes.some(({ topic }) => replicaProblem(topic) !== undefined),
-    onBatch: sender.take,
+    disablesRetries:
+      session.target.external !== undefined && writes.some(({ topic }) => replicaProblem(topic) !== undefined),
+    onBatch: sender.onBatch,
   };
-  await withProducer(session, use, (producer) => sender.sendAll(producer, source, nowMs));
+  await withProducer(session, producerOptions, (producer) => sender.sendAll(producer, source, nowMs));
 }

@@ -1,20 +1,22 @@
 /** Writes a seed, and records its progress in the seed store. */
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Session } from '../../session.ts';
-import { dropCopies, openSeed } from '../keeping/copies.ts';
-import { changeMemory, isVersionOf, type RememberedSeed, readMemory, withWritten } from '../keeping/memory.ts';
-import { dropPending, readPending, withPending } from '../keeping/pending.ts';
-import { carryOut, PartialSeedError } from './carry-out.ts';
-import { type Plan, planSeed } from './plan.ts';
+import { openSeed, removeSeedCopies } from '../keeping/copies.ts';
+import { isVersionOf, readSeedStore, type StoredSeed, updateSeedStore, withWritten } from '../keeping/memory.ts';
+import { readPendingMarker, removePendingMarker, withPendingMarker } from '../keeping/pending.ts';
+import { executeSeedPlan, PartialSeedError } from './carry-out.ts';
+import { planSeed, type SeedPlan } from './plan.ts';
 
 /** Keeps the pending marker of an earlier operation. A seed's marker is removed once no seed is unfinished. */
-async function withNote<T>(session: Session, steps: () => Promise<T>): Promise<T> {
+async function withSeedMarker<T>(session: Session, steps: () => Promise<T>): Promise<T> {
   const { target } = session;
   try {
-    return await (readPending(target) === undefined ? withPending(session, { kind: 'seed' }, steps) : steps());
+    return await (readPendingMarker(target) === undefined
+      ? withPendingMarker(session, { kind: 'seed' }, steps)
+      : steps());
   } finally {
-    const isOpen = readMemory(target).seeds.some(({ unfinished }) => unfinished);
-    if (!isOpen && readPending(target)?.work?.kind === 'seed') dropPending(target);
+    const hasUnfinished = readSeedStore(target).seeds.some(({ unfinished }) => unfinished);
+    if (!hasUnfinished && readPendingMarker(target)?.work?.kind === 'seed') removePendingMarker(target);
   }
 }
 
@@ -22,49 +24,50 @@ async function withNote<T>(session: Session, steps: () => Promise<T>): Promise<T
  * The seed is stored as unfinished from before the first write until after the last, so that a restart after a kill can
  * resume it.
  */
-export function writeRemembered(
+export function writeAndStoreSeed(
   session: Session,
   client: KafkaClient,
-  entry: RememberedSeed,
-  plan: Plan,
+  entry: StoredSeed,
+  plan: SeedPlan,
 ): Promise<number> {
   const { target } = session;
-  const earlier = readMemory(target).seeds.filter(isVersionOf(entry));
-  const like = { origin: entry.origin, source: entry.source };
-  return withNote(session, async () => {
-    changeMemory(target, { like, by: { ...entry, unfinished: plan.progress } });
+  const earlier = readSeedStore(target).seeds.filter(isVersionOf(entry));
+  const seedKey = { origin: entry.origin, source: entry.source };
+  return withSeedMarker(session, async () => {
+    updateSeedStore(target, { like: seedKey, by: { ...entry, unfinished: plan.progress } });
     try {
-      const records = await carryOut(session, client, plan).catch((error: unknown) => {
+      const records = await executeSeedPlan(session, client, plan).catch((error: unknown) => {
         // A partly rolled back seed stays unfinished, so that the next attempt writes only the rest.
-        if (!session.isEnded && !(error instanceof PartialSeedError)) changeMemory(target, { like, by: earlier[0] });
+        if (!session.isEnded && !(error instanceof PartialSeedError))
+          updateSeedStore(target, { like: seedKey, by: earlier[0] });
         throw error;
       });
-      changeMemory(target, {
-        like,
+      updateSeedStore(target, {
+        like: seedKey,
         by: withWritten(entry, plan.progress),
-        shapes: plan.topics.map(({ exists: _, effective: __, ...shape }) => shape),
+        shapes: plan.topics.map(({ exists: _, effectiveConfigs: __, ...spec }) => spec),
       });
       return records;
     } finally {
-      dropCopies(target, earlier);
+      removeSeedCopies(target, earlier);
     }
   });
 }
 
 /** Writes the missing parts of a seed that is unfinished. */
-export async function resume(session: Session, client: KafkaClient, seed: RememberedSeed): Promise<void> {
+export async function resumeSeed(session: Session, client: KafkaClient, seed: StoredSeed): Promise<void> {
   const { unfinished } = seed;
   if (unfinished === undefined) return;
   const parsed = await openSeed(session.target, seed.source);
-  const options = { only: unfinished, resumes: unfinished };
-  await writeRemembered(session, client, seed, await planSeed(session, client, parsed, options));
+  const options = { only: unfinished, resumeFrom: unfinished };
+  await writeAndStoreSeed(session, client, seed, await planSeed(session, client, parsed, options));
 }
 
-export function finishSeeds(session: Session): Promise<void> {
-  const { seeds } = readMemory(session.target);
-  return withPending(session, { kind: 'seed' }, () =>
+export function resumeSeeds(session: Session): Promise<void> {
+  const { seeds } = readSeedStore(session.target);
+  return withPendingMarker(session, { kind: 'seed' }, () =>
     session.withClient(async (client) => {
-      for (const seed of seeds) await resume(session, client, seed);
+      for (const seed of seeds) await resumeSeed(session, client, seed);
     }),
   );
 }

@@ -14,15 +14,15 @@ import type { Session } from '../../session.ts';
 import type { ParsedSchema, ParsedTopic } from '../reading/parse.ts';
 import { seedError } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
-import { type Pass, recordsOf } from '../reading/records-file.ts';
+import { type PassOptions, recordsOf } from '../reading/records-file.ts';
 
 /** Yields a topic's records in chunks, encoded with their schemas. */
-export type RecordSource = (topic: ParsedTopic, pass: Pass) => AsyncIterable<readonly ParsedRecord[]>;
+export type RecordSource = (topic: ParsedTopic, pass: PassOptions) => AsyncIterable<readonly ParsedRecord[]>;
 
 export async function withRegistry<T>(
   session: Session,
-  isDraft: boolean,
-  work: (registry: SchemaRegistry) => Promise<T>,
+  isDryRun: boolean,
+  action: (registry: SchemaRegistry) => Promise<T>,
 ): Promise<T> {
   const { SchemaRegistry } = await import('../../../registry/index.ts');
   const registry = new SchemaRegistry({
@@ -30,9 +30,9 @@ export async function withRegistry<T>(
     clientEnvironment: { ...defaultEnvironment, ...session.clientEnvironment },
     nodeId: undefined,
     logger: silentLogger,
-    isDraft,
+    isDryRun,
   });
-  return session.using(registry, () => work(registry)).finally(() => registry.close());
+  return session.using(registry, () => action(registry)).finally(() => registry.close());
 }
 
 /** Returns the ids of the schemas, in the order of the seed. */
@@ -43,26 +43,29 @@ async function register(
 ): Promise<number[]> {
   const versions = new Map<string, number>();
   const ids: number[] = [];
-  for (const { place, subject, type, earlierType, text, references, compatibility } of schemas) {
+  for (const { place, subject, type, legacyType, text, references, compatibility } of schemas) {
     // A dry-run registry does no I/O, so yield to the event loop explicitly.
     if (ids.length > 0) await sleep(clock, 0);
     const send = async (method: string, path: string, body?: object) => {
       const request = { method, path, query: new URLSearchParams(), body: Buffer.from(JSON.stringify(body ?? {})) };
       const response = await registry.handle({ ...request, isForwarded: false });
-      return { status: response.status, answer: parseObject(response.body) ?? {} };
+      return { status: response.status, json: parseObject(response.body) ?? {} };
     };
     const change = async (method: string, path: string, body: object) => {
-      const { status, answer } = await send(method, path, body);
-      if (status === 200) return answer;
+      const { status, json } = await send(method, path, body);
+      if (status === 200) return json;
       const errorName = status >= 500 ? 'BROKER_NOT_AVAILABLE' : 'INVALID_REQUEST';
-      throw seedError(place, `: the registry rejects the schema of ${subject}: ${answer['message']}`, errorName);
+      throw seedError(place, `: the registry rejects the schema of ${subject}: ${json['message']}`, errorName);
     };
     const name = encodeURIComponent(subject);
-    const level = compatibility && (await send('GET', `/config/${name}`)).answer['compatibilityLevel'];
+    const level = compatibility && (await send('GET', `/config/${name}`)).json['compatibilityLevel'];
     if (compatibility?.toUpperCase() !== level) await change('PUT', `/config/${name}`, { compatibility });
-    const pinned = references.map((used) => ({ ...used, version: used.version ?? versions.get(used.subject) ?? -1 }));
-    const earlier = earlierType && registry.subjects.find(subject, { type: earlierType, text, references: pinned });
-    const schemaType = earlier && (await earlier.catch(() => undefined)) ? earlierType : type;
+    const pinned = references.map((reference) => ({
+      ...reference,
+      version: reference.version ?? versions.get(reference.subject) ?? -1,
+    }));
+    const legacyMatch = legacyType && registry.subjects.find(subject, { type: legacyType, text, references: pinned });
+    const schemaType = legacyMatch && (await legacyMatch.catch(() => undefined)) ? legacyType : type;
     const body = { schema: text, references: pinned, schemaType };
     const { id, version } = await change('POST', `/subjects/${name}/versions`, body);
     versions.set(subject, Number(version));
@@ -75,10 +78,10 @@ async function register(
 export function withRegistryIf<T>(
   isNeeded: boolean,
   session: Session,
-  isDraft: boolean,
-  work: (registry: SchemaRegistry | undefined) => Promise<T>,
+  isDryRun: boolean,
+  action: (registry: SchemaRegistry | undefined) => Promise<T>,
 ): Promise<T> {
-  return isNeeded ? withRegistry(session, isDraft, work) : work(undefined);
+  return isNeeded ? withRegistry(session, isDryRun, action) : action(undefined);
 }
 
 const hasEncoded = ({ file, records }: ParsedTopic): boolean =>
@@ -88,11 +91,12 @@ export function needsRegistry(schemas: readonly ParsedSchema[], topics: readonly
   return schemas.length > 0 || topics.some(hasEncoded);
 }
 
-/** @param ownId the last schema that the seed has for the values; a test may have registered a newer one */
-async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopic, ownId?: number) {
+/** @param seedSchemaId the last schema that the seed has for the values; a test may have registered a newer one */
+async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopic, seedSchemaId?: number) {
   const { TopicEncoder } = await import('../../../registry/index.ts');
-  const isNewest = ownId === undefined || (await registry.decoder.idsOf(`${name}-value`)).at(-1) === ownId;
-  const schema = isNewest ? undefined : String(ownId);
+  const isNewest =
+    seedSchemaId === undefined || (await registry.decoder.idsOf(`${name}-value`)).at(-1) === seedSchemaId;
+  const schema = isNewest ? undefined : String(seedSchemaId);
   const encoders = new Map<boolean, TopicEncoder>();
   return async (records: readonly ParsedRecord[]): Promise<ParsedRecord[]> => {
     const encoded: ParsedRecord[] = [];
@@ -121,8 +125,8 @@ export async function registerSchemas(
 ): Promise<RecordSource> {
   const ids = registry === undefined ? [] : await register(session, registry, schemas);
   return async function* (topic, pass) {
-    const ownId = ids[schemas.findLastIndex(({ subject }) => subject === `${topic.name}-value`)];
-    const encode = registry && hasEncoded(topic) ? await encoderOf(registry, topic, ownId) : undefined;
+    const seedSchemaId = ids[schemas.findLastIndex(({ subject }) => subject === `${topic.name}-value`)];
+    const encode = registry && hasEncoded(topic) ? await encoderOf(registry, topic, seedSchemaId) : undefined;
     for await (const records of recordsOf(topic, pass)) {
       session.checkOpen();
       yield encode === undefined ? records : await encode(records);

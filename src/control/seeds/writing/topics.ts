@@ -2,51 +2,57 @@
 
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
-import { requestOfController } from '../../../client/admin/controller-call.ts';
+import { sendToController } from '../../../client/admin/controller-call.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { allSucceeded } from '../../../client/results.ts';
+import { unwrapResults } from '../../../client/results.ts';
 import { isSameTopicConfig } from '../../../configs/topic-configs.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { throwUnlessDone } from '../../../operations/outcome.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
-import { alterEverywhere, growEverywhere } from '../../changes.ts';
-import type { Target } from '../../target.ts';
-import { checkOwnTopics, claimTopics, createOwnTopics, deleteOwnTopics, withRunMark } from '../../use/ownership.ts';
-import type { TopicShape } from '../keeping/memory.ts';
+import { addPartitionsAndWait, alterConfigsAndWait } from '../../changes.ts';
+import type { TestCluster } from '../../target.ts';
+import {
+  checkOwnedTopics,
+  claimTopics,
+  createOwnedTopics,
+  deleteOwnedTopics,
+  withRunMarker,
+} from '../../use/ownership.ts';
+import type { SeededTopicSpec } from '../keeping/memory.ts';
 import type { ParsedTopic } from '../reading/parse.ts';
 import { seedError } from '../reading/place.ts';
 
 const MAX_ROUNDS = 5;
 
 /** A topic as it is, or as it will be when it is created. */
-export interface KnownTopic extends TopicShape {
+export interface KnownTopic extends SeededTopicSpec {
   readonly exists: boolean;
   /** All configs, also the broker's defaults. */
-  readonly effective: ReadonlyMap<string, string | null>;
+  readonly effectiveConfigs: ReadonlyMap<string, string | null>;
 }
 
 /** The topics among the names that exist. */
 export async function findTopics(client: KafkaClient, names: readonly string[]): Promise<Map<string, KnownTopic>> {
-  const wanted = new Set(names);
-  const present = (await listTopics(client)).map(({ name }) => name).filter((name) => wanted.has(name));
-  if (present.length === 0) return new Map();
-  const resources = present.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
-  await waitUntilTopicsKnown(client, present);
+  const nameSet = new Set(names);
+  const current = (await listTopics(client)).map(({ name }) => name).filter((name) => nameSet.has(name));
+  if (current.length === 0) return new Map();
+  const resources = current.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  await waitUntilTopicsKnown(client, current);
   const [descriptions, described] = await Promise.all([
-    describeTopics(client, present).then(allSucceeded),
+    describeTopics(client, current).then(unwrapResults),
     describeConfigs(client, resources),
   ]);
   const topics = described.map(({ resource: { name }, error, entries }): KnownTopic => {
     if (error !== undefined) throw error;
     const { partitions = [] } = descriptions.get(name) ?? {};
-    const own = entries.filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+    const overrides = entries.filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
     return {
       ...{ name, exists: true, partitions: partitions.length, replicationFactor: partitions[0]?.replicas.length ?? 1 },
-      configs: Object.fromEntries(own.map((entry) => [entry.name, entry.value ?? ''])),
-      effective: new Map(entries.map((entry) => [entry.name, entry.value])),
+      configs: Object.fromEntries(overrides.map((entry) => [entry.name, entry.value ?? ''])),
+      effectiveConfigs: new Map(entries.map((entry) => [entry.name, entry.value])),
     };
   });
   return new Map(topics.map((topic) => [topic.name, topic]));
@@ -56,13 +62,13 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
  * Throws KafkaError TOPIC_ALREADY_EXISTS when an existing topic has other partitions, replicas or configs. Configs are
  * compared by value: a broker reports `0.50` as `0.5`.
  */
-export function checkShape(topic: ParsedTopic, found: KnownTopic): void {
+export function checkTopicMatches(topic: ParsedTopic, found: KnownTopic): void {
   const counts = (['partitions', 'replicationFactor'] as const).flatMap((name) =>
     (topic[name] ?? found[name]) === found[name] ? [] : `${name} ${found[name]}, and the seed has ${topic[name]}`,
   );
   const configs = Object.entries(topic.configs).flatMap(([name, value]) => {
-    const present = found.effective.get(name);
-    return isSameTopicConfig(name, value, present) ? [] : `${name} ${present}, and the seed has ${value}`;
+    const current = found.effectiveConfigs.get(name);
+    return isSameTopicConfig(name, value, current) ? [] : `${name} ${current}, and the seed has ${value}`;
   });
   const [difference] = [...counts, ...configs];
   if (difference !== undefined)
@@ -79,34 +85,34 @@ function creationError({ name, place }: NewTopic, { message, errorName }: KafkaE
  * Sends CreateTopics with `validateOnly`. Throws a rejection with its location in the seed.
  * @param requestName the name to use in the request, for a topic that already exists
  */
-export async function tryTopics(
+export async function validateCreation(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  askedName = (name: string) => name,
+  requestName = (name: string) => name,
 ): Promise<KnownTopic[]> {
   if (topics.length === 0) return [];
   const creatable = topics.map(({ name, partitions = -1, replicationFactor = -1, configs }) => ({
-    ...{ name: askedName(name), numPartitions: partitions, replicationFactor, assignments: [] },
+    ...{ name: requestName(name), numPartitions: partitions, replicationFactor, assignments: [] },
     configs: Object.entries(configs).map(([config, value]) => ({ name: config, value })),
   }));
-  const response = await requestOfController(client, {
+  const response = await sendToController(client, {
     name: 'createTopics',
     request: createTopicsRequest,
     response: createTopicsResponse,
     body: (timeoutMs) => ({ topics: creatable, timeoutMs, validateOnly: true }),
-    errorCodes: (answer) => answer.topics.map(({ errorCode }) => errorCode),
+    errorCodes: (result) => result.topics.map(({ errorCode }) => errorCode),
   });
-  const answers = new Map(response.topics.map((answer) => [answer.name, answer]));
+  const results = new Map(response.topics.map((result) => [result.name, result]));
   return topics.map((topic) => {
     const { name, partitions, replicationFactor, configs } = topic;
-    const answer = answers.get(askedName(name));
-    const error = errorOf(answer?.errorCode ?? 0, answer?.errorMessage);
+    const result = results.get(requestName(name));
+    const error = errorOf(result?.errorCode ?? 0, result?.errorMessage);
     if (error !== undefined) throw creationError(topic, error);
-    const defaults = (answer?.configs ?? []).map((config) => [config.name, config.value] as const);
+    const defaults = (result?.configs ?? []).map((config) => [config.name, config.value] as const);
     return {
-      ...{ name, configs, exists: false, effective: new Map([...defaults, ...Object.entries(configs)]) },
-      partitions: partitions ?? Math.max(1, answer?.numPartitions ?? 1),
-      replicationFactor: replicationFactor ?? answer?.replicationFactor ?? -1,
+      ...{ name, configs, exists: false, effectiveConfigs: new Map([...defaults, ...Object.entries(configs)]) },
+      partitions: partitions ?? Math.max(1, result?.numPartitions ?? 1),
+      replicationFactor: replicationFactor ?? result?.replicationFactor ?? -1,
     };
   });
 }
@@ -115,34 +121,43 @@ export async function tryTopics(
  * The resulting state of the topics that {@link restoreTopicSpecs} will change. Throws KafkaError for one that cannot
  * be created.
  */
-export async function tryShapes(
+export async function validateTopicSpecs(
   client: KafkaClient,
-  shapes: readonly TopicShape[],
+  specs: readonly SeededTopicSpec[],
   found: ReadonlyMap<string, KnownTopic>,
   parsed: readonly ParsedTopic[],
 ): Promise<KnownTopic[]> {
-  const places = new Map(parsed.map(({ name, place }) => [name, place]));
-  const kept = new Map<string, number>();
-  const changing = shapes.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewTopic[] => {
-    const [topic, place] = [found.get(name), places.get(name)];
-    const stays =
+  const locations = new Map(parsed.map(({ name, place }) => [name, place]));
+  const retainedReplication = new Map<string, number>();
+  const changing = specs.flatMap(({ name, partitions, replicationFactor: replicas, configs }): NewTopic[] => {
+    const [topic, location] = [found.get(name), locations.get(name)];
+    const isRetained =
       topic !== undefined && topic.partitions <= partitions && [-1, topic.replicationFactor].includes(replicas);
     const names = Object.keys({ ...configs, ...topic?.configs });
     const hasConfigs = names.every(
       (config) => config in configs && isSameTopicConfig(config, configs[config] ?? '', topic?.configs[config]),
     );
-    if (place === undefined || (stays && topic.partitions === partitions && hasConfigs)) return [];
+    if (location === undefined || (isRetained && topic.partitions === partitions && hasConfigs)) return [];
     // A topic that is not recreated does not need a live broker per replica.
-    if (stays) kept.set(name, topic.replicationFactor);
+    if (isRetained) retainedReplication.set(name, topic.replicationFactor);
     return [
-      { name, place, partitions, configs, replicationFactor: stays ? 1 : replicas === -1 ? undefined : replicas },
+      {
+        name,
+        place: location,
+        partitions,
+        configs,
+        replicationFactor: isRetained ? 1 : replicas === -1 ? undefined : replicas,
+      },
     ];
   });
-  const asked = new Map(
+  const requestNames = new Map(
     changing.map(({ name }, i) => [name, found.has(name) ? `${name.slice(0, 220)}-ottla-trial-${i}` : name]),
   );
-  const tried = await tryTopics(client, changing, (name) => asked.get(name) ?? name);
-  return tried.map((topic) => ({ ...topic, replicationFactor: kept.get(topic.name) ?? topic.replicationFactor }));
+  const validated = await validateCreation(client, changing, (name) => requestNames.get(name) ?? name);
+  return validated.map((topic) => ({
+    ...topic,
+    replicationFactor: retainedReplication.get(topic.name) ?? topic.replicationFactor,
+  }));
 }
 
 /**
@@ -150,18 +165,18 @@ export async function tryShapes(
  * @param created receives the names, even when another topic fails
  * @param parsed provides the source locations for errors
  */
-export async function createShapes(
+export async function createSeedTopics(
   client: KafkaClient,
-  target: Target,
-  shapes: readonly TopicShape[],
+  target: TestCluster,
+  specs: readonly SeededTopicSpec[],
   created: string[] = [],
   parsed: readonly ParsedTopic[] = [],
 ): Promise<void> {
-  if (shapes.length === 0) return;
-  const reports = await createOwnTopics(
+  if (specs.length === 0) return;
+  const reports = await createOwnedTopics(
     client,
     target,
-    shapes.map(({ name, partitions: numPartitions, replicationFactor, configs }) => ({
+    specs.map(({ name, partitions: numPartitions, replicationFactor, configs }) => ({
       ...{ name, numPartitions, replicationFactor },
       configs: new Map(Object.entries(configs)),
     })),
@@ -175,10 +190,10 @@ export async function createShapes(
 }
 
 /** Adds partitions, and waits until their leaders serve them. */
-async function grow(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
-  const counts = new Map(shapes.map(({ name, partitions }) => [name, partitions]));
-  await checkOwnTopics(client, target, [...counts.keys()]);
-  await growEverywhere(client, counts);
+async function grow(client: KafkaClient, target: TestCluster, specs: readonly SeededTopicSpec[]): Promise<void> {
+  const counts = new Map(specs.map(({ name, partitions }) => [name, partitions]));
+  await checkOwnedTopics(client, target, [...counts.keys()]);
+  await addPartitionsAndWait(client, counts);
 }
 
 /**
@@ -188,51 +203,55 @@ async function grow(client: KafkaClient, target: Target, shapes: readonly TopicS
  */
 async function restoreCounts(
   client: KafkaClient,
-  target: Target,
-  shapes: readonly TopicShape[],
+  target: TestCluster,
+  specs: readonly SeededTopicSpec[],
 ): Promise<Map<string, KnownTopic>> {
-  const names = shapes.map(({ name }) => name);
+  const names = specs.map(({ name }) => name);
   for (let round = 1; ; round++) {
     await claimTopics(client, target, names);
     const found = await findTopics(client, names);
-    const tooLarge = shapes.flatMap(({ name, partitions, replicationFactor }) => {
+    const tooLarge = specs.flatMap(({ name, partitions, replicationFactor }) => {
       const topic = found.get(name);
       const hasOtherReplicas =
         round === 1 && replicationFactor !== -1 && replicationFactor !== topic?.replicationFactor;
       return topic !== undefined && (topic.partitions > partitions || hasOtherReplicas) ? name : [];
     });
-    await deleteOwnTopics(client, target, tooLarge);
+    await deleteOwnedTopics(client, target, tooLarge);
     for (const name of tooLarge) found.delete(name);
     await grow(
       client,
       target,
-      shapes.filter(({ name, partitions }) => (found.get(name)?.partitions ?? partitions) < partitions),
+      specs.filter(({ name, partitions }) => (found.get(name)?.partitions ?? partitions) < partitions),
     );
     try {
-      await createShapes(
+      await createSeedTopics(
         client,
         target,
-        shapes.filter(({ name }) => !found.has(name)),
+        specs.filter(({ name }) => !found.has(name)),
       );
       return found;
     } catch (error) {
-      const isOvertaken = error instanceof KafkaError && error.errorName === 'TOPIC_ALREADY_EXISTS';
-      if (!isOvertaken || round === MAX_ROUNDS) throw error;
+      const hasLostRace = error instanceof KafkaError && error.errorName === 'TOPIC_ALREADY_EXISTS';
+      if (!hasLostRace || round === MAX_ROUNDS) throw error;
       await client.sleep(client.config.retryBackoffMs);
     }
   }
 }
 
 /** Restores the partitions, replication factors and configs of topics. */
-export async function restoreShapes(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
-  const found = await restoreCounts(client, target, shapes);
-  const changes = shapes
+export async function restoreTopicSpecs(
+  client: KafkaClient,
+  target: TestCluster,
+  specs: readonly SeededTopicSpec[],
+): Promise<void> {
+  const found = await restoreCounts(client, target, specs);
+  const changes = specs
     .filter(({ name }) => found.has(name))
     .map(({ name: topic, configs }) => {
-      const present = found.get(topic)?.configs ?? {};
-      const wanted = withRunMark(target, new Map(Object.entries(configs)));
-      const removed = Object.keys(present).filter((name) => !wanted.has(name));
-      const changed = [...wanted].filter(([name, value]) => !isSameTopicConfig(name, value, present[name]));
+      const current = found.get(topic)?.configs ?? {};
+      const desired = withRunMarker(target, new Map(Object.entries(configs)));
+      const removed = Object.keys(current).filter((name) => !desired.has(name));
+      const changed = [...desired].filter(([name, value]) => !isSameTopicConfig(name, value, current[name]));
       const ops = [
         ...removed.map((name) => ({ name, op: AlterConfigOpType.DELETE, value: null })),
         ...changed.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
@@ -240,10 +259,10 @@ export async function restoreShapes(client: KafkaClient, target: Target, shapes:
       return { topic, ops };
     })
     .filter(({ ops }) => ops.length > 0);
-  await checkOwnTopics(
+  await checkOwnedTopics(
     client,
     target,
     changes.map(({ topic }) => topic),
   );
-  await alterEverywhere(client, new Map(changes.map(({ topic, ops }) => [topic, ops])));
+  await alterConfigsAndWait(client, new Map(changes.map(({ topic, ops }) => [topic, ops])));
 }

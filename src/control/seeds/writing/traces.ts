@@ -4,7 +4,7 @@
  */
 
 import { parseObject } from '../../../base/json-object.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import {
   deleteConsumerGroupOffsets,
@@ -12,38 +12,38 @@ import {
   type OffsetAndMetadata,
 } from '../../../client/admin/groups/group-offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { allSucceeded } from '../../../client/results.ts';
+import { unwrapResults } from '../../../client/results.ts';
 import { partitionName } from '../../../client/types.ts';
-import { emptyLogs } from '../../../operations/empty-topics.ts';
+import { purgePartitions } from '../../../operations/empty-topics.ts';
 import { throwUnlessDone } from '../../../operations/outcome.ts';
 import { setOffsets } from '../../../operations/reset-group.ts';
 import type { SchemaRegistry } from '../../../registry/index.ts';
 import { deleteEmptyGroups, topicIdsOf } from '../../changes.ts';
-import { startLogsAt } from '../../records/removal.ts';
+import { advanceLogStartOffsets } from '../../records/removal.ts';
 import type { Session } from '../../session.ts';
-import { checkOwnTopics, deleteOwnTopics } from '../../use/ownership.ts';
+import { checkOwnedTopics, deleteOwnedTopics } from '../../use/ownership.ts';
 import type { ParsedSchema } from '../reading/parse.ts';
 import type { GroupCommit, OffsetRange } from './groups.ts';
-import { type Plan, presentRanges } from './plan.ts';
+import { readOffsetRanges, type SeedPlan } from './plan.ts';
 import { withRegistry } from './schemas.ts';
 
 const MAX_NAMES_SHOWN = 10;
 
 type Offsets = ReadonlyMap<string, { readonly committed: OffsetAndMetadata | null }>;
 
-function listed(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length - MAX_NAMES_SHOWN;
   return names.slice(0, MAX_NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
 async function offsetsOf(client: KafkaClient, commits: readonly GroupCommit[]): Promise<ReadonlyMap<string, Offsets>> {
   if (commits.length === 0) return new Map();
-  return allSucceeded(
+  return unwrapResults(
     await listConsumerGroupOffsets(client, new Map(commits.map(({ group }) => [group.id, undefined]))),
   );
 }
 
-export class Traces {
+export class SeedUndoLog {
   /** The created topics. */
   readonly topics: string[] = [];
   /** The numbers of acknowledged records by `topic-partition`. */
@@ -56,60 +56,65 @@ export class Traces {
   /** The keys of the registry records that the seed wrote; undefined when registration failed. */
   #changedKeys: readonly string[] | undefined;
 
-  async noteOffsets(client: KafkaClient, { commits, knownGroups }: Plan): Promise<void> {
+  async saveOffsets(client: KafkaClient, { commits, knownGroups }: SeedPlan): Promise<void> {
     this.#offsets = await offsetsOf(
       client,
       commits.filter(({ group }) => knownGroups.has(group.id)),
     );
   }
 
-  async noteSubjects<T>(
+  async trackSubjects<T>(
     registry: SchemaRegistry | undefined,
     schemas: readonly ParsedSchema[],
     register: () => Promise<T>,
   ): Promise<T> {
     if (registry === undefined || schemas.length === 0) return register();
-    this.#registry = { before: await registry.content(), subjects: schemas.map(({ subject }) => subject) };
+    this.#registry = { before: await registry.snapshot(), subjects: schemas.map(({ subject }) => subject) };
     const result = await register();
-    this.#changedKeys = this.#keysChangedIn(await registry.content());
+    this.#changedKeys = this.#keysChangedIn(await registry.snapshot());
     return result;
   }
 
   #keysChangedIn(content: ReadonlyMap<string, string>): string[] {
     const { before, subjects = [] } = this.#registry ?? {};
     // The registry stores `:.:orders-value` as `orders-value`.
-    const isOwn = (subject: unknown): boolean => subjects.some((name) => name === subject || name === `:.:${subject}`);
+    const isSeedSubject = (subject: unknown): boolean =>
+      subjects.some((name) => name === subject || name === `:.:${subject}`);
     const keys = new Set([...content.keys(), ...(before?.keys() ?? [])]);
-    return [...keys].filter((key) => content.get(key) !== before?.get(key) && isOwn(parseObject(key)?.['subject']));
+    return [...keys].filter(
+      (key) => content.get(key) !== before?.get(key) && isSeedSubject(parseObject(key)?.['subject']),
+    );
   }
 
   /** Returns a message that lists what could not be rolled back; undefined when everything was. */
-  async takeBack(session: Session, client: KafkaClient, plan: Plan): Promise<string | undefined> {
-    const orElse = (work: Promise<string[]>, left: string): Promise<string[]> => work.catch(() => [left]);
+  async rollBack(session: Session, client: KafkaClient, plan: SeedPlan): Promise<string | undefined> {
+    const orElse = (step: Promise<string[]>, remaining: string): Promise<string[]> => step.catch(() => [remaining]);
     const { topics, commits } = this;
     const written = plan.writes.flatMap(({ topic }) => (topics.includes(topic.name) ? [] : topic.name));
     const groups = await orElse(
       this.#resetGroups(client, plan),
-      `maybe offsets of ${listed(commits.map(({ group }) => group.id))}`,
+      `maybe offsets of ${formatNames(commits.map(({ group }) => group.id))}`,
     );
     const others = await Promise.all([
       orElse(
-        deleteOwnTopics(client, session.target, topics).then(() => []),
-        `the new topics ${listed(topics)}`,
+        deleteOwnedTopics(client, session.target, topics).then(() => []),
+        `the new topics ${formatNames(topics)}`,
       ),
-      orElse(this.#removeRecords(session, client, plan), `maybe records in ${listed(written)}`),
-      orElse(this.#resetSubjects(session), `maybe the schemas of ${listed(this.#registry?.subjects ?? [])}`),
+      orElse(this.#removeRecords(session, client, plan), `maybe records in ${formatNames(written)}`),
+      orElse(this.#resetSubjects(session), `maybe the schemas of ${formatNames(this.#registry?.subjects ?? [])}`),
     ]);
-    const left = [...others.flat(), ...groups];
-    return left.length === 0 ? undefined : safeLine(`the seed was rolled back, except for: ${listed(left)}`);
+    const remaining = [...others.flat(), ...groups];
+    return remaining.length === 0
+      ? undefined
+      : safeLine(`the seed was rolled back, except for: ${formatNames(remaining)}`);
   }
 
-  async #resetGroups(client: KafkaClient, { knownGroups }: Plan): Promise<string[]> {
-    const present = await offsetsOf(client, this.commits);
-    const left: string[] = [];
+  async #resetGroups(client: KafkaClient, { knownGroups }: SeedPlan): Promise<string[]> {
+    const currentOffsets = await offsetsOf(client, this.commits);
+    const remaining: string[] = [];
     for (const { group, offsets } of this.commits) {
       const { id } = group;
-      const [before, now] = [this.#offsets.get(id), present.get(id)];
+      const [before, now] = [this.#offsets.get(id), currentOffsets.get(id)];
       const changed = offsets.flatMap(({ topic, partition, offset }) => {
         const name = partitionName(topic, partition);
         const earlier = before?.get(name)?.committed;
@@ -121,43 +126,51 @@ export class Traces {
       const added = changed.filter(({ earlier }) => !earlier);
       try {
         throwUnlessDone([await setOffsets({ client }, id, 'classic', moved)]);
-        if (added.length > 0) allSucceeded(await deleteConsumerGroupOffsets(client, id, added));
+        if (added.length > 0) unwrapResults(await deleteConsumerGroupOffsets(client, id, added));
         if (!knownGroups.has(id) && (now?.size ?? 0) === added.length) await deleteEmptyGroups(client, [id]);
       } catch {
-        left.push(`the offsets of the group ${id}`);
+        remaining.push(`the offsets of the group ${id}`);
       }
     }
-    return left;
+    return remaining;
   }
 
   /**
    * Kafka deletes records only from the start of a partition, so the seed's records are deleted only when it has no
    * others.
    */
-  async #removeRecords(session: Session, client: KafkaClient, { writes, present }: Plan): Promise<string[]> {
+  async #removeRecords(session: Session, client: KafkaClient, { writes, currentRanges }: SeedPlan): Promise<string[]> {
     const topics = writes.flatMap(({ topic }) => (this.topics.includes(topic.name) ? [] : topic));
     if (topics.length === 0) return [];
     const grown = async () => {
-      const ranges = await presentRanges(client, topics);
+      const ranges = await readOffsetRanges(client, topics);
       return topics.flatMap(({ name: topic, partitions }) =>
         Array.from({ length: partitions }, (_, partition) => {
           const name = partitionName(topic, partition);
-          const [before, now] = [present, ranges].map((all): OffsetRange => all.get(name) ?? { first: 0, end: 0 }) as [
-            OffsetRange,
-            OffsetRange,
-          ];
+          const [before, now] = [currentRanges, ranges].map(
+            (all): OffsetRange => all.get(name) ?? { first: 0, end: 0 },
+          ) as [OffsetRange, OffsetRange];
           const count = now.end - Math.max(before.end, now.first);
-          const isOnlyOwn = now.end - before.end === this.records.get(name);
-          return { topic, partition, name, count, isOnlyOwn, isFirst: now.first >= before.end, offset: now.end };
+          const isOnlySeeded = now.end - before.end === this.records.get(name);
+          return {
+            topic,
+            partition,
+            name,
+            count,
+            isOnlyOwn: isOnlySeeded,
+            isFirst: now.first >= before.end,
+            offset: now.end,
+          };
         }).filter(({ count }) => count > 0),
       );
     };
-    const removable = async () => (await grown()).filter(({ isOnlyOwn, isFirst }) => isOnlyOwn && isFirst);
+    const removable = async () =>
+      (await grown()).filter(({ isOnlyOwn: isOnlySeeded, isFirst }) => isOnlySeeded && isFirst);
     const names = topics.map(({ name }) => name);
-    const ids = (await checkOwnTopics(client, session.target, names)) ?? (await topicIdsOf(client, names));
+    const ids = (await checkOwnedTopics(client, session.target, names)) ?? (await topicIdsOf(client, names));
     // This also works for compacted topics.
-    if (session.target.use === undefined)
-      await startLogsAt(
+    if (session.target.external === undefined)
+      await advanceLogStartOffsets(
         session,
         (await removable()).map(({ topic, partition, offset }) => ({
           topic,
@@ -171,10 +184,10 @@ export class Traces {
       partition,
       endOffset: offset,
     }));
-    await emptyLogs({ client }, rest);
-    return (await grown()).map(({ topic, partition, count, isOnlyOwn, offset }) => {
-      const records = `${counted(count, 'record')} in partition ${partition} of ${topic} from offset ${offset - count}`;
-      return isOnlyOwn ? records : `${records} (some may be from other clients)`;
+    await purgePartitions({ client }, rest);
+    return (await grown()).map(({ topic, partition, count, isOnlyOwn: isOnlySeeded, offset }) => {
+      const records = `${pluralize(count, 'record')} in partition ${partition} of ${topic} from offset ${offset - count}`;
+      return isOnlySeeded ? records : `${records} (some may be from other clients)`;
     });
   }
 
@@ -182,14 +195,14 @@ export class Traces {
     const before = this.#registry?.before;
     if (before === undefined || this.#changedKeys?.length === 0) return [];
     await withRegistry(session, false, async (registry) => {
-      const content = await registry.content();
+      const content = await registry.snapshot();
       const keys = this.#changedKeys ?? this.#keysChangedIn(content);
       for (const key of keys) {
         const value = before.get(key);
         if (value === undefined) content.delete(key);
         else content.set(key, value);
       }
-      if (keys.length > 0) await registry.returnTo(content);
+      if (keys.length > 0) await registry.restore(content);
     });
     return [];
   }

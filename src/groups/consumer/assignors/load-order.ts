@@ -3,7 +3,7 @@
  * partition move, round-robin among equally loaded members. Each selection counts as if the partition had already
  * moved.
  */
-export class LoadOrder {
+export class MemberAssignmentBalancer {
   /** The difference between the highest and the lowest partition count at the start. */
   readonly imbalance: number;
   readonly #members: number[];

@@ -7,16 +7,16 @@ import { assignHeterogeneous } from './uniform-heterogeneous.ts';
 /** The default capacity of a Java `HashSet`. */
 const SET_CAPACITY = 16;
 
-interface FreePartition {
+interface UnassignedPartition {
   readonly topicId: Uuid;
   readonly partition: number;
 }
 
-interface Share {
+interface MemberQuota {
   readonly member: MemberSpec;
   readonly partitions: Map<Uuid, Set<number>>;
   /** The number of partitions that the member can still get. */
-  readonly missing: number;
+  readonly remainingQuota: number;
 }
 
 /**
@@ -47,33 +47,36 @@ function assignHomogeneous(group: GroupSpec): GroupAssignment {
   const { members } = group;
   const topicIds = members[0]?.subscribedTopicIds ?? new Set<Uuid>();
   if (topicIds.size === 0) return new Map();
-  const { free, count } = countPartitions(group, topicIdOrder(topicIds));
+  const { free: unassigned, count } = countPartitions(group, topicIdOrder(topicIds));
   const quota = Math.floor(count / members.length);
   let withExtra = count % members.length;
   const assignment = new Map<string, TopicPartitions>();
-  const shares: Share[] = [];
+  const quotas: MemberQuota[] = [];
   members.forEach((member, i) => {
     let hasExtra = withExtra > 0;
     const limit = hasExtra ? quota + 1 : quota;
-    const { size, hasOtherTopics } = measure(member.current, topicIds);
-    let missing = Math.max(0, limit - size);
+    const { size, hasOtherTopics } = countSubscribedPartitions(member.current, topicIds);
+    let remainingQuota = Math.max(0, limit - size);
     // This member does not need its extra partition, because enough other members can take the extra ones.
-    if (missing > 0 && hasExtra && members.length - i > withExtra) {
-      missing--;
+    if (remainingQuota > 0 && hasExtra && members.length - i > withExtra) {
+      remainingQuota--;
       hasExtra = false;
     }
     if (hasExtra) withExtra--;
     assignment.set(member.memberId, member.current);
-    if (missing === 0 && size <= limit && !hasOtherTopics) return;
-    shares.push({ member, partitions: keepCurrent(member, topicIds, limit, free), missing });
+    if (remainingQuota === 0 && size <= limit && !hasOtherTopics) return;
+    quotas.push({ member, partitions: keepCurrent(member, topicIds, limit, unassigned), remainingQuota });
   });
-  assignFreePartitions(shares, free);
-  for (const { member, partitions } of shares) assignment.set(member.memberId, inKafkaOrder(member, partitions));
+  assignRemainingPartitions(quotas, unassigned);
+  for (const { member, partitions } of quotas) assignment.set(member.memberId, inKafkaOrder(member, partitions));
   return assignment;
 }
 
 /** Counts a member's partitions in the subscribed topics. */
-function measure(current: TopicPartitions, topicIds: ReadonlySet<Uuid>): { size: number; hasOtherTopics: boolean } {
+function countSubscribedPartitions(
+  current: TopicPartitions,
+  topicIds: ReadonlySet<Uuid>,
+): { size: number; hasOtherTopics: boolean } {
   let size = 0;
   let hasOtherTopics = false;
   for (const [topicId, partitions] of current) {
@@ -83,26 +86,26 @@ function measure(current: TopicPartitions, topicIds: ReadonlySet<Uuid>): { size:
   return { size, hasOtherTopics };
 }
 
-function countPartitions(group: GroupSpec, topicIds: readonly Uuid[]): { free: FreePartition[]; count: number } {
-  const free: FreePartition[] = [];
+function countPartitions(group: GroupSpec, topicIds: readonly Uuid[]): { free: UnassignedPartition[]; count: number } {
+  const unassigned: UnassignedPartition[] = [];
   let count = 0;
   for (const topicId of topicIds) {
     const partitionCount = group.partitionCount(topicId);
     count += partitionCount;
     for (let partition = 0; partition < partitionCount; partition++) {
-      if (!group.isAssigned(topicId, partition)) free.push({ topicId, partition });
+      if (!group.isAssigned(topicId, partition)) unassigned.push({ topicId, partition });
     }
   }
-  return { free, count };
+  return { free: unassigned, count };
 }
 
 function keepCurrent(
   { current }: MemberSpec,
   topicIds: ReadonlySet<Uuid>,
   limit: number,
-  free: FreePartition[],
+  unassigned: UnassignedPartition[],
 ): Map<Uuid, Set<number>> {
-  const kept = new Map<Uuid, Set<number>>();
+  const retained = new Map<Uuid, Set<number>>();
   let size = 0;
   for (const topicId of topicIdOrder(current.keys())) {
     if (!topicIds.has(topicId)) continue;
@@ -112,26 +115,26 @@ function keepCurrent(
         partitions.add(partition);
         size++;
       } else {
-        free.push({ topicId, partition });
+        unassigned.push({ topicId, partition });
       }
     }
-    if (partitions.size > 0) kept.set(topicId, partitions);
+    if (partitions.size > 0) retained.set(topicId, partitions);
   }
-  return kept;
+  return retained;
 }
 
 function partitionsOf(current: TopicPartitions, topicId: Uuid): number[] {
   return partitionOrder(current.get(topicId) ?? []);
 }
 
-function assignFreePartitions(shares: readonly Share[], free: readonly FreePartition[]): void {
+function assignRemainingPartitions(quotas: readonly MemberQuota[], unassigned: readonly UnassignedPartition[]): void {
   let next = 0;
-  for (const { partitions, missing } of shares) {
-    for (const { topicId, partition } of free.slice(next, next + missing)) {
-      const ownPartitions = partitions.get(topicId);
-      if (ownPartitions === undefined) partitions.set(topicId, new Set([partition]));
-      else ownPartitions.add(partition);
+  for (const { partitions, remainingQuota } of quotas) {
+    for (const { topicId, partition } of unassigned.slice(next, next + remainingQuota)) {
+      const topicPartitions = partitions.get(topicId);
+      if (topicPartitions === undefined) partitions.set(topicId, new Set([partition]));
+      else topicPartitions.add(partition);
     }
-    next += missing;
+    next += remainingQuota;
   }
 }

@@ -3,20 +3,20 @@ import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { compareTopicIds, partitionOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec } from './assignor.ts';
-import { LoadOrder } from './load-order.ts';
+import { MemberAssignmentBalancer } from './load-order.ts';
 
 /** The largest number of rounds over all topics, a constant in Kafka. After it, an imbalance may remain. */
 const MAX_ROUNDS = 16;
-const NOBODY = -1;
+const UNASSIGNED = -1;
 
 /**
  * Assigns partitions in three steps. Members keep their partitions. Free partitions go to the subscriber with the fewest
  * partitions. Then, topic by topic, partitions move from the members with the most to those with the fewest.
  */
 export function assignHeterogeneous(group: GroupSpec): GroupAssignment {
-  const state = new Shares(group);
+  const state = new AssignmentBuilder(group);
   if (state.topicIds.length === 0) return new Map();
-  state.assignFree();
+  state.assignRemainingPartitions();
   balance(state);
   return state.assignment;
 }
@@ -28,7 +28,7 @@ interface Topic {
   readonly owners: number[];
 }
 
-class Shares {
+class AssignmentBuilder {
   /** The number of partitions of each member, by member index. */
   readonly sizes: number[];
   readonly topics = new Map<Uuid, Topic>();
@@ -60,7 +60,7 @@ class Shares {
   #topic(topicId: Uuid): Topic {
     let topic = this.topics.get(topicId);
     if (topic === undefined) {
-      const owners = new Array<number>(this.#group.partitionCount(topicId)).fill(NOBODY);
+      const owners = new Array<number>(this.#group.partitionCount(topicId)).fill(UNASSIGNED);
       topic = { subscribers: [], owners };
       this.topics.set(topicId, topic);
     }
@@ -78,47 +78,47 @@ class Shares {
     subscribed: ReadonlySet<Uuid>,
     member: number,
   ): Map<Uuid, Set<number>> {
-    const kept = new Map<Uuid, Set<number>>();
+    const retained = new Map<Uuid, Set<number>>();
     for (const [topicId, partitions] of current) {
       if (!subscribed.has(topicId)) continue;
-      kept.set(topicId, new Set(partitionOrder(partitions)));
+      retained.set(topicId, new Set(partitionOrder(partitions)));
       this.sizes[member] = (this.sizes[member] ?? 0) + partitions.size;
       const { owners } = this.#topic(topicId);
       for (const partition of partitions) owners[partition] = member;
     }
-    return kept;
+    return retained;
   }
 
-  assignFree(): void {
+  assignRemainingPartitions(): void {
     for (const topicId of this.topicIds) {
       const { owners, subscribers } = this.#topic(topicId);
-      const free = owners.flatMap((owner, partition) => (owner === NOBODY ? [partition] : []));
-      if (free.length === 0) continue;
-      const order = new LoadOrder(subscribers, this.sizes);
-      for (const partition of free) this.assign(topicId, partition, order.nextLeastLoaded());
+      const unassigned = owners.flatMap((owner, partition) => (owner === UNASSIGNED ? [partition] : []));
+      if (unassigned.length === 0) continue;
+      const balancer = new MemberAssignmentBalancer(subscribers, this.sizes);
+      for (const partition of unassigned) this.assign(topicId, partition, balancer.nextLeastLoaded());
     }
   }
 
   assign(topicId: Uuid, partition: number, member: number): void {
     const { owners } = this.#topic(topicId);
-    const owner = owners[partition] ?? NOBODY;
-    if (owner !== NOBODY) {
-      const ownPartitions = this.#partitions[owner]?.get(topicId);
-      ownPartitions?.delete(partition);
-      if (ownPartitions?.size === 0) this.#partitions[owner]?.delete(topicId);
+    const owner = owners[partition] ?? UNASSIGNED;
+    if (owner !== UNASSIGNED) {
+      const topicPartitions = this.#partitions[owner]?.get(topicId);
+      topicPartitions?.delete(partition);
+      if (topicPartitions?.size === 0) this.#partitions[owner]?.delete(topicId);
       this.sizes[owner] = (this.sizes[owner] ?? 0) - 1;
     }
     const partitions = this.#partitions[member];
-    const ownPartitions = partitions?.get(topicId);
-    if (ownPartitions === undefined) partitions?.set(topicId, new Set([partition]));
-    else ownPartitions.add(partition);
+    const topicPartitions = partitions?.get(topicId);
+    if (topicPartitions === undefined) partitions?.set(topicId, new Set([partition]));
+    else topicPartitions.add(partition);
     owners[partition] = member;
     this.sizes[member] = (this.sizes[member] ?? 0) + 1;
   }
 }
 
 // Ends after a full round over the topics without a move.
-function balance(state: Shares): void {
+function balance(state: AssignmentBuilder): void {
   const topicIds = state.topicIds.filter((topicId) => state.topic(topicId).subscribers.length >= 2);
   let lastMoved = -1;
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -129,32 +129,35 @@ function balance(state: Shares): void {
   }
 }
 
-function balanceTopic(state: Shares, topicId: Uuid): boolean {
+function balanceTopic(state: AssignmentBuilder, topicId: Uuid): boolean {
   const { owners, subscribers } = state.topic(topicId);
-  const order = new LoadOrder(subscribers, state.sizes);
-  if (order.imbalance <= 1) return false;
+  const balancer = new MemberAssignmentBalancer(subscribers, state.sizes);
+  if (balancer.imbalance <= 1) return false;
   // The partitions of each member; the highest one is given away first.
   const partitionsByOwner = new Map<number, number[]>();
   owners.forEach((owner, partition) => {
     getOrInsert(partitionsByOwner, owner, () => []).push(partition);
   });
   let hasMoved = false;
-  while (!order.isBalanced) {
-    const partition = takeFromMostLoaded(order, partitionsByOwner);
+  while (!balancer.isBalanced) {
+    const partition = takeFromMostLoaded(balancer, partitionsByOwner);
     if (partition === undefined) break;
-    const receiver = order.nextLeastLoaded();
-    if (order.isBalanced) break;
-    state.assign(topicId, partition, receiver);
+    const destination = balancer.nextLeastLoaded();
+    if (balancer.isBalanced) break;
+    state.assign(topicId, partition, destination);
     hasMoved = true;
   }
   return hasMoved;
 }
 
-function takeFromMostLoaded(order: LoadOrder, partitionsByOwner: ReadonlyMap<number, number[]>): number | undefined {
-  for (let giver = order.nextMostLoaded(); giver !== undefined; giver = order.nextMostLoaded()) {
-    const partition = partitionsByOwner.get(giver)?.pop();
+function takeFromMostLoaded(
+  balancer: MemberAssignmentBalancer,
+  partitionsByOwner: ReadonlyMap<number, number[]>,
+): number | undefined {
+  for (let source = balancer.nextMostLoaded(); source !== undefined; source = balancer.nextMostLoaded()) {
+    const partition = partitionsByOwner.get(source)?.pop();
     if (partition !== undefined) return partition;
-    order.excludeMostLoaded();
+    balancer.excludeMostLoaded();
   }
   return undefined;
 }

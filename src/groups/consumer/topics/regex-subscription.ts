@@ -16,7 +16,7 @@ import { compileTopicRegex, TopicSearch } from './topic-regex.ts';
 /** The shortest time between two searches through all topics for a group. The value is a constant in Kafka. */
 const MIN_REFRESH_INTERVAL_MS = 10_000;
 /** A search yields to the event loop after this time. */
-const MAX_TURN_MS = 10;
+const TIME_SLICE_MS = 10;
 
 type Resolution = Pick<ResolvedRegularExpression, 'version' | 'timestampMs'>;
 
@@ -68,7 +68,7 @@ function regexesToResolve(
   const nowMs = ctx.clock.nowMs();
   const last: ResolvedRegularExpression | undefined = group.regularExpressions.values().next().value;
   const lastMs = last?.timestampMs ?? Number.NEGATIVE_INFINITY;
-  if (!ctx.config.hurriesPatterns && nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
+  if (!ctx.config.resolvesRegexesEagerly && nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
   const used = [...group.byRegex.countsAfter([before], after).keys()];
   const isDue =
     isNew ||
@@ -98,8 +98,8 @@ export function scheduleResolution(
 
 function continueSearch(ctx: ShardContext, group: ConsumerGroup, search: TopicSearch, resolution: Resolution): void {
   if (ctx.groups.get(group.groupId) !== group) return;
-  const untilMs = ctx.clock.monotonicMs() + MAX_TURN_MS;
-  if (search.goOn(() => ctx.clock.monotonicMs() >= untilMs)) resolve(ctx, group, search.matching, resolution);
+  const untilMs = ctx.clock.monotonicMs() + TIME_SLICE_MS;
+  if (search.resume(() => ctx.clock.monotonicMs() >= untilMs)) resolve(ctx, group, search.matching, resolution);
   else group.regexTimer.set(ctx.timers, 0, () => continueSearch(ctx, group, search, resolution));
 }
 
@@ -128,7 +128,7 @@ function resolve(
   if (hasChanged || hash !== group.metadataHash) {
     records.push(newGroupEpochRecord(groupId, group.groupEpoch + 1, hash));
   }
-  ctx.perform({ records });
+  ctx.write({ records });
 }
 
 function isSame(a: readonly string[], b: readonly string[]): boolean {

@@ -70,8 +70,8 @@ export class TopicSearch {
   }
 
   /** Continues until `shouldYield` returns true. Returns true when the search is complete. */
-  goOn(isPaused: () => boolean): boolean {
-    while (this.#steps.next().done !== true) if (isPaused()) return false;
+  resume(shouldYield: () => boolean): boolean {
+    while (this.#steps.next().done !== true) if (shouldYield()) return false;
     return true;
   }
 

@@ -16,14 +16,14 @@ import {
   RECOVERING,
 } from '../../partition-registration.ts';
 import { checkBrokerEpoch } from '../brokers.ts';
-import type { ControllerState, Decision } from '../controller-state.ts';
+import type { ControllerResult, ControllerState } from '../controller-state.ts';
 import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
 import { updatePartitions } from './partition-updates.ts';
 
 const FIRST_VERSION_WITH_BROKER_EPOCHS = 3;
 
 type PartitionData = AlterPartitionRequest['topics'][number]['partitions'][number];
-type PartitionAnswer = NonNullable<NonNullable<AlterPartitionResponseInput['topics']>[number]['partitions']>[number];
+type PartitionResponse = NonNullable<NonNullable<AlterPartitionResponseInput['topics']>[number]['partitions']>[number];
 interface IsrMember {
   readonly brokerId: number;
   readonly brokerEpoch: number;
@@ -37,7 +37,7 @@ export function decideAlterPartition(
   state: ControllerState,
   request: AlterPartitionRequest,
   apiVersion: number,
-): Decision<AlterPartitionResponseInput> {
+): ControllerResult<AlterPartitionResponseInput> {
   checkBrokerEpoch(state, request.brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];
   const topics = request.topics.map(({ topicId, partitions }) => {
@@ -62,7 +62,7 @@ function alterPartition(
   data: PartitionData,
   apiVersion: number,
   records: MetadataRecord[],
-): PartitionAnswer {
+): PartitionResponse {
   const { partitionIndex } = data;
   const isr: readonly IsrMember[] =
     apiVersion >= FIRST_VERSION_WITH_BROKER_EPOCHS
@@ -70,8 +70,8 @@ function alterPartition(
       : data.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
   const partition = rules.topic.partitions[partitionIndex];
   if (partition === undefined) return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
-  const problem = alterPartitionProblem(state, leaderId, partition, data, isr);
-  if (problem !== undefined) return { partitionIndex, errorCode: ErrorCode[problem] };
+  const error = validateAlterPartition(state, leaderId, partition, data, isr);
+  if (error !== undefined) return { partitionIndex, errorCode: ErrorCode[error] };
   const record = decidePartitionChange(state, rules, partitionIndex, partition, {
     election: rules.uncleanElection ? 'unclean' : 'online',
     isr: isr.map(({ brokerId }) => brokerId),
@@ -97,7 +97,7 @@ function alterPartition(
   };
 }
 
-function alterPartitionProblem(
+function validateAlterPartition(
   state: ControllerState,
   leaderId: number,
   partition: PartitionRegistration,
@@ -132,7 +132,7 @@ function isEligible(state: ControllerState, { brokerId, brokerEpoch }: IsrMember
 export function decideAssignReplicasToDirs(
   state: ControllerState,
   request: AssignReplicasToDirsRequest,
-): Decision<AssignReplicasToDirsResponseInput> {
+): ControllerResult<AssignReplicasToDirsResponseInput> {
   const { brokerId } = request;
   const broker = checkBrokerEpoch(state, brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];

@@ -4,7 +4,7 @@ import type { ElectLeadersRequest, ElectLeadersResponseInput } from '../../../pr
 import type { TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER } from '../../partition-registration.ts';
-import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
+import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
 import { forEachPartition } from './partition-updates.ts';
 
@@ -21,7 +21,7 @@ type PartitionResult = NonNullable<TopicResult['partitionResult']>[number];
 export function decideElectLeaders(
   state: ControllerState,
   request: ElectLeadersRequest,
-): Decision<ElectLeadersResponseInput> {
+): ControllerResult<ElectLeadersResponseInput> {
   const { electionType, topicPartitions } = request;
   if (electionType !== PREFERRED && electionType !== UNCLEAN) {
     throw new KafkaError('INVALID_REQUEST', `Unknown election type ${electionType}`);
@@ -71,15 +71,15 @@ function electLeader(
   if (partition === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `No such partition as ${topicName}-${partitionId}`);
   }
-  if (!isElectionNeeded(rules.topic, partitionId, electionType)) throw withDefaultText('ELECTION_NOT_NEEDED');
+  if (!isElectionNeeded(rules.topic, partitionId, electionType)) throw errorWithDefaultMessage('ELECTION_NOT_NEEDED');
   const isPreferred = electionType === PREFERRED;
   const election = isPreferred ? 'preferred' : 'unclean';
   const record = decidePartitionChange(state, rules, partitionId, partition, { election });
   if (record !== undefined) return record;
-  throw withDefaultText(isPreferred ? 'PREFERRED_LEADER_NOT_AVAILABLE' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE');
+  throw errorWithDefaultMessage(isPreferred ? 'PREFERRED_LEADER_NOT_AVAILABLE' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE');
 }
 
-function withDefaultText(errorName: ErrorName): KafkaError {
+function errorWithDefaultMessage(errorName: ErrorName): KafkaError {
   return new KafkaError(errorName, errorInfo(errorName).message ?? undefined);
 }
 
@@ -93,7 +93,7 @@ export function balanceLeaders(state: ControllerState, limit: number): MetadataR
       const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'preferred' });
       if (record !== undefined) records.push(record);
     },
-    state.image.unsettledTopics(),
+    state.image.imbalancedTopics(),
   );
   return records;
 }
@@ -109,7 +109,7 @@ export function electUncleanLeaders(state: ControllerState, limit: number): Meta
       const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'unclean' });
       if (record !== undefined) records.push(record);
     },
-    state.image.unsettledTopics(),
+    state.image.imbalancedTopics(),
   );
   return records;
 }

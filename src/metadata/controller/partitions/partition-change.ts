@@ -96,7 +96,7 @@ export function decidePartitionChange(
   };
   completeReassignment(plan);
   if (elrEnabled) updateElr(plan, partition, rules.minIsr, target.uncleanShutdownReplicas ?? []);
-  const isAcceptable = leaderTest(state, partition, target.isAcceptableLeader);
+  const isAcceptable = leaderAcceptor(state, partition, target.isAcceptableLeader);
   elect(change, plan, partition, target.election ?? 'online', elrEnabled, isAcceptable);
   // A new leader epoch tells the leader that replicas were removed.
   if (change.leader === NO_LEADER_CHANGE && !partition.replicas.every((id) => plan.replicas.includes(id))) {
@@ -118,7 +118,7 @@ export function decidePartitionChange(
   return isNoChange(change) ? undefined : record;
 }
 
-function leaderTest(
+function leaderAcceptor(
   state: ControllerState,
   partition: PartitionRegistration,
   isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId),
@@ -158,7 +158,7 @@ function updateElr(plan: Plan, partition: PartitionRegistration, minIsr: number,
     .sort((a, b) => a - b);
 }
 
-interface Elected {
+interface ElectionResult {
   readonly id: number;
   readonly isUnclean: boolean;
 }
@@ -189,7 +189,7 @@ function chooseLeader(
   election: Election,
   elrEnabled: boolean,
   isAcceptable: (id: number) => boolean,
-): Elected {
+): ElectionResult {
   const isValid = (id: number): boolean =>
     (plan.isr.includes(id) || (plan.isr.length === 0 && plan.elr.includes(id))) && isAcceptable(id);
   const preferred = plan.replicas[0] ?? NO_LEADER;

@@ -40,14 +40,14 @@ export function updatePartitions(
   update: BrokerUpdate,
   filter: PartitionFilter,
 ): MetadataRecord[] {
-  const isGone = (id: number): boolean => id === update.removed || id === update.crashed;
+  const isRemoved = (id: number): boolean => id === update.removed || id === update.crashed;
   const isAcceptableLeader = (id: number): boolean =>
-    !isGone(id) && (id === update.added || isBrokerActive(state.image, id));
+    !isRemoved(id) && (id === update.added || isBrokerActive(state.image, id));
   const records: MetadataRecord[] = [];
   forEachPartition(state, filter, (rules, partitionId, partition) => {
     const record = decidePartitionChange(state, rules, partitionId, partition, {
       election: rules.uncleanElection ? 'unclean' : 'online',
-      isr: partition.isr.filter((id) => !isGone(id)),
+      isr: partition.isr.filter((id) => !isRemoved(id)),
       uncleanShutdownReplicas: update.crashed === undefined ? [] : [update.crashed],
       isAcceptableLeader,
     });
@@ -92,9 +92,9 @@ export function unfenceBroker(state: ControllerState, id: number, epoch: number)
 
 /** Moves leaderships away from a broker that wants to stop. */
 export function startControlledShutdown(state: ControllerState, id: number, epoch: number): MetadataRecord[] {
-  const isKnown = state.image.brokers.get(id)?.inControlledShutdown ?? false;
+  const isAlreadyShuttingDown = state.image.brokers.get(id)?.inControlledShutdown ?? false;
   const records = updatePartitions(state, { removed: id }, inIsr(id));
-  return isKnown ? records : [registrationChange(id, epoch, { inControlledShutdown: 1 }), ...records];
+  return isAlreadyShuttingDown ? records : [registrationChange(id, epoch, { inControlledShutdown: 1 }), ...records];
 }
 
 /** Removes a broker from the cluster permanently. */

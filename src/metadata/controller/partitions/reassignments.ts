@@ -10,7 +10,7 @@ import type {
 import type { MetadataImage, TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { isReassigning, type PartitionRegistration } from '../../partition-registration.ts';
-import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
+import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 import { checkManualAssignment } from '../topics/new-partitions.ts';
 import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
 
@@ -18,7 +18,7 @@ import { decidePartitionChange, type TopicRules, topicRules } from './partition-
 export function decideAlterPartitionReassignments(
   state: ControllerState,
   request: AlterPartitionReassignmentsRequest,
-): Decision<AlterPartitionReassignmentsResponseInput> {
+): ControllerResult<AlterPartitionReassignmentsResponseInput> {
   const records: MetadataRecord[] = [];
   const { allowReplicationFactorChange } = request;
   const responses = request.topics.map(({ name, partitions }) => ({
@@ -108,12 +108,12 @@ function reassign(
       `The replication factor is changed from ${replicationFactor} to ${target.length}`,
     );
   }
-  const rising = (a: number, b: number): number => a - b;
-  const removing = partition.replicas.filter((id) => !target.includes(id)).sort(rising);
+  const ascending = (a: number, b: number): number => a - b;
+  const removing = partition.replicas.filter((id) => !target.includes(id)).sort(ascending);
   // Replicas that a running reassignment is adding are not original replicas. Kafka keeps its list of adding replicas
   // when the new target adds none; a replica can then be both added and removed, and the reassignment never ends.
   const isOriginal = (id: number): boolean => partition.replicas.includes(id) && !partition.addingReplicas.includes(id);
-  const adding = target.filter((id) => !isOriginal(id)).sort(rising);
+  const adding = target.filter((id) => !isOriginal(id)).sort(ascending);
   return decidePartitionChange(state, rules, partitionId, partition, {
     replicas: [...target, ...removing],
     removingReplicas: removing,

@@ -15,7 +15,7 @@ import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../../protoc
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import { supportsAddressRanges } from '../../record-versions.ts';
 import type { AccessControlEntry, SecurityImage } from '../../security-image.ts';
-import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
+import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 
 type Creation = CreateAclsRequest['creations'][number];
 type Filter = Omit<DeleteAclsRequest['filters'][number], 'unknownTaggedFields'>;
@@ -27,7 +27,7 @@ const MAX_DELETIONS = 10_000;
 export function decideCreateAcls(
   state: ControllerState,
   request: CreateAclsRequest,
-): Decision<CreateAclsResponseInput> {
+): ControllerResult<CreateAclsResponseInput> {
   // Kafka cannot even build such an ACL, and has no better error for the request.
   if (request.creations.some(hasFilterElements)) throw new KafkaError('UNKNOWN_SERVER_ERROR');
   const added = new Set<string>();
@@ -57,11 +57,11 @@ function hasFilterElements({ resourceType, resourcePatternType, operation, permi
 }
 
 function checkNewAcl(acl: Creation): void {
-  const refuse = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
+  const invalidAcl = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
   if (acl.resourceType === AclResource.CLUSTER && acl.resourceName !== CLUSTER_NAME) {
-    throw refuse(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
+    throw invalidAcl(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
   }
-  if (acl.resourceName === '') throw refuse('Invalid empty resource name');
+  if (acl.resourceName === '') throw invalidAcl('Invalid empty resource name');
   const fields = {
     resourceType: aclName(AclResource, acl.resourceType),
     patternType: aclName(AclPattern, acl.resourcePatternType),
@@ -69,10 +69,10 @@ function checkNewAcl(acl: Creation): void {
     permissionType: aclName(AclPermission, acl.permissionType),
   };
   for (const [field, name] of Object.entries(fields)) {
-    if (name === 'UNKNOWN') throw refuse(`Invalid ${field} ${name}`);
+    if (name === 'UNKNOWN') throw invalidAcl(`Invalid ${field} ${name}`);
   }
   if (!acl.principal.includes(':')) {
-    throw refuse(
+    throw invalidAcl(
       `Could not parse principal from \`${acl.principal}\` (no colon is present separating the principal type ` +
         'from the principal name)',
     );
@@ -106,7 +106,7 @@ export function hasUnknownElements(acl: Filter | Creation): boolean {
 export function decideDeleteAcls(
   state: ControllerState,
   request: DeleteAclsRequest,
-): Decision<DeleteAclsResponseInput> {
+): ControllerResult<DeleteAclsResponseInput> {
   const removed = new Set<string>();
   const filterResults = request.filters.map((filter) => {
     const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;

@@ -11,12 +11,17 @@ import type {
 } from '../../../protocol/messages/38-create-delegation-token.ts';
 import type { RenewDelegationTokenRequest } from '../../../protocol/messages/39-renew-delegation-token.ts';
 import type { ExpireDelegationTokenRequest } from '../../../protocol/messages/40-expire-delegation-token.ts';
-import { refusedToken, requestedOwner, tokenHmac, tokenParties } from '../../../security/delegation-tokens.ts';
+import {
+  createTokenErrorResponse,
+  requestedOwner,
+  tokenHmac,
+  tokenPrincipalFields,
+} from '../../../security/delegation-tokens.ts';
 import { type KafkaPrincipal, principalText } from '../../../security/principal.ts';
 import type { BrokerConfig } from '../../configs/broker-config.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { DelegationToken } from '../../security-image.ts';
-import type { ControllerState, Decision } from '../controller-state.ts';
+import type { ControllerResult, ControllerState } from '../controller-state.ts';
 
 /** metadata.version 3.6-IV2. */
 const FIRST_METADATA_VERSION_WITH_TOKENS = 14;
@@ -41,7 +46,7 @@ function secretKeyOrErrorCode({ config, image }: ControllerState): string | numb
 }
 
 /** Adds a duration to a time. A sum beyond the safe integers means "never". */
-function after(nowMs: number, durationMs: number): number {
+function saturatingAdd(nowMs: number, durationMs: number): number {
   return Number.isSafeInteger(nowMs + durationMs) ? nowMs + durationMs : Number.POSITIVE_INFINITY;
 }
 
@@ -58,12 +63,12 @@ function mayRenew({ owner, renewers }: DelegationToken, principal: KafkaPrincipa
   return owner === principalText(principal) || renewers.includes(principalText(principal));
 }
 
-function refusal(errorCode: number): Decision<TokenExpiry> {
+function errorResult(errorCode: number): ControllerResult<TokenExpiry> {
   return { records: [], response: { errorCode, expiryTimestampMs: 0 } };
 }
 
-function expireAfter(token: DelegationToken, nowMs: number, durationMs: number): Decision<TokenExpiry> {
-  const expirationTimestamp = Math.min(token.maxTimestamp, after(nowMs, durationMs));
+function expireAfter(token: DelegationToken, nowMs: number, durationMs: number): ControllerResult<TokenExpiry> {
+  const expirationTimestamp = Math.min(token.maxTimestamp, saturatingAdd(nowMs, durationMs));
   return {
     records: [metadataRecord('DelegationTokenRecord', { ...token, expirationTimestamp })],
     response: { errorCode: ErrorCode.NONE, expiryTimestampMs: expirationTimestamp },
@@ -74,26 +79,32 @@ export function decideCreateToken(
   state: ControllerState,
   request: CreateDelegationTokenRequest,
   requester: KafkaPrincipal,
-): Decision<CreateDelegationTokenResponseInput> {
+): ControllerResult<CreateDelegationTokenResponseInput> {
   const owner = requestedOwner(request, requester);
-  const refuse = (errorCode: number) => ({
+  const failure = (errorCode: number) => ({
     records: [],
     response: {
-      ...refusedToken(errorCode, owner, requester),
+      ...createTokenErrorResponse(errorCode, owner, requester),
       issueTimestampMs: 0,
       expiryTimestampMs: 0,
       maxTimestampMs: 0,
     },
   });
   const secretKey = secretKeyOrErrorCode(state);
-  if (typeof secretKey === 'number') return refuse(secretKey);
+  if (typeof secretKey === 'number') return failure(secretKey);
   if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
-    return refuse(ErrorCode.INVALID_PRINCIPAL_TYPE);
+    return failure(ErrorCode.INVALID_PRINCIPAL_TYPE);
   }
   const { config, clock, random } = state;
   const nowMs = clock.nowMs();
-  const maxTimestamp = after(nowMs, atMost(config.number('delegation.token.max.lifetime.ms'), request.maxLifetimeMs));
-  const expirationTimestamp = Math.min(maxTimestamp, after(nowMs, config.number('delegation.token.expiry.time.ms')));
+  const maxTimestamp = saturatingAdd(
+    nowMs,
+    atMost(config.number('delegation.token.max.lifetime.ms'), request.maxLifetimeMs),
+  );
+  const expirationTimestamp = Math.min(
+    maxTimestamp,
+    saturatingAdd(nowMs, config.number('delegation.token.expiry.time.ms')),
+  );
   const tokenId = randomUuid(random);
   const record = metadataRecord('DelegationTokenRecord', {
     owner: principalText(owner),
@@ -105,7 +116,7 @@ export function decideCreateToken(
     tokenId,
   });
   const response = {
-    ...tokenParties(owner, requester),
+    ...tokenPrincipalFields(owner, requester),
     issueTimestampMs: nowMs,
     expiryTimestampMs: expirationTimestamp,
     maxTimestampMs: maxTimestamp,
@@ -128,12 +139,16 @@ export class TokenRenewals {
   /** The digests of the HMACs by token id. Comparing digests leaks no timing information about an HMAC. */
   readonly #digests = new Map<string, string>();
 
-  renew(state: ControllerState, request: RenewDelegationTokenRequest, renewer: KafkaPrincipal): Decision<TokenExpiry> {
+  renew(
+    state: ControllerState,
+    request: RenewDelegationTokenRequest,
+    renewer: KafkaPrincipal,
+  ): ControllerResult<TokenExpiry> {
     const token = this.#find(state, request.hmac);
-    if (typeof token === 'number') return refusal(token);
+    if (typeof token === 'number') return errorResult(token);
     const nowMs = state.clock.nowMs();
-    if (isExpired(token, nowMs)) return refusal(ErrorCode.DELEGATION_TOKEN_EXPIRED);
-    if (!mayRenew(token, renewer)) return refusal(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+    if (isExpired(token, nowMs)) return errorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
+    if (!mayRenew(token, renewer)) return errorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
     const periodMs = atMost(state.config.number('delegation.token.expiry.time.ms'), request.renewPeriodMs);
     return expireAfter(token, nowMs, periodMs);
   }
@@ -142,16 +157,16 @@ export class TokenRenewals {
     state: ControllerState,
     request: ExpireDelegationTokenRequest,
     renewer: KafkaPrincipal,
-  ): Decision<TokenExpiry> {
+  ): ControllerResult<TokenExpiry> {
     const token = this.#find(state, request.hmac);
-    if (typeof token === 'number') return refusal(token);
-    if (!mayRenew(token, renewer)) return refusal(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+    if (typeof token === 'number') return errorResult(token);
+    if (!mayRenew(token, renewer)) return errorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
     const nowMs = state.clock.nowMs();
     if (request.expiryTimePeriodMs < 0) {
       const record = metadataRecord('RemoveDelegationTokenRecord', { tokenId: token.tokenId });
       return { records: [record], response: { errorCode: ErrorCode.NONE, expiryTimestampMs: nowMs } };
     }
-    if (isExpired(token, nowMs)) return refusal(ErrorCode.DELEGATION_TOKEN_EXPIRED);
+    if (isExpired(token, nowMs)) return errorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
     return expireAfter(token, nowMs, request.expiryTimePeriodMs);
   }
 

@@ -13,29 +13,29 @@ import type {
 } from '../../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { QuotaEntityPart } from '../../security-image.ts';
-import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
+import { addRecords, apiError, type ControllerResult, type ControllerState } from '../controller-state.ts';
 
 /** The request, with those of its host names that resolve. */
-export type QuotaAlterations = AlterClientQuotasRequest & { readonly knownHosts?: ReadonlySet<string> };
+export type QuotaAlterations = AlterClientQuotasRequest & { readonly resolvableHosts?: ReadonlySet<string> };
 
 /** AlterClientQuotas (KIP-546): an entity gets all of its changes or none. */
 export function decideAlterClientQuotas(
   state: ControllerState,
   request: QuotaAlterations,
-): Decision<AlterClientQuotasResponseInput> {
+): ControllerResult<AlterClientQuotasResponseInput> {
   const records: MetadataRecord[] = [];
   const seen = new Set<string>();
   const entries = request.entries.map(({ entity, ops }) => {
     // When an entity type appears twice, the last one counts, as in Kafka.
     const parts = [...new Map(entity.map((part) => [part.entityType, part])).values()];
     try {
-      const shown = parts.map(({ entityType, entityName }) => `${entityType}=${entityName ?? 'null'}`).join(', ');
+      const entityKey = parts.map(({ entityType, entityName }) => `${entityType}=${entityName ?? 'null'}`).join(', ');
       const keys = ops.map(({ key }) => key);
-      if (seen.has(shown) || new Set(keys).size !== keys.length) {
-        throw invalidRequest(`Ignoring duplicate entity ClientQuotaEntity(entries={${shown}})`);
+      if (seen.has(entityKey) || new Set(keys).size !== keys.length) {
+        throw invalidRequest(`Ignoring duplicate entity ClientQuotaEntity(entries={${entityKey}})`);
       }
-      seen.add(shown);
-      const definitions = quotaDefinitions(parts, request.knownHosts);
+      seen.add(entityKey);
+      const definitions = quotaDefinitions(parts, request.resolvableHosts);
       for (const { key, value, remove } of ops) {
         const current = state.image.security.clientQuota(parts)?.quotas.get(key);
         if (!remove) checkQuota(definitions, key, value);
@@ -54,7 +54,7 @@ export function decideAlterClientQuotas(
 /** The quotas that an entity can have. Throws KafkaError INVALID_REQUEST when the entity is not valid. */
 function quotaDefinitions(
   entity: readonly QuotaEntityPart[],
-  knownHosts: ReadonlySet<string> | undefined,
+  resolvableHosts: ReadonlySet<string> | undefined,
 ): readonly ConfigDefinition[] {
   if (entity.length === 0) throw invalidRequest('Invalid empty client quota entity');
   for (const { entityType, entityName } of entity) {
@@ -68,7 +68,7 @@ function quotaDefinitions(
   if (entity.length > 1) {
     throw invalidRequest('Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId');
   }
-  if (ip.entityName !== null && !isAddress(ip.entityName) && knownHosts?.has(ip.entityName) !== true) {
+  if (ip.entityName !== null && !isAddress(ip.entityName) && resolvableHosts?.has(ip.entityName) !== true) {
     throw invalidRequest(`${ip.entityName} is not a valid IP or resolvable host.`);
   }
   return IP_QUOTA_CONFIGS;
@@ -105,7 +105,7 @@ const MAX_ITERATIONS = 16_384;
 export function decideAlterUserScramCredentials(
   state: ControllerState,
   request: AlterUserScramCredentialsRequest,
-): Decision<AlterUserScramCredentialsResponseInput> {
+): ControllerResult<AlterUserScramCredentialsResponseInput> {
   const counts = new Map<string, number>();
   for (const { name } of [...request.deletions, ...request.upsertions]) counts.set(name, (counts.get(name) ?? 0) + 1);
   const records: MetadataRecord[] = [];
@@ -149,9 +149,15 @@ function checkUserAndMechanism(name: string, mechanism: number): string {
 type Upsertion = AlterUserScramCredentialsRequest['upsertions'][number];
 
 /** The record contains keys that can verify the password, not the password itself (RFC 5802). */
-function credentialRecord({ name, mechanism: given, iterations, salt, saltedPassword }: Upsertion): MetadataRecord {
-  const keys = storedKeysIn(given, saltedPassword);
-  const mechanism = keys === undefined ? given : -given;
+function credentialRecord({
+  name,
+  mechanism: wireMechanism,
+  iterations,
+  salt,
+  saltedPassword,
+}: Upsertion): MetadataRecord {
+  const keys = storedKeysIn(wireMechanism, saltedPassword);
+  const mechanism = keys === undefined ? wireMechanism : -wireMechanism;
   const hash = checkUserAndMechanism(name, mechanism);
   if (iterations < MIN_ITERATIONS) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'Too few iterations');
   if (iterations > MAX_ITERATIONS) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'Too many iterations');

@@ -8,8 +8,8 @@ import { NO_LEADER, type PartitionRegistration, partitionToRecord, RECOVERED } f
 import {
   addRecords,
   apiError,
+  type ControllerResult,
   type ControllerState,
-  type Decision,
   defaultDirectory,
   isBrokerActive,
   type Mutation,
@@ -45,17 +45,17 @@ export function checkManualAssignment(
   replicas: readonly number[],
   replicationFactor: number | undefined,
 ): void {
-  const refuse = (message: string): KafkaError =>
+  const invalidAssignment = (message: string): KafkaError =>
     new KafkaError('INVALID_REPLICA_ASSIGNMENT', `The manual partition assignment includes ${message}`);
-  if (replicas.length === 0) throw refuse('an empty replica list.');
+  if (replicas.length === 0) throw invalidAssignment('an empty replica list.');
   let previous: number | undefined;
   for (const id of [...replicas].sort((a, b) => a - b)) {
-    if (!state.image.brokers.has(id)) throw refuse(`broker ${id}, but no such broker is registered.`);
-    if (id === previous) throw refuse(`the broker ${id} more than once.`);
+    if (!state.image.brokers.has(id)) throw invalidAssignment(`broker ${id}, but no such broker is registered.`);
+    if (id === previous) throw invalidAssignment(`the broker ${id} more than once.`);
     previous = id;
   }
   if (replicationFactor !== undefined && replicas.length !== replicationFactor) {
-    throw refuse(
+    throw invalidAssignment(
       `a partition with ${replicas.length} replica(s), but this is not consistent with previous partitions, ` +
         `which have ${replicationFactor} replica(s).`,
     );
@@ -71,7 +71,7 @@ export interface PartitionCreations extends CreatePartitionsRequest, Mutation {
 export function decideCreatePartitions(
   state: ControllerState,
   request: PartitionCreations,
-): Decision<CreatePartitionsResponseInput> {
+): ControllerResult<CreatePartitionsResponseInput> {
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const forbidden = new Set([...counts.keys()].filter((name) => request.mayAlter?.(name) === false));
@@ -112,18 +112,24 @@ function checkPartitionCount(state: ControllerState, topics: readonly Partitions
 function addPartitions(state: ControllerState, requested: PartitionsTopic): MetadataRecord[] {
   const topic = state.image.topic(requested.name);
   if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
-  const present = topic.partitions.length;
-  if (requested.count === present) {
-    throw new KafkaError('INVALID_PARTITIONS', `Topic already has ${present} partition(s).`);
+  const currentCount = topic.partitions.length;
+  if (requested.count === currentCount) {
+    throw new KafkaError('INVALID_PARTITIONS', `Topic already has ${currentCount} partition(s).`);
   }
-  if (requested.count < present) {
+  if (requested.count < currentCount) {
     throw new KafkaError(
       'INVALID_PARTITIONS',
-      `The topic ${requested.name} currently has ${present} partition(s); ${requested.count} would not be an increase.`,
+      `The topic ${requested.name} currently has ${currentCount} partition(s); ${requested.count} would not be an increase.`,
     );
   }
   const replicationFactor = topic.partitions[0]?.replicas.length ?? 0;
-  const assignments = chosenAssignments(state, requested, requested.count - present, present, replicationFactor);
+  const assignments = chosenAssignments(
+    state,
+    requested,
+    requested.count - currentCount,
+    currentCount,
+    replicationFactor,
+  );
   return assignments.map((replicas, i) => {
     const partition = newPartition(state, replicas);
     if (partition.isr.length === 0) {
@@ -133,7 +139,7 @@ function addPartitions(state: ControllerState, requested: PartitionsTopic): Meta
           'All brokers are currently fenced or in controlled shutdown.',
       );
     }
-    return partitionToRecord(topic.id, present + i, partition, state.image.metadataVersion);
+    return partitionToRecord(topic.id, currentCount + i, partition, state.image.metadataVersion);
   });
 }
 

@@ -39,13 +39,15 @@ export class ReplicaPlacer {
    */
   place(partitionCount: number, replicationFactor: number): number[][] {
     if (replicationFactor <= 0) {
-      throw refused(`Invalid replication factor ${replicationFactor}: the replication factor must be positive.`);
+      throw invalidReplicationFactor(
+        `Invalid replication factor ${replicationFactor}: the replication factor must be positive.`,
+      );
     }
     if (this.#unfencedCount === 0) {
-      throw refused('All brokers are currently fenced, or have all their log directories cordoned.');
+      throw invalidReplicationFactor('All brokers are currently fenced, or have all their log directories cordoned.');
     }
     if (replicationFactor > this.#brokerCount) {
-      throw refused(
+      throw invalidReplicationFactor(
         `The target replication factor of ${replicationFactor} cannot be reached because only ${this.#brokerCount} ` +
           'broker(s) are registered or some brokers have all their log directories cordoned.',
       );
@@ -168,6 +170,6 @@ function compareRacks(a: string | null, b: string | null): number {
   return a < b ? -1 : 1;
 }
 
-function refused(message: string): KafkaError {
+function invalidReplicationFactor(message: string): KafkaError {
   return new KafkaError('INVALID_REPLICATION_FACTOR', message);
 }

@@ -7,7 +7,7 @@ import type { MetadataImage } from '../../metadata-image.ts';
  */
 export interface DiskLimits {
   /** The path of a data directory on a case-insensitive file system, if any. */
-  caseIgnoringPath(): string | undefined;
+  caseInsensitivePath(): string | undefined;
   /** The reason why one of the disks cannot have a partition's directory; undefined when all can. */
   directoryProblem(topic: string, partition: number): string | undefined;
 }
@@ -44,7 +44,7 @@ export class TopicDirectories {
   }
 
   #caseProblem(topic: string): string | undefined {
-    const path = this.#disks?.caseIgnoringPath();
+    const path = this.#disks?.caseInsensitivePath();
     if (path === undefined) return undefined;
     const lowerCase = topic.toLowerCase();
     const existing = this.#image.similarNames(topic).findLast((name) => name.toLowerCase() === lowerCase);

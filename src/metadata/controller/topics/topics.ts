@@ -17,9 +17,9 @@ import { decideConfigChange } from '../config-changes.ts';
 import {
   addRecords,
   apiError,
+  type ControllerResult,
   type ControllerState,
-  controllerLayers,
-  type Decision,
+  controllerConfigLayers,
   isBrokerActive,
   type Mutation,
 } from '../controller-state.ts';
@@ -36,15 +36,20 @@ type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[
 
 /** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
 export interface TopicCreations extends CreateTopicsRequest, Mutation {
-  readonly permissions?: { mayCreate(topic: string): boolean; maySeeConfigs(topic: string): boolean };
+  readonly permissions?: { mayCreate(topic: string): boolean; mayDescribeConfigs(topic: string): boolean };
 }
 
 /** A DeleteTopics request with the permissions of its sender, like {@link TopicCreations}. */
 export interface TopicDeletions extends DeleteTopicsRequest, Mutation {
-  readonly permissions?: { maySee(topic: string): boolean; mayDelete(topic: string): boolean };
+  readonly permissions?: { mayDescribe(topic: string): boolean; mayDelete(topic: string): boolean };
 }
 
-const ALL_ALLOWED = { mayCreate: () => true, maySeeConfigs: () => true, maySee: () => true, mayDelete: () => true };
+const ALL_ALLOWED = {
+  mayCreate: () => true,
+  mayDescribeConfigs: () => true,
+  mayDescribe: () => true,
+  mayDelete: () => true,
+};
 
 /** Maximum number of partitions that one request may create. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
@@ -58,11 +63,11 @@ export function decideCreateTopics(
   state: ControllerState,
   request: TopicCreations,
   isForwarded: boolean,
-): Decision<CreateTopicsResponseInput> {
+): ControllerResult<CreateTopicsResponseInput> {
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const isCreatable = ({ name }: CreatableTopic): boolean => counts.get(name) === 1 && name !== METADATA_TOPIC;
-  const { mayCreate, maySeeConfigs } = request.permissions ?? ALL_ALLOWED;
+  const { mayCreate, mayDescribeConfigs } = request.permissions ?? ALL_ALLOWED;
   const newTopics = request.topics
     .filter((topic) => isCreatable(topic) && mayCreate(topic.name))
     .map((topic) => withSchemasDefaults(state, topic));
@@ -70,7 +75,7 @@ export function decideCreateTopics(
   const directories = new TopicDirectories(state.disks, state.image);
   const records: MetadataRecord[] = [];
   // Computed once, because most topics have no configs of their own and a request may have thousands of topics.
-  const defaults = shownConfigs(state, new Map());
+  const defaults = responseConfigs(state, new Map());
   const topics: CreatableTopicResult[] = newTopics.map((topic) => {
     try {
       const created = createTopic(state, topic, isForwarded);
@@ -79,20 +84,20 @@ export function decideCreateTopics(
       request.chargeQuota?.(partitionCount);
       addRecords(records, created.records);
       directories.add(topic.name);
-      if (!maySeeConfigs(topic.name)) return withoutConfigs(created.response);
-      const configs = topic.configs.length === 0 ? defaults : shownConfigs(state, creationConfigs(topic));
+      if (!mayDescribeConfigs(topic.name)) return withoutConfigs(created.response);
+      const configs = topic.configs.length === 0 ? defaults : responseConfigs(state, creationConfigs(topic));
       return { ...created.response, configs };
     } catch (error) {
       return { name: topic.name, ...apiError(error), configs: [] };
     }
   });
-  const answered = new Set(newTopics.map(({ name }) => name));
+  const processedNames = new Set(newTopics.map(({ name }) => name));
   for (const [name, count] of counts) {
-    if (count > 1) topics.push(refusedTopic(name, 'Duplicate topic name.'));
+    if (count > 1) topics.push(topicError(name, 'Duplicate topic name.'));
     else if (name === METADATA_TOPIC) {
-      topics.push(refusedTopic(name, `Creation of internal topic ${METADATA_TOPIC} is prohibited.`));
-    } else if (!answered.has(name)) {
-      topics.push(refusedTopic(name, 'Authorization failed.', 'TOPIC_AUTHORIZATION_FAILED'));
+      topics.push(topicError(name, `Creation of internal topic ${METADATA_TOPIC} is prohibited.`));
+    } else if (!processedNames.has(name)) {
+      topics.push(topicError(name, 'Authorization failed.', 'TOPIC_AUTHORIZATION_FAILED'));
     }
   }
   return { records: request.validateOnly ? [] : records, response: { topics }, isAtomic: true };
@@ -102,7 +107,7 @@ function withoutConfigs({ name, topicId }: CreatableTopicResult): CreatableTopic
   return { name, topicId, errorMessage: null, configs: [], topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
 }
 
-function refusedTopic(name: string, message: string, errorName = 'INVALID_REQUEST'): CreatableTopicResult {
+function topicError(name: string, message: string, errorName = 'INVALID_REQUEST'): CreatableTopicResult {
   return { name, ...apiError(new KafkaError(errorName, message)), configs: [] };
 }
 
@@ -134,7 +139,7 @@ function createTopic(
   state: ControllerState,
   topic: CreatableTopic,
   isForwarded: boolean,
-): Decision<CreatableTopicResult> {
+): ControllerResult<CreatableTopicResult> {
   checkNewName(state, topic.name);
   const configs = creationConfigs(topic);
   const changes = [...configs].map(([name, value]) => ({ name, value }));
@@ -176,17 +181,17 @@ function manualAssignments(state: ControllerState, topic: CreatableTopic): numbe
       'A manual partition assignment was specified, but numPartitions was not set to -1.',
     );
   }
-  const refuse = (message: string): KafkaError => new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
+  const invalidAssignment = (message: string): KafkaError => new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
   const byPartition = new Map<number, number[]>();
   let replicationFactor: number | undefined;
   for (const { partitionIndex, brokerIds } of topic.assignments) {
     if (byPartition.has(partitionIndex)) {
-      throw refuse(`Found multiple manual partition assignments for partition ${partitionIndex}`);
+      throw invalidAssignment(`Found multiple manual partition assignments for partition ${partitionIndex}`);
     }
     checkManualAssignment(state, brokerIds, replicationFactor);
     replicationFactor = brokerIds.length;
     if (!brokerIds.some((id) => isBrokerActive(state.image, id))) {
-      throw refuse(
+      throw invalidAssignment(
         `All brokers specified in the manual partition assignment for partition ${partitionIndex} ` +
           'are fenced or in controlled shutdown.',
       );
@@ -195,7 +200,7 @@ function manualAssignments(state: ControllerState, topic: CreatableTopic): numbe
   }
   return Array.from({ length: byPartition.size }, (_, partition) => {
     const replicas = byPartition.get(partition);
-    if (replicas === undefined) throw refuse('partitions should be a consecutive 0-based integer sequence');
+    if (replicas === undefined) throw invalidAssignment('partitions should be a consecutive 0-based integer sequence');
     return replicas;
   });
 }
@@ -213,32 +218,36 @@ function placedAssignments(state: ControllerState, topic: CreatableTopic): numbe
   const partitionCount = topic.numPartitions === -1 ? state.config.number('num.partitions') : topic.numPartitions;
   const replicationFactor =
     topic.replicationFactor === -1 ? state.config.number('default.replication.factor') : topic.replicationFactor;
-  const refuse = (why: string): KafkaError =>
+  const invalidReplicationFactor = (reason: string): KafkaError =>
     new KafkaError(
       'INVALID_REPLICATION_FACTOR',
-      `Unable to replicate the partition ${replicationFactor} time(s): ${why}`,
+      `Unable to replicate the partition ${replicationFactor} time(s): ${reason}`,
     );
   const usable = usableBrokers(state.image.brokers.values(), (id) => state.sessions.isShuttingDown(id));
   let assignments: number[][];
   try {
     assignments = new ReplicaPlacer(state.random, usable).place(partitionCount, replicationFactor);
   } catch (error) {
-    if (error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR') throw refuse(error.message);
+    if (error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
+      throw invalidReplicationFactor(error.message);
     throw error;
   }
   if (assignments.some((replicas) => !replicas.some((id) => isBrokerActive(state.image, id)))) {
-    throw refuse('All brokers are currently fenced or in controlled shutdown.');
+    throw invalidReplicationFactor('All brokers are currently fenced or in controlled shutdown.');
   }
   return assignments;
 }
 
 /** The effective configs of a new topic, for the response. */
-function shownConfigs(state: ControllerState, own: ReadonlyMap<string, string>): CreatableTopicResult['configs'] {
-  const layers = controllerLayers(state);
+function responseConfigs(
+  state: ControllerState,
+  overrides: ReadonlyMap<string, string>,
+): CreatableTopicResult['configs'] {
+  const layers = controllerConfigLayers(state);
   return [...TOPIC_TABLE.values()]
-    .filter((definition) => !definition.internal || own.has(definition.name))
+    .filter((definition) => !definition.internal || overrides.has(definition.name))
     .map((definition) => {
-      const { value, source } = effectiveTopicConfig(definition.name, own, layers);
+      const { value, source } = effectiveTopicConfig(definition.name, overrides, layers);
       const isHidden = isSensitive(definition);
       return {
         name: definition.name,
@@ -259,7 +268,7 @@ export function decideDeleteTopics(
   state: ControllerState,
   request: TopicDeletions,
   apiVersion: number,
-): Decision<DeleteTopicsResponseInput> {
+): ControllerResult<DeleteTopicsResponseInput> {
   if (!state.config.boolean('delete.topic.enable')) {
     if (apiVersion < FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED) {
       throw new KafkaError('INVALID_REQUEST', 'This version does not support topic deletion.');
@@ -267,45 +276,45 @@ export function decideDeleteTopics(
     throw new KafkaError('TOPIC_DELETION_DISABLED');
   }
   const responses: DeletableTopicResult[] = [];
-  const refuse = (name: string | null, topicId: Uuid, error: KafkaError): void => {
+  const addError = (name: string | null, topicId: Uuid, error: KafkaError): void => {
     responses.push({ name, topicId, ...apiError(error) });
   };
   const invalid = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
-  const { maySee, mayDelete } = request.permissions ?? ALL_ALLOWED;
+  const { mayDescribe, mayDelete } = request.permissions ?? ALL_ALLOWED;
   const forbidden = new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'Topic authorization failed.');
   const names: string[] = [...request.topicNames];
   const ids: Uuid[] = [];
   for (const { name, topicId } of request.topics) {
     if (name === null && topicId === ZERO_UUID) {
-      refuse(null, ZERO_UUID, invalid('Neither topic name nor id were specified.'));
+      addError(null, ZERO_UUID, invalid('Neither topic name nor id were specified.'));
     } else if (name === null) ids.push(topicId);
     else if (topicId === ZERO_UUID) names.push(name);
-    else refuse(name, topicId, invalid('You may not specify both topic name and topic id.'));
+    else addError(name, topicId, invalid('You may not specify both topic name and topic id.'));
   }
-  const uniqueNames = withoutRepeated(names, (name) => refuse(name, ZERO_UUID, invalid('Duplicate topic name.')));
-  const repeatedIds = new Set<Uuid>();
-  const uniqueIds = withoutRepeated(ids, (id) => {
-    repeatedIds.add(id);
-    refuse(null, id, invalid('Duplicate topic id.'));
+  const uniqueNames = withoutDuplicates(names, (name) => addError(name, ZERO_UUID, invalid('Duplicate topic name.')));
+  const duplicateIds = new Set<Uuid>();
+  const uniqueIds = withoutDuplicates(ids, (id) => {
+    duplicateIds.add(id);
+    addError(null, id, invalid('Duplicate topic id.'));
   });
   const deletedTopics = new Map<Uuid, string>();
   for (const id of uniqueIds) {
     const topic = state.image.topicById(id);
     if (topic === undefined) {
-      refuse(null, id, new KafkaError('UNKNOWN_TOPIC_ID', 'This server does not host this topic ID.'));
+      addError(null, id, new KafkaError('UNKNOWN_TOPIC_ID', 'This server does not host this topic ID.'));
     } else if (mayDelete(topic.name)) deletedTopics.set(id, topic.name);
-    else refuse(maySee(topic.name) ? topic.name : null, id, forbidden);
+    else addError(mayDescribe(topic.name) ? topic.name : null, id, forbidden);
   }
   for (const name of uniqueNames) {
     const id = state.image.topic(name)?.id;
-    if (!maySee(name) || (id !== undefined && !mayDelete(name))) refuse(name, ZERO_UUID, forbidden);
+    if (!mayDescribe(name) || (id !== undefined && !mayDelete(name))) addError(name, ZERO_UUID, forbidden);
     else if (id === undefined) {
       const message = 'This server does not host this topic-partition.';
-      refuse(name, ZERO_UUID, new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message));
-    } else if (deletedTopics.has(id) || repeatedIds.has(id)) {
+      addError(name, ZERO_UUID, new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message));
+    } else if (deletedTopics.has(id) || duplicateIds.has(id)) {
       deletedTopics.delete(id);
-      repeatedIds.add(id);
-      refuse(name, id, invalid('The provided topic name maps to an ID that was already supplied.'));
+      duplicateIds.add(id);
+      addError(name, id, invalid('The provided topic name maps to an ID that was already supplied.'));
     } else deletedTopics.set(id, name);
   }
   for (const [topicId, name] of deletedTopics) {
@@ -326,14 +335,14 @@ function chargeDeletion({ chargeQuota }: Mutation, partitionCount: number): Retu
   }
 }
 
-/** The values that appear once. `onRepeated` is called once for each of the other values. */
-function withoutRepeated<T>(values: readonly T[], onRepeated: (value: T) => void): T[] {
+/** The values that appear once. `onDuplicate` is called once for each of the other values. */
+function withoutDuplicates<T>(values: readonly T[], onDuplicate: (value: T) => void): T[] {
   const counts = new Map<T, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
   const unique: T[] = [];
   for (const [value, count] of counts) {
     if (count === 1) unique.push(value);
-    else onRepeated(value);
+    else onDuplicate(value);
   }
   return unique;
 }

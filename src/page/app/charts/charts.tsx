@@ -3,13 +3,13 @@ import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import './valid-language.ts';
 import uPlot from 'uplot';
-import { count, counted } from '../../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../../base/text/counts.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { ChartData, Marker, SeriesName } from '../../charts/api.ts';
-import { withEarlier } from '../../charts/with-earlier.ts';
-import { request, useAnswer } from '../server.ts';
-import { time } from '../times.ts';
-import { highestShown, minutesShown, runsOf } from './chart-layout.ts';
+import { fillChartGaps } from '../../charts/with-earlier.ts';
+import { request, useFetch } from '../server.ts';
+import { formatTime } from '../times.ts';
+import { groupMarkers, timeAxisMinutes, yAxisMax } from './chart-layout.ts';
 import './charts.css';
 
 interface ChartKind {
@@ -27,7 +27,7 @@ const KINDS: readonly ChartKind[] = [
       ['recordsIn', 'In'],
       ['recordsOut', 'Out'],
     ],
-    format: count,
+    format: formatCount,
     unit: '/s',
   },
   {
@@ -39,11 +39,11 @@ const KINDS: readonly ChartKind[] = [
     format: (value) => sizeText(Math.round(value)),
     unit: '/s',
   },
-  { title: 'Lag in records', lines: [['lag', 'Lag']], format: count, unit: '' },
+  { title: 'Lag in records', lines: [['lag', 'Lag']], format: formatCount, unit: '' },
 ];
-const UPDATE_MS = 2500;
+const REFRESH_INTERVAL_MS = 2500;
 const HEIGHT_PX = 160;
-const MAX_LISTED_MARKS = 30;
+const MAX_LISTED_MARKERS = 30;
 /** Markers that are closer than this are merged into one band. */
 const BAND_PX = 14;
 /** The points that a key moves the readout by. */
@@ -62,26 +62,26 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
 export function ChartsPanel(props: {
   readonly path: string;
   /** The lag that the rest of the screen shows. The chart ends with it. */
-  readonly presentLag?: number | null;
+  readonly currentLag?: number | null;
 }): JSX.Element {
-  const { path, presentLag = null } = props;
+  const { path, currentLag = null } = props;
   // `useFetch` keeps the first `load` closure for each path, so this variable survives re-renders.
-  let seen: ChartData | undefined;
+  let accumulated: ChartData | undefined;
   const load = async (): Promise<ChartData> => {
-    seen = withEarlier(await request<ChartData>('GET', path), seen);
-    return seen;
+    accumulated = fillChartGaps(await request<ChartData>('GET', path), accumulated);
+    return accumulated;
   };
-  const { value, problem } = useAnswer(path, { load, everyMs: UPDATE_MS });
+  const { value, errorMessage } = useFetch(path, { load, refreshMs: REFRESH_INTERVAL_MS });
   const lag = value?.values.lag;
   const charts =
-    value && lag?.at(-1) != null && presentLag !== null
-      ? { ...value, values: { lag: [...lag.slice(0, -1), presentLag] } }
+    value && lag?.at(-1) != null && currentLag !== null
+      ? { ...value, values: { lag: [...lag.slice(0, -1), currentLag] } }
       : value;
-  const marks = charts?.marks ?? [];
+  const markers = charts?.marks ?? [];
   const title = charts?.timesMs.length ? `Last ${minutesOf(charts)} minutes` : 'History';
-  const markCounts = (['rebalance', 'failover'] as const).flatMap((kind) => {
-    const { length } = marks.filter((mark) => mark.kind === kind);
-    return length === 0 ? [] : counted(length, kind);
+  const markerCounts = (['rebalance', 'failover'] as const).flatMap((kind) => {
+    const { length } = markers.filter((marker) => marker.kind === kind);
+    return length === 0 ? [] : pluralize(length, kind);
   });
   return (
     <section class="panel charts" aria-label={title}>
@@ -92,21 +92,21 @@ export function ChartsPanel(props: {
             .filter(({ lines }) => lines.length > 0)
             .map((kind) => <Chart key={kind.title} kind={kind} charts={charts} />)}
       </div>
-      {[...(charts?.notes ?? []), ...(problem === undefined ? [] : [problem])].map((note) => (
+      {[...(charts?.notes ?? []), ...(errorMessage === undefined ? [] : [errorMessage])].map((note) => (
         <p key={note} class="faint">
           {note}
         </p>
       ))}
-      {marks.length > 0 && (
+      {markers.length > 0 && (
         <details>
-          <summary>Markers: {markCounts.join(', ')}</summary>
+          <summary>Markers: {markerCounts.join(', ')}</summary>
           <ul class="events">
-            {marks
-              .slice(-MAX_LISTED_MARKS)
+            {markers
+              .slice(-MAX_LISTED_MARKERS)
               .reverse()
               .map(({ timeMs, text }) => (
                 <li key={`${timeMs} ${text}`}>
-                  <time>{time(timeMs)}</time>
+                  <time>{formatTime(timeMs)}</time>
                   {text}
                 </li>
               ))}
@@ -128,17 +128,17 @@ function summaryOf(values: readonly (number | null)[], kind: ChartKind): string 
 }
 
 /** The index of the first point that is drawn: there are no values or markers before it. */
-function firstShown({ timesMs, values, marks }: ChartData): number {
+function firstVisibleIndex({ timesMs, values, marks: markers }: ChartData): number {
   const lines = Object.values(values);
-  const markMs = marks[0]?.timeMs ?? Number.POSITIVE_INFINITY;
+  const firstMarkerMs = markers[0]?.timeMs ?? Number.POSITIVE_INFINITY;
   const first = timesMs.findIndex(
-    (_, at) => (timesMs[at + 1] ?? markMs) >= markMs || lines.some((line) => line[at] !== null),
+    (_, index) => (timesMs[index + 1] ?? firstMarkerMs) >= firstMarkerMs || lines.some((line) => line[index] !== null),
   );
   return Math.max(0, first);
 }
 
 function minutesOf(charts: ChartData): number {
-  return minutesShown((charts.timesMs.at(-1) ?? 0) - (charts.timesMs[firstShown(charts)] ?? 0));
+  return timeAxisMinutes((charts.timesMs.at(-1) ?? 0) - (charts.timesMs[firstVisibleIndex(charts)] ?? 0));
 }
 
 /** The index of the point that is nearest to a time. */
@@ -148,23 +148,23 @@ function nearest(timesMs: readonly number[], timeMs: number): number {
 }
 
 /** The text for one data point, with the markers at its time. */
-function readoutOf(chart: ChartKind, { timesMs, values, marks }: ChartData, at: number): string {
-  const numbers = chart.lines.map(([name, label]) => `${label} ${valueText(values[name]?.[at], chart)}`);
+function readoutOf(chart: ChartKind, { timesMs, values, marks: markers }: ChartData, index: number): string {
+  const numbers = chart.lines.map(([name, label]) => `${label} ${valueText(values[name]?.[index], chart)}`);
   const [fromMs = 0, toMs = Number.POSITIVE_INFINITY] = [
-    timesMs[at - 1],
-    at + 1 < timesMs.length ? timesMs[at] : undefined,
+    timesMs[index - 1],
+    index + 1 < timesMs.length ? timesMs[index] : undefined,
   ];
-  const kinds = new Set(marks.filter(({ timeMs }) => timeMs > fromMs && timeMs <= toMs).map(({ kind }) => kind));
-  return `${time(timesMs[at] ?? 0)}: ${[...numbers, ...kinds].join(', ')}`;
+  const kinds = new Set(markers.filter(({ timeMs }) => timeMs > fromMs && timeMs <= toMs).map(({ kind }) => kind));
+  return `${formatTime(timesMs[index] ?? 0)}: ${[...numbers, ...kinds].join(', ')}`;
 }
 
 function Chart({ kind, charts }: { readonly kind: ChartKind; readonly charts: ChartData }): JSX.Element {
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(charts);
   latest.current = charts;
   useLayoutEffect(() => {
-    const element = box.current;
+    const element = container.current;
     if (element === null) return undefined;
     const chart = new uPlot(
       optionsOf(kind, element, () => latest.current),
@@ -180,7 +180,7 @@ function Chart({ kind, charts }: { readonly kind: ChartKind; readonly charts: Ch
     };
   }, []);
   useLayoutEffect(() => {
-    const from = firstShown(charts);
+    const from = firstVisibleIndex(charts);
     const lines = kind.lines.map(([name]) => charts.values[name]?.slice(from) ?? []);
     plot.current?.setData([charts.timesMs.slice(from), ...lines]);
   }, [charts]);
@@ -188,14 +188,14 @@ function Chart({ kind, charts }: { readonly kind: ChartKind; readonly charts: Ch
     <figure>
       <figcaption>
         <strong>{kind.title}</strong>
-        {kind.lines.map(([name, label], at) => (
-          <span key={name} class={at === 0 ? 'line' : 'line dashed'}>
+        {kind.lines.map(([name, label], index) => (
+          <span key={name} class={index === 0 ? 'line' : 'line dashed'}>
             {label} {summaryOf(charts.values[name] ?? [], kind)}
           </span>
         ))}
       </figcaption>
       <div class="plot">
-        <div ref={box} class="chart" aria-hidden="true" />
+        <div ref={container} class="chart" aria-hidden="true" />
         <Readout kind={kind} charts={charts} plot={plot} />
       </div>
     </figure>
@@ -210,17 +210,17 @@ function Readout(props: {
 }): JSX.Element {
   const { kind, charts, plot } = props;
   const { timesMs } = charts;
-  const chosenMs = useSignal<number | undefined>(undefined);
-  const [first, last] = [firstShown(charts), timesMs.length - 1];
-  const at = chosenMs.value === undefined ? last : Math.max(first, nearest(timesMs, chosenMs.value));
-  const text = readoutOf(kind, charts, at);
+  const cursorMs = useSignal<number | undefined>(undefined);
+  const [first, last] = [firstVisibleIndex(charts), timesMs.length - 1];
+  const index = cursorMs.value === undefined ? last : Math.max(first, nearest(timesMs, cursorMs.value));
+  const text = readoutOf(kind, charts, index);
   const chart = plot.current;
-  const leftPx = chart ? chart.over.offsetLeft + chart.valToPos(timesMs[at] ?? 0, 'x') : 0;
-  const point = ({ clientX }: PointerEvent): void => {
-    chosenMs.value = plot.current?.posToVal(clientX - plot.current.over.getBoundingClientRect().left, 'x');
+  const leftPx = chart ? chart.over.offsetLeft + chart.valToPos(timesMs[index] ?? 0, 'x') : 0;
+  const moveCursor = ({ clientX }: PointerEvent): void => {
+    cursorMs.value = plot.current?.posToVal(clientX - plot.current.over.getBoundingClientRect().left, 'x');
   };
-  const forget = (): void => {
-    chosenMs.value = undefined;
+  const clearCursor = (): void => {
+    cursorMs.value = undefined;
   };
   return (
     <div
@@ -230,63 +230,65 @@ function Readout(props: {
       aria-label={kind.title}
       aria-valuemin={first}
       aria-valuemax={last}
-      aria-valuenow={at}
+      aria-valuenow={index}
       aria-valuetext={text}
-      onPointerMove={point}
-      onPointerDown={point}
-      onPointerLeave={({ pointerType }) => pointerType === 'mouse' && forget()}
-      onBlur={forget}
+      onPointerMove={moveCursor}
+      onPointerDown={moveCursor}
+      onPointerLeave={({ pointerType }) => pointerType === 'mouse' && clearCursor()}
+      onBlur={clearCursor}
       onKeyDown={(event) => {
         const step = KEY_STEPS[event.key];
         if (step === undefined || event.altKey) return;
         event.preventDefault();
-        chosenMs.value = timesMs[Math.max(first, Math.min(last, at + step))];
+        cursorMs.value = timesMs[Math.max(first, Math.min(last, index + step))];
       }}
     >
-      {chosenMs.value !== undefined && <span class="needle" style={{ left: `${leftPx}px` }} />}
+      {cursorMs.value !== undefined && <span class="needle" style={{ left: `${leftPx}px` }} />}
       <span class="words">{text}</span>
     </div>
   );
 }
 
 /** The values between two gaps. No line reaches them, so they are drawn as dots. */
-function lonePoints({ data }: uPlot, seriesIndex: number): number[] {
+function isolatedPoints({ data }: uPlot, seriesIndex: number): number[] {
   const line = Array.from(data[seriesIndex] ?? []);
-  return line.flatMap((value, at) => (value != null && line[at - 1] == null && line[at + 1] == null ? at : []));
+  return line.flatMap((value, index) =>
+    value != null && line[index - 1] == null && line[index + 1] == null ? index : [],
+  );
 }
 
 /** Returns a function that draws a label at the first candidate position where it overlaps no earlier label. */
-function labeller({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: number) => number)[]) => void {
-  const taken: (readonly [number, number])[] = [];
+function createLabelPlacer({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: number) => number)[]) => void {
+  const occupied: (readonly [number, number])[] = [];
   ctx.textAlign = 'left';
   return (text, ...lefts) => {
     const { width } = ctx.measureText(`${text} `);
     const left = lefts
       .map((leftOf) => Math.min(leftOf(width), ctx.canvas.width - width))
-      .find((x) => taken.every(([from, to]) => x >= to || x + width <= from));
+      .find((x) => occupied.every(([from, to]) => x >= to || x + width <= from));
     if (left === undefined) return;
-    taken.push([left, left + width]);
+    occupied.push([left, left + width]);
     ctx.fillText(text, left, y);
   };
 }
 
 /** A single marker is drawn as a line, and a group of them as a light band with their count. */
-function drawMarkers(chart: uPlot, marks: readonly Marker[]): void {
+function drawMarkers(chart: uPlot, markers: readonly Marker[]): void {
   const { ctx, bbox } = chart;
   const xOf = (timeMs: number): number =>
     Math.round(Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width));
   const leftMs = chart.posToVal(0, 'x');
-  const shown = marks.filter(({ timeMs }) => timeMs >= leftMs);
-  const label = labeller(chart, bbox.top);
+  const visibleMarkers = markers.filter(({ timeMs }) => timeMs >= leftMs);
+  const label = createLabelPlacer(chart, bbox.top);
   ctx.textBaseline = 'bottom';
-  for (const run of runsOf(shown, chart.posToVal(BAND_PX, 'x') - leftMs)) {
-    const [from, to] = [xOf(run.fromMs), xOf(run.toMs)];
+  for (const group of groupMarkers(visibleMarkers, chart.posToVal(BAND_PX, 'x') - leftMs)) {
+    const [from, to] = [xOf(group.fromMs), xOf(group.toMs)];
     ctx.globalAlpha = 0.15;
     ctx.fillRect(from, bbox.top, to - from, bbox.height);
-    ctx.globalAlpha = run.kind === 'failover' ? 1 : 0.5;
+    ctx.globalAlpha = group.kind === 'failover' ? 1 : 0.5;
     ctx.fillRect(from, bbox.top, 1, bbox.height);
     ctx.globalAlpha = 1;
-    const text = run.count > 1 ? counted(run.count, run.kind) : run.kind;
+    const text = group.count > 1 ? pluralize(group.count, group.kind) : group.kind;
     label(
       text,
       (width) => (from + to - width) / 2,
@@ -301,14 +303,14 @@ function drawMarkers(chart: uPlot, marks: readonly Marker[]): void {
 function drawSpikes(chart: uPlot, format: ChartKind['format']): void {
   const [timesMs, ...lines] = chart.data;
   const top = chart.scales['y']?.max ?? Number.POSITIVE_INFINITY;
-  const values = Array.from(timesMs, (_, at) => Math.max(...lines.map((line) => line[at] ?? 0)));
-  const peaks = values.flatMap((value, at) =>
-    value > top && value >= (values[at - 1] ?? 0) && value > (values[at + 1] ?? 0) ? { value, at } : [],
+  const values = Array.from(timesMs, (_, index) => Math.max(...lines.map((line) => line[index] ?? 0)));
+  const peaks = values.flatMap((value, index) =>
+    value > top && value >= (values[index - 1] ?? 0) && value > (values[index + 1] ?? 0) ? { value, at: index } : [],
   );
-  const label = labeller(chart, chart.bbox.top + 2);
+  const label = createLabelPlacer(chart, chart.bbox.top + 2);
   chart.ctx.textBaseline = 'top';
-  for (const { value, at } of peaks.sort((a, b) => b.value - a.value)) {
-    const x = chart.valToPos(timesMs[at] ?? 0, 'x', true);
+  for (const { value, at: index } of peaks.sort((a, b) => b.value - a.value)) {
+    const x = chart.valToPos(timesMs[index] ?? 0, 'x', true);
     label(`↑${format(value)}`, () => x + 5 * uPlot.pxRatio);
   }
 }
@@ -342,19 +344,19 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
           return [lastMs - minutesOf(latest()) * 60_000, lastMs];
         },
       },
-      y: { range: ({ data: [, ...values] }) => [0, Math.max(4, highestShown(values) * 1.25)] },
+      y: { range: ({ data: [, ...values] }) => [0, Math.max(4, yAxisMax(values) * 1.25)] },
     },
     axes: [
-      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => time(ms)) },
+      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => formatTime(ms)) },
       { ...axis, size: 72, values: (_, ticks) => ticks.map((value) => format(value)) },
     ],
     series: [
       {},
-      ...lines.map((_, at) => ({
-        stroke: colour(at === 0 ? 'outlineColor' : 'color'),
+      ...lines.map((_, index) => ({
+        stroke: colour(index === 0 ? 'outlineColor' : 'color'),
         width: 2,
-        dash: at === 0 ? [] : [6, 4],
-        points: { show: false, filter: lonePoints, size: 6 },
+        dash: index === 0 ? [] : [6, 4],
+        points: { show: false, filter: isolatedPoints, size: 6 },
       })),
     ],
     hooks: { draw: [draw] },

@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { about, count } from '../../../base/text/counts.ts';
+import { approxPrefix, formatCount } from '../../../base/text/counts.ts';
 import type { TopicPositions } from '../../topics/api.ts';
 import { NameOptions } from '../parts/name.tsx';
-import { useFirst } from '../parts/table.tsx';
-import { to } from '../route.ts';
-import { useAnswer } from '../server.ts';
+import { useShowAll } from '../parts/table.tsx';
+import { pathTo } from '../route.ts';
+import { useFetch } from '../server.ts';
 import './log-bars.css';
 
 type Log = TopicPositions['partitions'][number];
@@ -14,9 +14,9 @@ type Group = TopicPositions['groups'][number];
 
 /** The client ids of Kafka Streams contain one. Its first digits tell the instances apart. */
 const UUID = /([0-9a-f]{4})[0-9a-f]{4}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
-const UPDATE_MS = 1000;
+const REFRESH_INTERVAL_MS = 1000;
 /** With more than two groups, fewer bars are shown at first. */
-const FIRST_PARTITIONS = 24;
+const INITIAL_PARTITION_COUNT = 24;
 
 /** The partitions of a topic as bars, with the positions of one group or of those in `groupIds`. */
 export function LogBars(props: {
@@ -27,18 +27,25 @@ export function LogBars(props: {
   readonly positions?: TopicPositions;
 }): JSX.Element {
   const { topic, groupIds, title } = props;
-  const chosen = useSignal('');
-  const only = groupIds.length === 1 ? (groupIds[0] ?? '') : chosen.value;
-  const path = `/_${to('topics', topic)}/positions?group=${encodeURIComponent(only)}`;
-  const asked = useAnswer<TopicPositions>(props.positions ? null : path, { everyMs: UPDATE_MS, keepsLast: true }).value;
-  const { partitions = [], groups = [] } = props.positions ?? asked ?? {};
+  const selectedGroup = useSignal('');
+  const groupFilter = groupIds.length === 1 ? (groupIds[0] ?? '') : selectedGroup.value;
+  const path = `/_${pathTo('topics', topic)}/positions?group=${encodeURIComponent(groupFilter)}`;
+  const fetched = useFetch<TopicPositions>(props.positions ? null : path, {
+    refreshMs: REFRESH_INTERVAL_MS,
+    keepPrevious: true,
+  }).value;
+  const { partitions = [], groups = [] } = props.positions ?? fetched ?? {};
   const isByLag = useSignal(false);
   const lagOf = ({ partition }: Log): number =>
     groups.reduce((sum, { positions }) => sum + (positions[partition]?.lag ?? 0), 0);
   const ordered = isByLag.value ? [...partitions].sort((a, b) => lagOf(b) - lagOf(a)) : partitions;
-  const { shown, more } = useFirst(ordered, Math.ceil(FIRST_PARTITIONS / Math.max(1, groups.length / 2)), 'partitions');
-  const isCrowded = partitions.length > 6;
-  const longest = partitions.reduce((most, log) => Math.max(most, log.endOffset - log.startOffset), 1);
+  const { visibleItems, showAllButton } = useShowAll(
+    ordered,
+    Math.ceil(INITIAL_PARTITION_COUNT / Math.max(1, groups.length / 2)),
+    'partitions',
+  );
+  const isDense = partitions.length > 6;
+  const longest = partitions.reduce((max, log) => Math.max(max, log.endOffset - log.startOffset), 1);
   return (
     <section class="panel" aria-label={title}>
       <div class="tools">
@@ -49,7 +56,7 @@ export function LogBars(props: {
             .join(', ')}
         </span>
         <span class="space" />
-        {isCrowded && groups.length > 0 && (
+        {isDense && groups.length > 0 && (
           <label class="check">
             <input
               type="checkbox"
@@ -65,23 +72,25 @@ export function LogBars(props: {
             Group
             <select
               onChange={(event) => {
-                chosen.value = event.currentTarget.value;
+                selectedGroup.value = event.currentTarget.value;
               }}
             >
               <option value="">
-                {only === '' && groups.length < groupIds.length ? `${groups.length} of ${groupIds.length}` : 'all'}
+                {groupFilter === '' && groups.length < groupIds.length
+                  ? `${groups.length} of ${groupIds.length}`
+                  : 'all'}
               </option>
               <NameOptions names={groupIds.map((id) => [id, id])} />
             </select>
           </label>
         )}
       </div>
-      <ul class={isCrowded ? 'log-bars crowded' : 'log-bars'}>
-        {shown.map((log) => (
+      <ul class={isDense ? 'log-bars crowded' : 'log-bars'}>
+        {visibleItems.map((log) => (
           <Bar key={log.partition} log={log} groups={groups} longest={longest} />
         ))}
       </ul>
-      {more}
+      {showAllButton}
       {groups.length > 0 && (
         <p class="legend faint" aria-hidden="true">
           <span class="holder">Member</span> <span class="swatch log" /> Log <span class="swatch commit">▲</span>{' '}
@@ -94,10 +103,10 @@ export function LogBars(props: {
 
 function positionText(position: Group['positions'][number] | undefined, { endOffset }: Log): string {
   const { offset = null, lag = null, isLagEstimate } = position ?? {};
-  const lagText = `Lag ${about(isLagEstimate)}${count(lag ?? 0)}`;
+  const lagText = `Lag ${approxPrefix(isLagEstimate)}${formatCount(lag ?? 0)}`;
   if (offset === null) return lag ? `${lagText}, no commit` : 'No committed offset';
-  if (lag === null) return `Offset ${count(offset)}`;
-  if (lag === 0 && offset > endOffset) return `Offset ${count(offset)}, past the log end`;
+  if (lag === null) return `Offset ${formatCount(offset)}`;
+  if (lag === 0 && offset > endOffset) return `Offset ${formatCount(offset)}, past the log end`;
   return lagText;
 }
 
@@ -123,27 +132,28 @@ function Bar({
   readonly longest: number;
 }): JSX.Element {
   const { partition, hasLeader, startOffset, endOffset } = log;
-  const place = (offset: number): string =>
+  const percentOf = (offset: number): string =>
     `${(100 * Math.max(0, Math.min(offset, endOffset) - startOffset)) / longest}%`;
-  const offsets = endOffset > startOffset ? `offsets ${count(startOffset)} to ${count(endOffset - 1)}` : 'empty';
+  const offsets =
+    endOffset > startOffset ? `offsets ${formatCount(startOffset)} to ${formatCount(endOffset - 1)}` : 'empty';
   return (
     <li>
       <span>
         Partition {partition} <span class={hasLeader ? 'faint' : 'problem'}>{hasLeader ? offsets : 'offline'}</span>
       </span>
       <span class="track" aria-hidden="true">
-        <span class="log" style={{ width: place(endOffset) }} />
+        <span class="log" style={{ width: percentOf(endOffset) }} />
       </span>
       {groups.map(({ groupId, positions }) => {
         const { offset = null, lag = null, members = [] } = positions[partition] ?? {};
         return [
           <span key={`text ${groupId}`} class="reader">
-            <a href={to('groups', groupId)}>{groupId}</a> <strong>{positionText(positions[partition], log)}</strong>{' '}
+            <a href={pathTo('groups', groupId)}>{groupId}</a> <strong>{positionText(positions[partition], log)}</strong>{' '}
             <Assignee names={members.join(', ')} isBehind={(lag ?? 0) > 0} />
           </span>,
           <span key={`track ${groupId}`} class="track" aria-hidden="true">
             {offset !== null && (
-              <span class="unread" style={{ left: place(offset), right: `calc(100% - ${place(endOffset)})` }} />
+              <span class="unread" style={{ left: percentOf(offset), right: `calc(100% - ${percentOf(endOffset)})` }} />
             )}
           </span>,
         ];

@@ -1,5 +1,5 @@
 /** The chart panels of topics and groups, loaded lazily. */
-import { later } from '../parts/later.tsx';
+import { lazy } from '../parts/later.tsx';
 
-export const LogBars = later(async () => (await import('./log-bars.tsx')).LogBars);
-export const ChartsPanel = later(async () => (await import('./charts.tsx')).ChartsPanel);
+export const LogBars = lazy(async () => (await import('./log-bars.tsx')).LogBars);
+export const ChartsPanel = lazy(async () => (await import('./charts.tsx')).ChartsPanel);

@@ -2,12 +2,12 @@ import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Finding } from '../../api.ts';
-import { to } from '../route.ts';
-import { type Connection, otherPages } from '../server.ts';
-import { ago } from '../times.ts';
+import { pathTo } from '../route.ts';
+import { type ConnectionState, otherWebUis } from '../server.ts';
+import { formatAgo } from '../times.ts';
 
 /** A button that copies a text to the clipboard. */
-export function Copy({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
+export function CopyButton({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
   const isCopied = useSignal(false);
   const copy = async (): Promise<void> => {
     await navigator.clipboard.writeText(text);
@@ -23,11 +23,11 @@ export function Copy({ text, label = 'Copy' }: { readonly text: string; readonly
   );
 }
 
-export function Command({ text }: { readonly text: string }): JSX.Element {
+export function CopyableCommand({ text }: { readonly text: string }): JSX.Element {
   return (
     <div class="command">
       <code>{text}</code>
-      <Copy text={text} />
+      <CopyButton text={text} />
     </div>
   );
 }
@@ -65,7 +65,7 @@ export function Search(props: {
   readonly label: string;
   readonly value: string;
   readonly onInput: (text: string) => void;
-  readonly problem?: string | undefined;
+  readonly error?: string | undefined;
 }): JSX.Element {
   return (
     <div class="search">
@@ -74,13 +74,13 @@ export function Search(props: {
         data-search
         placeholder={props.label}
         aria-label={props.label}
-        aria-invalid={props.problem !== undefined}
+        aria-invalid={props.error !== undefined}
         value={props.value}
         spellcheck={false}
         autocomplete="off"
         onInput={(event) => props.onInput(event.currentTarget.value)}
       />
-      {props.problem !== undefined && <p class="problem">{props.problem}</p>}
+      {props.error !== undefined && <p class="problem">{props.error}</p>}
     </div>
   );
 }
@@ -91,7 +91,7 @@ let ageCount = 0;
 let timer = 0;
 
 /** The time since something happened, always up to date: `12 s ago`. */
-export function Ago({ ms }: { readonly ms: number }): JSX.Element {
+export function TimeAgo({ ms }: { readonly ms: number }): JSX.Element {
   useEffect(() => {
     if (ageCount++ === 0) {
       timer = window.setInterval(() => {
@@ -102,16 +102,16 @@ export function Ago({ ms }: { readonly ms: number }): JSX.Element {
       if (--ageCount === 0) clearInterval(timer);
     };
   }, []);
-  return <>{ago(ms, now.value)}</>;
+  return <>{formatAgo(ms, now.value)}</>;
 }
 
 /** Shown while the broker is unreachable. The last known data stays on the screen. */
-export function Lost({ connection }: { readonly connection: Connection }): JSX.Element | null {
+export function ConnectionLostBanner({ connection }: { readonly connection: ConnectionState }): JSX.Element | null {
   if (connection !== 'lost') return null;
   return (
     <p class="lost" role="status">
       The broker is unreachable. Reconnecting…{' '}
-      {otherPages.value.map(({ nodeId, url }) => (
+      {otherWebUis.value.map(({ nodeId, url }) => (
         <a key={nodeId} href={url + location.pathname}>
           Open node {nodeId}{' '}
         </a>
@@ -125,22 +125,22 @@ export function Loading(): JSX.Element {
 }
 
 /** The placeholder for an empty list when ACLs may hide its items. */
-export function NoneVisible({ what }: { readonly what: 'topics' | 'groups' }): JSX.Element {
+export function NoneVisible({ resourceType }: { readonly resourceType: 'topics' | 'groups' }): JSX.Element {
   return (
     <div class="empty">
-      <h1>No visible {what}</h1>
-      <p>Kafka lists only the {what} on which your user has the Describe permission.</p>
+      <h1>No visible {resourceType}</h1>
+      <p>Kafka lists only the {resourceType} on which your user has the Describe permission.</p>
     </div>
   );
 }
 
 /** The placeholder for a topic, group or client that does not exist, with a link back to the list. */
-export function Missing(props: Readonly<Record<'title' | 'reason' | 'screen', string>>): JSX.Element {
+export function NotFound(props: Readonly<Record<'title' | 'reason' | 'screen', string>>): JSX.Element {
   return (
     <div class="empty">
       <h1>{props.title}</h1>
       <p>
-        {props.reason} <a href={to(props.screen)}>All {props.screen}</a>
+        {props.reason} <a href={pathTo(props.screen)}>All {props.screen}</a>
       </p>
     </div>
   );
@@ -157,25 +157,29 @@ export function Links({
   return names.map((name, i) => (
     <span key={name}>
       {i > 0 && ', '}
-      <a href={to(screen, name)}>{name}</a>
+      <a href={pathTo(screen, name)}>{name}</a>
     </span>
   ));
 }
 
 /** The reason why something could not be loaded. `useFetch` keeps retrying. */
-export function Failed({ problem }: { readonly problem: string }): JSX.Element {
+export function LoadError({ error }: { readonly error: string }): JSX.Element {
   return (
     <p class="lost" role="status">
-      {problem}
+      {error}
     </p>
   );
 }
 
 /** Names another broker, with a link to the current screen in its web UI if its URL is known. */
 export function BrokerLink({ nodeId }: { readonly nodeId: number }): JSX.Element {
-  const page = otherPages.value.find((other) => other.nodeId === nodeId);
+  const webUi = otherWebUis.value.find((other) => other.nodeId === nodeId);
   const name = `broker ${nodeId}`;
-  return page === undefined ? <span>{name}</span> : <a href={page.url + location.pathname + location.search}>{name}</a>;
+  return webUi === undefined ? (
+    <span>{name}</span>
+  ) : (
+    <a href={webUi.url + location.pathname + location.search}>{name}</a>
+  );
 }
 
 /** The doctor's findings, each with its message, evidence, links to its subjects and suggested command. */
@@ -190,7 +194,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
           {finding.command !== null && (
             <>
               <p class="faint">{finding.commandPurpose}:</p>
-              <Command text={finding.command} />
+              <CopyableCommand text={finding.command} />
             </>
           )}
         </li>
@@ -203,8 +207,8 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
 function Subjects({ about }: { readonly about: Finding['about'] }): JSX.Element {
   const { topic, group, client, node } = about;
   const links = [
-    topic === undefined ? undefined : { href: to('topics', topic), text: `topic ${topic}` },
-    group === undefined ? undefined : { href: to('groups', group), text: `group ${group}` },
+    topic === undefined ? undefined : { href: pathTo('topics', topic), text: `topic ${topic}` },
+    group === undefined ? undefined : { href: pathTo('groups', group), text: `group ${group}` },
     client === undefined ? undefined : { href: `/clients?q=${encodeURIComponent(client)}`, text: `client ${client}` },
     node === undefined ? undefined : { href: '/cluster', text: `node ${node}` },
   ];

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { Dialog } from './basics.tsx';
-import { into, useAction } from './hooks.ts';
+import { bindInput, useAction } from './hooks.ts';
 
 /** A form in a dialog. It closes when the submit succeeds, and stays open with the error when it fails. */
 export function FormDialog(props: {
@@ -19,7 +19,7 @@ export function FormDialog(props: {
   readonly children?: ComponentChildren;
 }): JSX.Element {
   const { confirmation, isComplete = true } = props;
-  const { run, problem, isBusy } = useAction();
+  const { run, errorMessage, isBusy } = useAction();
   const typed = useSignal('');
   const submit = (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -33,12 +33,12 @@ export function FormDialog(props: {
         {confirmation !== undefined && (
           <label>
             Type {confirmation} to confirm
-            <input value={typed.value} autocomplete="off" spellcheck={false} onInput={into(typed)} />
+            <input value={typed.value} autocomplete="off" spellcheck={false} onInput={bindInput(typed)} />
           </label>
         )}
-        {problem !== '' && (
+        {errorMessage !== '' && (
           <p class="problem" role="alert">
-            {problem}
+            {errorMessage}
           </p>
         )}
         <footer>

@@ -13,23 +13,23 @@ export function useDialog<Name extends string>() {
 
 /** Runs a server action. `errorMessage` is kept until the next action starts. */
 export function useAction() {
-  const problem = useSignal('');
+  const errorMessage = useSignal('');
   const isBusy = useSignal(false);
   const run = async (action: () => Promise<unknown>): Promise<void> => {
     isBusy.value = true;
-    problem.value = '';
+    errorMessage.value = '';
     try {
       await action();
     } catch (error) {
-      problem.value = messageOf(error);
+      errorMessage.value = messageOf(error);
     }
     isBusy.value = false;
   };
-  return { run, problem: problem.value, isBusy: isBusy.value };
+  return { run, errorMessage: errorMessage.value, isBusy: isBusy.value };
 }
 
 /** An input handler that stores the field's value in a signal. */
-export function into(signal: Signal<string>) {
+export function bindInput(signal: Signal<string>) {
   return ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void => {
     signal.value = currentTarget.value;
   };

@@ -4,7 +4,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import { messageOf } from '../../../base/errors.ts';
 
 /** A component that is loaded on its first render. If loading fails, the rest of the web UI still works. */
-export function later<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
+export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
   const loaded = signal<ComponentType<Props> | undefined>(undefined);
   const start = async (): Promise<void> => {
     loaded.value = await load().catch((error) => () => (

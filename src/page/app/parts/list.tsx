@@ -20,14 +20,14 @@ export interface ListProps<T> {
   /** The key of the item that is open beside the list. */
   readonly current?: string | undefined;
   /** Reports whether the list is scrolled away from the top. New items must then not move it. */
-  readonly onReading?: (isReading: boolean) => void;
+  readonly onScrolledChange?: (isScrolled: boolean) => void;
   readonly onEnd?: () => void;
 }
 
 /** The height of a row until --row of app.css is read. */
 const ROW_PX = 34;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
-const MARGIN_ROWS = 12;
+const OVERSCAN_ROWS = 12;
 
 /**
  * A virtualized list of links: only the visible rows are rendered. The keys j and k move the selection, and Enter opens
@@ -43,10 +43,10 @@ export function List<T>({
   columns,
   empty,
   current,
-  onReading,
+  onScrolledChange,
   onEnd,
 }: ListProps<T>): JSX.Element {
-  const box = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const first = useSignal(0);
   const visible = useSignal(Math.ceil(screen.height / ROW_PX));
   const rowPx = useSignal(ROW_PX);
@@ -57,26 +57,26 @@ export function List<T>({
   }, [current]);
 
   const measure = (): void => {
-    const element = box.current;
+    const element = container.current;
     if (element === null) return;
     rowPx.value = Number.parseInt(getComputedStyle(element).getPropertyValue('--row'), 10) || ROW_PX;
-    first.value = Math.max(0, Math.floor(element.scrollTop / rowPx.value) - MARGIN_ROWS);
-    visible.value = Math.ceil((element.scrollTop + element.clientHeight) / rowPx.value) + MARGIN_ROWS - first.value;
-    onReading?.(element.scrollTop > rowPx.value);
+    first.value = Math.max(0, Math.floor(element.scrollTop / rowPx.value) - OVERSCAN_ROWS);
+    visible.value = Math.ceil((element.scrollTop + element.clientHeight) / rowPx.value) + OVERSCAN_ROWS - first.value;
+    onScrolledChange?.(element.scrollTop > rowPx.value);
     if (element.scrollTop + element.clientHeight > element.scrollHeight - 10 * rowPx.value) onEnd?.();
   };
   useLayoutEffect(() => {
     // The observer also reports the initial size. Measuring here would force a layout before the data is requested.
     const observer = new ResizeObserver(measure);
-    if (box.current !== null) observer.observe(box.current);
+    if (container.current !== null) observer.observe(container.current);
     return () => observer.disconnect();
   }, []);
 
-  const move = (by: number): void => {
-    const at = items.findIndex((item) => keyOf(item) === selected.value);
-    const next = Math.min(items.length - 1, Math.max(0, at < 0 ? 0 : at + by));
+  const move = (delta: number): void => {
+    const index = items.findIndex((item) => keyOf(item) === selected.value);
+    const next = Math.min(items.length - 1, Math.max(0, index < 0 ? 0 : index + delta));
     const item = items[next];
-    const element = box.current;
+    const element = container.current;
     if (item === undefined || element === null) return;
     selected.value = keyOf(item);
     const top = next * rowPx.value;
@@ -88,22 +88,22 @@ export function List<T>({
     requestAnimationFrame(() => element.querySelector<HTMLElement>('[aria-current]')?.focus({ preventScroll: true }));
   };
   useKeys([
-    { keys: 'j', does: 'Next row', run: () => move(1) },
-    { keys: 'k', does: 'Previous row', run: () => move(-1) },
+    { keys: 'j', description: 'Next row', run: () => move(1) },
+    { keys: 'k', description: 'Previous row', run: () => move(-1) },
   ]);
 
   const from = Math.min(first.value, Math.max(0, items.length - visible.value));
-  const shown = items.slice(from, from + visible.value);
+  const visibleItems = items.slice(from, from + visible.value);
   return (
     <div class="list" style={{ '--columns': columns }}>
       {head !== undefined && <div class="list-head">{head}</div>}
-      <div class="list-rows" ref={box} onScroll={measure}>
+      <div class="list-rows" ref={container} onScroll={measure}>
         {items.length === 0 ? (
           empty
         ) : (
           <div style={{ height: `${items.length * rowPx.value}px` }}>
             <ul aria-label={label} style={{ transform: `translateY(${from * rowPx.value}px)` }}>
-              {shown.map((item) => {
+              {visibleItems.map((item) => {
                 const key = keyOf(item);
                 const isSelected = key === selected.value;
                 return (

@@ -5,15 +5,15 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
  * The suffix of a truncated name gets this fraction of the width, because versions and suffixes such as `.dlq` are
  * there.
  */
-const END_SHARE = 0.55;
+const SUFFIX_FRACTION = 0.55;
 
 /** Sets `data-end` on an overflowing name: the suffix that app.css shows after the ellipsis. */
-function setEnd(name: Element): void {
+function updateSuffix(name: Element): void {
   const text = name.firstElementChild;
   if (text === null || text.scrollWidth <= name.clientWidth) name.removeAttribute('data-end');
   else {
     const characters = [...(text.textContent ?? '')];
-    const count = Math.floor((END_SHARE * characters.length * name.clientWidth) / text.scrollWidth);
+    const count = Math.floor((SUFFIX_FRACTION * characters.length * name.clientWidth) / text.scrollWidth);
     name.setAttribute('data-end', characters.slice(-Math.max(1, count)).join(''));
   }
 }
@@ -21,7 +21,7 @@ function setEnd(name: Element): void {
 const observer = new ResizeObserver((entries) => {
   // A change of the end may change the size again, which an observer must not do.
   requestAnimationFrame(() => {
-    for (const { target } of entries) setEnd(target);
+    for (const { target } of entries) updateSuffix(target);
   });
 });
 
@@ -46,7 +46,7 @@ export function Name({ text }: { readonly text: string }): JSX.Element {
 
 /** A picker has the width of the window or of a dialog, less its label and its arrow. */
 const WIDEST_DIALOG_PX = 560;
-const AROUND_PICKER_PX = 140;
+const PICKER_MARGIN_PX = 140;
 const CHARACTER_PX = 8;
 
 /**
@@ -58,19 +58,19 @@ export function NameOptions({
 }: {
   readonly names: readonly (readonly [value: string, text: string])[];
 }): JSX.Element {
-  const length = Math.floor((Math.min(innerWidth, WIDEST_DIALOG_PX) - AROUND_PICKER_PX) / CHARACTER_PX);
-  const endLength = Math.floor(length * END_SHARE);
+  const length = Math.floor((Math.min(innerWidth, WIDEST_DIALOG_PX) - PICKER_MARGIN_PX) / CHARACTER_PX);
+  const endLength = Math.floor(length * SUFFIX_FRACTION);
   const labels = names.map(([, text]) => {
     const characters = [...text];
     if (characters.length <= length) return text;
     return `${characters.slice(0, length - endLength - 1).join('')}…${characters.slice(-endLength).join('')}`;
   });
-  const isClear = new Set(labels).size === names.length;
+  const areDistinct = new Set(labels).size === names.length;
   return (
     <>
       {names.map(([value, text], i) => (
         <option key={value} value={value} title={text}>
-          {isClear ? labels[i] : text}
+          {areDistinct ? labels[i] : text}
         </option>
       ))}
     </>

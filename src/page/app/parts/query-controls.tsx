@@ -27,10 +27,10 @@ export function Switch({ name, label }: { readonly name: string; readonly label:
 
 /** The head of a column that sorts a list. The default order has the name ''. */
 export function SortBy(props: { readonly name: string; readonly label: string; readonly class?: string }): JSX.Element {
-  const isChosen = (query.value.get('sort') ?? '') === props.name;
+  const isSelected = (query.value.get('sort') ?? '') === props.name;
   return (
     <span class={props.class}>
-      <button type="button" class="plain" aria-pressed={isChosen} onClick={() => setQuery('sort', props.name)}>
+      <button type="button" class="plain" aria-pressed={isSelected} onClick={() => setQuery('sort', props.name)}>
         {props.label}
       </button>
     </span>

@@ -1,9 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
-import { count } from '../../../base/text/counts.ts';
+import { formatCount } from '../../../base/text/counts.ts';
 
 /** The name of a column and its CSS class. `wide` ones are hidden on narrow screens; `false` omits the column. */
-type Column = string | readonly [name: string, look: 'number' | 'wide' | 'number wide'] | false;
+type Column = string | readonly [name: string, className: 'number' | 'wide' | 'number wide'] | false;
 
 export function TableHead({ columns }: { readonly columns: readonly Column[] }): JSX.Element {
   return (
@@ -11,9 +11,9 @@ export function TableHead({ columns }: { readonly columns: readonly Column[] }):
       <tr>
         {columns.map((column) => {
           if (column === false) return null;
-          const [name, look] = typeof column === 'string' ? [column] : column;
+          const [name, className] = typeof column === 'string' ? [column] : column;
           return (
-            <th key={name} class={look}>
+            <th key={name} class={className}>
               {name}
             </th>
           );
@@ -29,44 +29,44 @@ export function TablePanel<T>(props: {
   readonly items: readonly T[];
   readonly row: (item: T) => JSX.Element;
   /** The number of rows that are shown at first, and the name of the items on the button for the others. Default: all. */
-  readonly first?: readonly [count: number, noun: string];
+  readonly initialRows?: readonly [count: number, noun: string];
   readonly class?: string;
   readonly label?: string;
   /** A visible heading, which is also the label. */
   readonly title?: string;
   readonly children?: ComponentChildren;
 }): JSX.Element {
-  const { shown, more } = useFirst(props.items, ...(props.first ?? [props.items.length, '']));
+  const { visibleItems, showAllButton } = useShowAll(props.items, ...(props.initialRows ?? [props.items.length, '']));
   return (
     <section class={props.class ?? 'panel'} aria-label={props.title ?? props.label}>
       {props.title !== undefined && <h2>{props.title}</h2>}
       <table class="table">
         <TableHead columns={props.columns} />
-        <tbody>{shown.map(props.row)}</tbody>
+        <tbody>{visibleItems.map(props.row)}</tbody>
       </table>
-      {more}
+      {showAllButton}
       {props.children}
     </section>
   );
 }
 
 /** The first items of a long list, and the button that shows all of them. */
-export function useFirst<T>(
+export function useShowAll<T>(
   items: readonly T[],
-  first: number,
+  initialCount: number,
   noun: string,
-): { readonly shown: readonly T[]; readonly more: JSX.Element | null } {
-  const isWhole = useSignal(false);
-  if (isWhole.value || items.length <= first) return { shown: items, more: null };
+): { readonly visibleItems: readonly T[]; readonly showAllButton: JSX.Element | null } {
+  const isExpanded = useSignal(false);
+  if (isExpanded.value || items.length <= initialCount) return { visibleItems: items, showAllButton: null };
   const showAll = (): void => {
-    isWhole.value = true;
+    isExpanded.value = true;
   };
-  const more = (
+  const showAllButton = (
     <button type="button" class="quiet" onClick={showAll}>
-      Show all {count(items.length)} {noun}
+      Show all {formatCount(items.length)} {noun}
     </button>
   );
-  return { shown: items.slice(0, first), more };
+  return { visibleItems: items.slice(0, initialCount), showAllButton };
 }
 
 export const REPLICA_COLUMNS = ['Leader', 'Followers', 'In sync'];
@@ -84,9 +84,9 @@ export function ReplicaCells(props: {
       <td>{leader < 0 ? <span class="problem">none</span> : leader}</td>
       <td>
         {followers.length === 0 && <span class="faint">none</span>}
-        {followers.map((id, at) => (
+        {followers.map((id, index) => (
           <span key={id}>
-            {at > 0 && ', '}
+            {index > 0 && ', '}
             {isr.includes(id) ? id : <span class="problem">{id} (out of sync)</span>}
           </span>
         ))}

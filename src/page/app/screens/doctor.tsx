@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import type { Diagnosis, Finding } from '../../api.ts';
-import { Failed, Findings } from '../parts/basics.tsx';
-import { useAnswer } from '../server.ts';
+import { Findings, LoadError } from '../parts/basics.tsx';
+import { useFetch } from '../server.ts';
 
-const EXAMINE_MS = 5000;
+const REFRESH_INTERVAL_MS = 5000;
 const TITLES: readonly (readonly [Finding['severity'], string])[] = [
   ['problem', 'Problems'],
   ['warning', 'Warnings'],
@@ -13,8 +13,10 @@ const TITLES: readonly (readonly [Finding['severity'], string])[] = [
 
 /** Everything that is wrong with the cluster, its groups and clients, with the commands that fix it. */
 export function Doctor(): JSX.Element {
-  const { value: diagnosis, problem } = useAnswer<Diagnosis>('/_/doctor?display', { everyMs: EXAMINE_MS });
-  if (problem !== undefined) return <Failed problem={problem} />;
+  const { value: diagnosis, errorMessage } = useFetch<Diagnosis>('/_/doctor?display', {
+    refreshMs: REFRESH_INTERVAL_MS,
+  });
+  if (errorMessage !== undefined) return <LoadError error={errorMessage} />;
   if (diagnosis === undefined) return <p class="faint">Running checks…</p>;
   const { findings, checked, unchecked = [], headline } = diagnosis;
   return (
@@ -33,7 +35,7 @@ export function Doctor(): JSX.Element {
         );
       })}
       <details class="panel">
-        <summary>{counted(checked.length, 'check')} passed</summary>
+        <summary>{pluralize(checked.length, 'check')} passed</summary>
         <ul class="checked">
           {checked.map((text) => (
             <li key={text}>{text}</li>
@@ -42,7 +44,7 @@ export function Doctor(): JSX.Element {
       </details>
       {unchecked.length > 0 && (
         <details class="panel">
-          <summary>{counted(unchecked.length, 'check')} skipped</summary>
+          <summary>{pluralize(unchecked.length, 'check')} skipped</summary>
           <ul class="checked">
             {unchecked.map((text) => (
               <li key={text}>{text}</li>

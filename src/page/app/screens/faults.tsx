@@ -1,21 +1,21 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { count, counted } from '../../../base/text/counts.ts';
-import { configProblem, plainValue } from '../../../base/text/plain-value.ts';
+import { formatCount, pluralize } from '../../../base/text/counts.ts';
+import { normalizeConfigValue, validateConfigValue } from '../../../base/text/plain-value.ts';
 import type { FaultAction } from '../../../protocol/fault-actions.ts';
 import type { FaultState } from '../../api.ts';
 import { useKeys } from '../keys.ts';
 import { Action } from '../parts/action.tsx';
-import { Failed, Loading, Lost } from '../parts/basics.tsx';
+import { ConnectionLostBanner, LoadError, Loading } from '../parts/basics.tsx';
 import { FormDialog } from '../parts/form-dialog.tsx';
 import { useAction, useDialog } from '../parts/hooks.ts';
 import { TablePanel } from '../parts/table.tsx';
-import { faults, livePaths, noControlReason, request, useLatest, useLive } from '../server.ts';
+import { faults, openStreamPaths, request, testApiDisabledReason, useEventStream, useLatestEvent } from '../server.ts';
 
 const PATH = '/ottla/v1/faults';
 const LIVE_PATH = '/_/faults/live';
-const MARK_PATH = `${LIVE_PATH}?mark`;
+const BADGE_PATH = `${LIVE_PATH}?mark`;
 /** Suggestions; the fields take all of Kafka's names. */
 const APIS = [
   ...['Produce', 'Fetch', 'Metadata', 'ListOffsets', 'OffsetCommit', 'OffsetFetch', 'FindCoordinator', 'JoinGroup'],
@@ -44,18 +44,18 @@ async function load(): Promise<void> {
  * The badge in the header while a fault is active. It opens an event stream only on screens that have none, because a
  * browser allows just six connections per host across all tabs.
  */
-export function FaultMark(): JSX.Element | null {
-  const hasOtherStream = livePaths.value.some((path) => path !== MARK_PATH);
+export function FaultBadge(): JSX.Element | null {
+  const hasOtherStream = openStreamPaths.value.some((path) => path !== BADGE_PATH);
   const needsStream = useSignal(false);
   useEffect(() => {
-    needsStream.value = livePaths.value.every((path) => path === MARK_PATH);
+    needsStream.value = openStreamPaths.value.every((path) => path === BADGE_PATH);
   }, [hasOtherStream]);
-  useLive(needsStream.value ? MARK_PATH : null, {});
+  useEventStream(needsStream.value ? BADGE_PATH : null, {});
   const activeCount = faults.value?.filter(({ isActive }) => isActive).length ?? 0;
   if (activeCount === 0) return null;
   return (
     <a class="badge fault-mark" href="/faults">
-      {counted(activeCount, 'active fault')}
+      {pluralize(activeCount, 'active fault')}
     </a>
   );
 }
@@ -63,18 +63,20 @@ export function FaultMark(): JSX.Element | null {
 /** The fault injection rules. */
 export function Faults(): JSX.Element {
   const dialog = useDialog<'new'>();
-  const { run, problem } = useAction();
+  const { run, errorMessage } = useAction();
   useKeys(
-    noControlReason.value === undefined ? [{ keys: 'n', does: 'Inject a fault', run: dialog.opener('new') }] : [],
+    testApiDisabledReason.value === undefined
+      ? [{ keys: 'n', description: 'Inject a fault', run: dialog.opener('new') }]
+      : [],
   );
-  const { connection } = useLatest(LIVE_PATH, 'faults');
+  const { connection } = useLatestEvent(LIVE_PATH, 'faults');
   const remove = (path: string) => () => run(() => request('DELETE', path).finally(load));
   const row = ({ id, description, hits, isActive }: FaultState): JSX.Element => (
     <tr key={id} class={isActive ? undefined : 'faint'}>
       <td>{id}</td>
       <td class="fault-rule">{description}</td>
       <td>{isActive ? 'active' : 'exhausted'}</td>
-      <td class="number">{count(hits)}</td>
+      <td class="number">{formatCount(hits)}</td>
       <td>
         <button type="button" class="quiet" aria-label={`Remove fault ${id}`} onClick={remove(`${PATH}/${id}`)}>
           Remove
@@ -85,10 +87,10 @@ export function Faults(): JSX.Element {
   const all = faults.value;
   return (
     <>
-      <Lost connection={connection} />
-      {problem && <Failed problem={problem} />}
+      <ConnectionLostBanner connection={connection} />
+      {errorMessage && <LoadError error={errorMessage} />}
       <div class="tools">
-        <Action label="Inject fault" disabledReason={noControlReason.value} onClick={dialog.opener('new')} />
+        <Action label="Inject fault" disabledReason={testApiDisabledReason.value} onClick={dialog.opener('new')} />
         {all !== undefined && all.length > 1 && (
           <button type="button" class="quiet" onClick={remove(PATH)}>
             Remove all
@@ -118,9 +120,9 @@ export function Faults(): JSX.Element {
 
 /** A plain number means milliseconds. */
 function delayOf(text: string): number {
-  const problem = configProblem('delay.ms', text);
+  const problem = validateConfigValue('delay.ms', text);
   if (problem !== undefined) throw new Error(problem.replace('delay.ms', 'The delay'));
-  return Number(plainValue('delay.ms', text));
+  return Number(normalizeConfigValue('delay.ms', text));
 }
 
 /** The rule of a form; empty fields are left out. */
@@ -139,11 +141,11 @@ function Field(props: {
   readonly label: string;
   readonly name: string;
   /** The meaning of an empty field. A field without one must be filled. */
-  readonly empty?: string;
+  readonly placeholder?: string;
   readonly suggestions?: readonly string[];
 }): JSX.Element {
-  const { label, name, empty, suggestions } = props;
-  const common = { name, placeholder: empty, required: empty === undefined, autocomplete: 'off' };
+  const { label, name, placeholder, suggestions } = props;
+  const common = { name, placeholder, required: placeholder === undefined, autocomplete: 'off' };
   const kind = NUMBER_FIELDS.includes(name)
     ? ({ inputMode: 'decimal', pattern: '[0-9]*[.]?[0-9]+' } as const)
     : { spellcheck: false };
@@ -171,8 +173,8 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
   return (
     <FormDialog title="Inject fault" action="Inject" onSubmit={submit} onClose={onClose}>
       <div class="pairs">
-        <Field label="API" name="api" empty="all" suggestions={APIS} />
-        <Field label="Topic" name="topic" empty="any" />
+        <Field label="API" name="api" placeholder="all" suggestions={APIS} />
+        <Field label="Topic" name="topic" placeholder="any" />
         <label>
           Action
           <select name="action" value={action.value} onChange={choose}>
@@ -194,20 +196,20 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
             </select>
           </label>
         )}
-        <Field label="Times" name="times" empty="unlimited" />
+        <Field label="Times" name="times" placeholder="unlimited" />
       </div>
       <details>
         <summary>More filters</summary>
         <div class="pairs">
-          <Field label="Partition" name="partition" empty="any" />
-          <Field label="Group" name="group" empty="any" />
-          <Field label="Transactional id" name="transactionalId" empty="any" />
-          <Field label="Client id" name="clientId" empty="any" />
-          <Field label="User" name="user" empty="any" />
-          <Field label="Node" name="node" empty="any" />
-          <Field label="Requests to skip" name="skip" empty="0" />
-          <Field label="Probability (0 to 1)" name="chance" empty="1" />
-          <Field label="Random seed" name="seed" empty="random" />
+          <Field label="Partition" name="partition" placeholder="any" />
+          <Field label="Group" name="group" placeholder="any" />
+          <Field label="Transactional id" name="transactionalId" placeholder="any" />
+          <Field label="Client id" name="clientId" placeholder="any" />
+          <Field label="User" name="user" placeholder="any" />
+          <Field label="Node" name="node" placeholder="any" />
+          <Field label="Requests to skip" name="skip" placeholder="0" />
+          <Field label="Probability (0 to 1)" name="chance" placeholder="1" />
+          <Field label="Random seed" name="seed" placeholder="random" />
         </div>
       </details>
     </FormDialog>

@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { Budget } from '../budget.ts';
+import { StepBudget } from '../budget.ts';
 import {
   type AvroType,
   type EnumType,
@@ -11,7 +11,7 @@ import {
   type UnionType,
 } from './types.ts';
 
-export type ProblemType =
+export type IncompatibilityType =
   | 'NAME_MISMATCH'
   | 'FIXED_SIZE_MISMATCH'
   | 'MISSING_ENUM_SYMBOLS'
@@ -20,8 +20,8 @@ export type ProblemType =
   | 'MISSING_UNION_BRANCH';
 
 /** A reason why a reader cannot read what a writer writes, as Apache Avro's SchemaCompatibility reports it. */
-export interface Problem {
-  readonly type: ProblemType;
+export interface Incompatibility {
+  readonly type: IncompatibilityType;
   /** A JSON pointer into the reader, and into the writer below its unions. */
   readonly path: string;
   readonly message: string;
@@ -41,27 +41,27 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Compares with the rules of Apache Avro 1.12. Throws Error when the schemas are too complex. */
-export function problemsOfReading(reader: AvroType, writer: AvroType): readonly Problem[] {
-  return new Comparison().compare(reader, writer, '');
+export function findIncompatibilities(reader: AvroType, writer: AvroType): readonly Incompatibility[] {
+  return new CompatibilityChecker().compare(reader, writer, '');
 }
 
-class Comparison {
+class CompatibilityChecker {
   /**
    * Memoized results by reader and writer. A pair in progress counts as compatible, so that recursive types terminate.
    */
-  readonly #results = new Map<AvroType, Map<AvroType, readonly Problem[]>>();
+  readonly #results = new Map<AvroType, Map<AvroType, readonly Incompatibility[]>>();
   #depth = 0;
-  readonly #budget = new Budget();
+  readonly #budget = new StepBudget();
   /** The branches of each union of the reader by their names and aliases. Branches without a name are under the empty one. */
   readonly #branches = new Map<UnionType, Map<string, AvroType[]>>();
 
-  compare(reader: AvroType, writer: AvroType, path: string): readonly Problem[] {
-    const results = this.#results.get(reader) ?? new Map<AvroType, readonly Problem[]>();
+  compare(reader: AvroType, writer: AvroType, path: string): readonly Incompatibility[] {
+    const results = this.#results.get(reader) ?? new Map<AvroType, readonly Incompatibility[]>();
     this.#results.set(reader, results);
-    const known = results.get(writer);
-    this.#budget.spend(1 + (known?.length ?? sizeOf(reader) + sizeOf(writer)));
-    if (known !== undefined) return known;
-    Budget.checkDepth(this.#depth, MAX_DEPTH);
+    const cached = results.get(writer);
+    this.#budget.spend(1 + (cached?.length ?? sizeOf(reader) + sizeOf(writer)));
+    if (cached !== undefined) return cached;
+    StepBudget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(writer, []);
     this.#depth++;
     const problems = this.#problems(reader, writer, path).slice(0, MAX_PROBLEMS);
@@ -70,14 +70,14 @@ class Comparison {
     return problems;
   }
 
-  #problems(reader: AvroType, writer: AvroType, path: string): readonly Problem[] {
+  #problems(reader: AvroType, writer: AvroType, path: string): readonly Incompatibility[] {
     if (writer.kind === 'union') return this.#readUnion(reader, writer, path);
     if (reader.kind === 'union') {
-      const fits = (branch: AvroType): boolean => this.compare(branch, writer, '').length === 0;
+      const isCompatible = (branch: AvroType): boolean => this.compare(branch, writer, '').length === 0;
       const byName = this.#branchesOf(reader);
       // A named type must match by name, so a large union need not be scanned. The full name is the likeliest match.
       const names = isNamed(writer) ? [writer.fullName, writer.name.name] : [''];
-      return names.some((name) => byName.get(name)?.some(fits)) ? [] : [missingBranch(writer, path)];
+      return names.some((name) => byName.get(name)?.some(isCompatible)) ? [] : [missingBranch(writer, path)];
     }
     if (reader.kind === 'array' && writer.kind === 'array')
       return this.compare(reader.items, writer.items, `${path}/items`);
@@ -113,8 +113,8 @@ class Comparison {
     });
   }
 
-  #readUnion(reader: AvroType, writer: UnionType, path: string): readonly Problem[] {
-    const problems: Problem[] = [];
+  #readUnion(reader: AvroType, writer: UnionType, path: string): readonly Incompatibility[] {
+    const problems: Incompatibility[] = [];
     writer.branches.forEach((branch, index) => {
       if (problems.length > MAX_PROBLEMS) return;
       const branchPath = `${path}/${index}`;
@@ -124,9 +124,9 @@ class Comparison {
     return problems;
   }
 
-  #fieldProblems(reader: RecordType, writer: RecordType, path: string): readonly Problem[] {
+  #fieldProblems(reader: RecordType, writer: RecordType, path: string): readonly Incompatibility[] {
     const writerFields = new Map(writer.fields.map((field) => [field.name, field]));
-    const problems: Problem[] = [];
+    const problems: Incompatibility[] = [];
     reader.fields.forEach((field, index) => {
       if (problems.length > MAX_PROBLEMS) return;
       const fieldPath = `${path}/fields/${index}`;
@@ -164,28 +164,28 @@ function findWriterField(field: Field, writerFields: ReadonlyMap<string, Field>)
   return found;
 }
 
-function nameProblems(reader: NamedType, writer: NamedType, path: string): readonly Problem[] {
+function nameProblems(reader: NamedType, writer: NamedType, path: string): readonly Incompatibility[] {
   const isSame =
     reader.name.name === writer.name.name || reader.aliases.some((alias) => fullNameOf(alias) === writer.fullName);
   return isSame ? [] : [problem('NAME_MISMATCH', `${path}/name`, `expected: ${writer.fullName}`)];
 }
 
-function symbolProblems(reader: EnumType, writer: EnumType, path: string): readonly Problem[] {
-  const known = new Set(reader.symbols);
-  const missing = writer.symbols.filter((symbol) => !known.has(symbol)).sort();
+function symbolProblems(reader: EnumType, writer: EnumType, path: string): readonly Incompatibility[] {
+  const readerSymbols = new Set(reader.symbols);
+  const missing = writer.symbols.filter((symbol) => !readerSymbols.has(symbol)).sort();
   if (missing.length === 0 || reader.default !== undefined) return [];
   return [problem('MISSING_ENUM_SYMBOLS', `${path}/symbols`, `[${missing.join(', ')}]`)];
 }
 
-function missingBranch(writer: AvroType, path: string): Problem {
+function missingBranch(writer: AvroType, path: string): Incompatibility {
   return problem('MISSING_UNION_BRANCH', path, `reader union lacking writer type: ${writer.kind.toUpperCase()}`);
 }
 
-function typeMismatch(reader: AvroType, writer: AvroType, path: string): Problem {
+function typeMismatch(reader: AvroType, writer: AvroType, path: string): Incompatibility {
   const [readerKind, writerKind] = [reader.kind.toUpperCase(), writer.kind.toUpperCase()];
   return problem('TYPE_MISMATCH', path, `reader type: ${readerKind} not compatible with writer type: ${writerKind}`);
 }
 
-function problem(type: ProblemType, path: string, message: string): Problem {
+function problem(type: IncompatibilityType, path: string, message: string): Incompatibility {
   return { type, path: path || '/', message };
 }

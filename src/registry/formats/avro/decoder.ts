@@ -1,6 +1,6 @@
 import { javaDouble, javaFloat } from '../../../base/java/numbers.ts';
 import { printDouble, printString } from '../../../base/text/json-values.ts';
-import { strictText } from '../mismatch.ts';
+import { decodeUtf8Strict } from '../mismatch.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';
 import type { AvroType } from './types.ts';
@@ -54,9 +54,9 @@ class Decoder {
 
   decode(type: AvroType): string {
     this.#value(type);
-    const left = this.#payload.length - this.#position;
-    if (left > 0)
-      throw new Error(`The payload does not fit the schema: it goes on after the value (bytes left: ${left})`);
+    const remaining = this.#payload.length - this.#position;
+    if (remaining > 0)
+      throw new Error(`The payload does not fit the schema: it goes on after the value (bytes left: ${remaining})`);
     return this.#text;
   }
 
@@ -86,7 +86,7 @@ class Decoder {
         this.#text += '}';
         break;
       case 'union': {
-        const branch = this.#choice(type.branches, 'types in the union');
+        const branch = this.#readIndexed(type.branches, 'types in the union');
         const isNamed = this.#style === 'avro' && branch.kind !== 'null' && this.#depth > 1;
         if (isNamed) this.#text += `{${printString('fullName' in branch ? branch.fullName : branch.kind)}:`;
         else if (this.#style === 'indexes') this.#text += `[${type.branches.indexOf(branch)},`;
@@ -108,7 +108,7 @@ class Decoder {
       case 'null':
         return 'null';
       case 'boolean':
-        return this.#choice(BOOLEANS, 'booleans', this.#byte());
+        return this.#readIndexed(BOOLEANS, 'booleans', this.#byte());
       case 'int':
       case 'long': {
         const value = type.kind === 'int' ? BigInt(this.#int()) : this.#long();
@@ -123,7 +123,7 @@ class Decoder {
         return isAvro && Number.isFinite(value) ? javaDouble(value) : printDouble(value);
       }
       case 'enum':
-        return printString(this.#choice(type.symbols, 'symbols in the enum'));
+        return printString(this.#readIndexed(type.symbols, 'symbols in the enum'));
       case 'string':
         return printString(this.#string());
       case 'bytes':
@@ -140,7 +140,7 @@ class Decoder {
     let isFirst = true;
     for (let count = this.#long(); count !== 0n; count = this.#long()) {
       if (count < 0n) this.#long();
-      for (let left = count < 0n ? -count : count; left > 0n; left--) {
+      for (let remaining = count < 0n ? -count : count; remaining > 0n; remaining--) {
         if (!isFirst) this.#text += ',';
         isFirst = false;
         readItem();
@@ -149,7 +149,7 @@ class Decoder {
     this.#text += close;
   }
 
-  #choice<T>(choices: readonly T[], name: string, index = this.#int()): T {
+  #readIndexed<T>(choices: readonly T[], name: string, index = this.#int()): T {
     const choice = choices[index];
     if (choice === undefined)
       throw new Error(`The payload has index ${index}, but there are ${choices.length} ${name}`);
@@ -157,7 +157,7 @@ class Decoder {
   }
 
   #string(): string {
-    return strictText(this.#take(this.#length()));
+    return decodeUtf8Strict(this.#take(this.#length()));
   }
 
   #length(): number {
@@ -192,20 +192,20 @@ class Decoder {
 
   #byte(): number {
     const byte = this.#payload[this.#position];
-    if (byte === undefined) throw this.#endsEarly(this.#position + 1);
+    if (byte === undefined) throw this.#truncatedError(this.#position + 1);
     this.#position++;
     return byte;
   }
 
   #take(size: number): Buffer {
     const end = this.#position + size;
-    if (end > this.#payload.length) throw this.#endsEarly(end);
+    if (end > this.#payload.length) throw this.#truncatedError(end);
     const bytes = this.#payload.subarray(this.#position, end);
     this.#position = end;
     return bytes;
   }
 
-  #endsEarly(end: number): Error {
+  #truncatedError(end: number): Error {
     return new Error(`The payload ends early: it has ${this.#payload.length} bytes, ${end} are needed`);
   }
 }

@@ -7,19 +7,19 @@ import type { AvroType, Field } from './types.ts';
 const MAX_STEPS = 2_000_000;
 const MAX_DEPTH = 500;
 
-export class DefaultCheck {
+export class DefaultValueValidator {
   #steps = 0;
 
   /** Throws {@link InvalidSchemaError} when the default of a field does not have the type of the field. */
   check(field: Field): void {
-    if (field.default === undefined || this.fits(field.type, field.default, 0)) return;
+    if (field.default === undefined || this.isValid(field.type, field.default, 0)) return;
     const type = printType(field.type);
     throw new InvalidSchemaError(
       `Invalid default for field ${field.name}: ${printAvroJson(field.default)} not a ${type}`,
     );
   }
 
-  fits(type: AvroType, value: Json | undefined, depth: number): boolean {
+  isValid(type: AvroType, value: Json | undefined, depth: number): boolean {
     this.#steps++;
     if (value === undefined || this.#steps > MAX_STEPS || depth > MAX_DEPTH) return false;
     switch (type.kind) {
@@ -40,16 +40,16 @@ export class DefaultCheck {
       case 'fixed':
         return typeof value === 'string';
       case 'array':
-        return Array.isArray(value) && value.every((item) => this.fits(type.items, item, depth + 1));
+        return Array.isArray(value) && value.every((item) => this.isValid(type.items, item, depth + 1));
       case 'map':
-        return value instanceof Map && [...value.values()].every((item) => this.fits(type.values, item, depth + 1));
+        return value instanceof Map && [...value.values()].every((item) => this.isValid(type.values, item, depth + 1));
       case 'union':
-        return type.branches.some((branch) => this.fits(branch, value, depth + 1));
+        return type.branches.some((branch) => this.isValid(branch, value, depth + 1));
       case 'record':
         return (
           value instanceof Map &&
           type.fields.every((field) =>
-            this.fits(field.type, value.has(field.name) ? value.get(field.name) : field.default, depth + 1),
+            this.isValid(field.type, value.has(field.name) ? value.get(field.name) : field.default, depth + 1),
           )
         );
     }

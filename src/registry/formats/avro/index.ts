@@ -14,16 +14,16 @@
  */
 
 import { messageOf } from '../../../base/errors.ts';
-import { finish, type Work } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../steps.ts';
 import type {
-  EncodingChoices,
+  EncodingOptions,
   ParsedSchema,
   ReferencedSchema,
   SchemaFormat,
   Strictness,
   ValueShape,
 } from '../../types.ts';
-import { type Problem, type ProblemType, problemsOfReading } from './compatibility.ts';
+import { findIncompatibilities, type Incompatibility, type IncompatibilityType } from './compatibility.ts';
 import { decodeToAvroJson } from './decoder.ts';
 import { AvroParser } from './parser.ts';
 import { decodePayload, encodePayload, shapesOf } from './payload.ts';
@@ -35,10 +35,10 @@ export const avroFormat: SchemaFormat = {
   type: 'AVRO',
 
   parse(text, references) {
-    return finish(this.parseInSteps(text, references));
+    return runToCompletion(this.parseInSteps(text, references));
   },
 
-  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): SteppedTask<ParsedSchema> {
     const parser = new AvroParser();
     const referenced: AvroType[] = [];
     for (const reference of references) referenced.push(yield* parser.parse(reference.text));
@@ -76,10 +76,10 @@ class AvroSchema implements ParsedSchema {
     return format.toLowerCase() === 'resolved' ? printType(this.#root) : this.canonicalText;
   }
 
-  problemsReading(writer: ParsedSchema, reader: 'new' | 'old' = 'new'): string[] {
+  readIncompatibilities(writer: ParsedSchema, reader: 'new' | 'old' = 'new'): string[] {
     if (!(writer instanceof AvroSchema)) return ['Incompatible because of different schema type'];
     try {
-      return problemsOfReading(this.#root, writer.#root).map((problem) => describe(problem, reader));
+      return findIncompatibilities(this.#root, writer.#root).map((problem) => describe(problem, reader));
     } catch (error) {
       return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
     }
@@ -89,8 +89,8 @@ class AvroSchema implements ParsedSchema {
     return decodePayload(this.#root, payload);
   }
 
-  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
-    return encodePayload(this.#root, text, example, choices?.isAvroJson);
+  fromJson(text: string, original?: Buffer, options?: EncodingOptions): Buffer {
+    return encodePayload(this.#root, text, original, options?.isAvroJson);
   }
 
   toConsoleJson(payload: Buffer): string {
@@ -111,10 +111,10 @@ class AvroSchema implements ParsedSchema {
   }
 }
 
-type Describe = (problem: Problem, reader: string, writer: string) => string;
+type Describe = (problem: Incompatibility, reader: string, writer: string) => string;
 
 /** The messages of Confluent's registry. */
-const DESCRIPTIONS: Readonly<Record<ProblemType, Describe>> = {
+const DESCRIPTIONS: Readonly<Record<IncompatibilityType, Describe>> = {
   FIXED_SIZE_MISMATCH: ({ path }, reader, writer) =>
     `The size of FIXED type field at path '${path}' in the ${reader} schema does not match with the ${writer} schema`,
   TYPE_MISMATCH: ({ path }, reader, writer) =>
@@ -128,7 +128,7 @@ const DESCRIPTIONS: Readonly<Record<ProblemType, Describe>> = {
     `The field '${message}' at path '${path}' in the ${reader} schema has no default value and is missing in the ${writer} schema`,
 };
 
-function describe(problem: Problem, reader: 'new' | 'old'): string {
+function describe(problem: Incompatibility, reader: 'new' | 'old'): string {
   const description = DESCRIPTIONS[problem.type](problem, reader, reader === 'new' ? 'old' : 'new');
   return `{errorType:'${problem.type}', description:'${description}', additionalInfo:'${problem.message}'}`;
 }

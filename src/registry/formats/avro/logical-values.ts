@@ -69,7 +69,7 @@ function printDecimal(unscaled: bigint, scale: number): string {
   return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }
 
-const FORMS: readonly [RegExp, string][] = [
+const EXPECTED_FORMATS: readonly [RegExp, string][] = [
   [/^date$/, 'a date like "2024-02-29"'],
   [/^time-/, 'a time like "12:30:00.000"'],
   [/^timestamp-/, 'a time like "2024-02-29T12:30:00.000Z"'],
@@ -78,9 +78,9 @@ const FORMS: readonly [RegExp, string][] = [
   [/^duration$/, 'a duration like "P1M2DT0.004S"'],
 ];
 
-export function describeForm({ name, scale }: LogicalType): string {
+export function describeExpectedFormat({ name, scale }: LogicalType): string {
   if (name === 'decimal') return scale === 0 ? 'a whole number' : `a number with up to ${scale} digits after the point`;
-  return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? 'a text';
+  return EXPECTED_FORMATS.find(([pattern]) => pattern.test(name))?.[1] ?? 'a text';
 }
 
 /** False for a time of day that is not within a day. */

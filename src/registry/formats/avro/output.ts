@@ -1,8 +1,8 @@
-const FIRST_SIZE = 256;
+const INITIAL_CAPACITY = 256;
 
 /** Collects bytes in Avro's binary form. */
 export class ByteOutput {
-  #bytes = Buffer.alloc(FIRST_SIZE);
+  #bytes = Buffer.alloc(INITIAL_CAPACITY);
   /** The number of bytes written. Lowering it discards the last ones. */
   length = 0;
 
@@ -48,13 +48,13 @@ export class ByteOutput {
     value.copy(this.#bytes, at);
   }
 
-  sized(value: Buffer): void {
+  lengthPrefixed(value: Buffer): void {
     this.long(BigInt(value.length));
     this.raw(value);
   }
 
   text(value: string): void {
-    this.sized(Buffer.from(value));
+    this.lengthPrefixed(Buffer.from(value));
   }
 
   finish(): Buffer {

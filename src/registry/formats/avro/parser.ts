@@ -1,6 +1,6 @@
 import { type Json, JsonNumber, type JsonObject } from '../../../base/text/json-values.ts';
-import type { Work } from '../../steps.ts';
-import { blaming, InvalidSchemaError } from '../../types.ts';
+import type { SteppedTask } from '../../steps.ts';
+import { InvalidSchemaError, withErrorNode } from '../../types.ts';
 import { parseJson } from '../json-text.ts';
 import { printAvroJson, printIdentity } from './printer.ts';
 import {
@@ -42,12 +42,12 @@ type Assign = (type: AvroType) => void;
 const UNRESOLVED: AvroType = { kind: 'null', properties: new Map() };
 
 /** A name that no schema defines. `invalidNode` is the JSON object or array that contains the reference. */
-export class UndefinedType extends InvalidSchemaError {
+export class UndefinedTypeError extends InvalidSchemaError {
   readonly fullName: string;
   readonly writtenName: string;
 
-  constructor(fullName: string, writtenName: string, culprit: object | undefined) {
-    super(`The type ${fullName} is used, but not defined`, culprit);
+  constructor(fullName: string, writtenName: string, invalidNode: object | undefined) {
+    super(`The type ${fullName} is used, but not defined`, invalidNode);
     this.fullName = fullName;
     this.writtenName = writtenName;
   }
@@ -60,8 +60,8 @@ export class UndefinedType extends InvalidSchemaError {
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>();
-  readonly #waiting: { fullName: string; name: string; user: object | undefined; assign: Assign }[] = [];
-  readonly #repetitions: NamedType[] = [];
+  readonly #forwardReferences: { fullName: string; name: string; container: object | undefined; assign: Assign }[] = [];
+  readonly #redefinitions: NamedType[] = [];
   readonly #unions: UnionType[] = [];
   /** The named types that the last schema defines. */
   #defined: NamedType[] = [];
@@ -74,7 +74,7 @@ export class AvroParser {
     this.#onDeclaration = onDeclaration;
   }
 
-  *parse(text: string): Work<AvroType> {
+  *parse(text: string): SteppedTask<AvroType> {
     const json = parseJson(text, { comments: true });
     yield;
     const root = this.parseTogether(json, []);
@@ -90,13 +90,13 @@ export class AvroParser {
       root = type;
     });
     for (const other of others) this.#parse(other, '', () => {});
-    for (const { fullName, name, user, assign } of this.#waiting.splice(0)) {
+    for (const { fullName, name, container, assign } of this.#forwardReferences.splice(0)) {
       const type = this.#types.get(fullName) ?? (others.length > 0 ? this.#types.get(name) : undefined);
-      if (type === undefined) throw new UndefinedType(fullName, name, user);
+      if (type === undefined) throw new UndefinedTypeError(fullName, name, container);
       assign(type);
     }
-    for (const union of this.#unions.splice(0)) blaming(union, () => checkUnion(union));
-    for (const type of this.#repetitions.splice(0)) {
+    for (const union of this.#unions.splice(0)) withErrorNode(union, () => checkUnion(union));
+    for (const type of this.#redefinitions.splice(0)) {
       const first = this.#types.get(type.fullName);
       if (first !== undefined && printIdentity(first) !== printIdentity(type)) {
         throw new InvalidSchemaError(`Can't redefine: ${type.fullName}`, type);
@@ -105,10 +105,10 @@ export class AvroParser {
     return root;
   }
 
-  #within<T>(container: object, read: () => T): T {
+  #withContainer<T>(container: object, read: () => T): T {
     const outer = this.#container;
     this.#container = container;
-    const result = blaming(container, read);
+    const result = withErrorNode(container, read);
     this.#container = outer;
     return result;
   }
@@ -123,7 +123,7 @@ export class AvroParser {
     } else if (Array.isArray(json)) {
       const union: UnionType = { kind: 'union', branches: json.map(() => UNRESOLVED) };
       json.forEach((branch, index) => {
-        this.#within(json, () =>
+        this.#withContainer(json, () =>
           this.#parse(branch, namespace, (type) => {
             union.branches[index] = type;
           }),
@@ -133,7 +133,7 @@ export class AvroParser {
       this.#unions.push(union);
       assign(union);
     } else if (json instanceof Map) {
-      this.#within(json, () => this.#parseObject(json, namespace, assign));
+      this.#withContainer(json, () => this.#parseObject(json, namespace, assign));
     } else {
       throw new InvalidSchemaError(`A schema is a name, an object or an array, not ${printAvroJson(json)}`);
     }
@@ -146,7 +146,7 @@ export class AvroParser {
     }
     const fullName = name.includes('.') ? name : fullNameOf({ name, namespace });
     const type = this.#types.get(fullName) ?? this.#types.get(name);
-    if (type === undefined) this.#waiting.push({ fullName, name, user: this.#container, assign });
+    if (type === undefined) this.#forwardReferences.push({ fullName, name, container: this.#container, assign });
     else assign(type);
   }
 
@@ -171,7 +171,7 @@ export class AvroParser {
       const type = this.#parseNamed(json, kind, namespace, properties);
       this.#defined.push(type);
       this.#onDeclaration?.(type, json);
-      if (this.#types.has(type.fullName)) this.#repetitions.push(type);
+      if (this.#types.has(type.fullName)) this.#redefinitions.push(type);
       else this.#types.set(type.fullName, type);
       assign(type);
     } else {
@@ -200,13 +200,13 @@ export class AvroParser {
     const fieldsJson = json.get('fields');
     if (!Array.isArray(fieldsJson)) throw new InvalidSchemaError(`Record has no fields: ${printAvroJson(json)}`);
     const fields = fieldsJson.map((field) =>
-      this.#within(field instanceof Map ? field : fieldsJson, () => this.#parseField(field, name.namespace)),
+      this.#withContainer(field instanceof Map ? field : fieldsJson, () => this.#parseField(field, name.namespace)),
     );
-    const repeated = repeatedItem(fields.map((field) => field.name));
-    if (repeated !== undefined)
+    const duplicate = findDuplicate(fields.map((field) => field.name));
+    if (duplicate !== undefined)
       throw new InvalidSchemaError(
-        `Duplicate field ${repeated} in record ${fullName}`,
-        fields.filter((field) => field.name === repeated)[1],
+        `Duplicate field ${duplicate} in record ${fullName}`,
+        fields.filter((field) => field.name === duplicate)[1],
       );
     return { ...named, kind: 'record', isError: kind === 'error', fields };
   }
@@ -264,8 +264,8 @@ function checkUnion(union: UnionType): void {
   if (union.branches.some(({ kind }) => kind === 'union')) {
     throw new InvalidSchemaError('Nested union: a union cannot contain another union');
   }
-  const repeated = repeatedItem(union.branches.map((type) => ('fullName' in type ? type.fullName : type.kind)));
-  if (repeated !== undefined) throw new InvalidSchemaError(`Duplicate in union: ${repeated}`);
+  const duplicate = findDuplicate(union.branches.map((type) => ('fullName' in type ? type.fullName : type.kind)));
+  if (duplicate !== undefined) throw new InvalidSchemaError(`Duplicate in union: ${duplicate}`);
 }
 
 function symbolsOf(json: JsonObject): { symbols: string[]; default: string | undefined } {
@@ -276,8 +276,8 @@ function symbolsOf(json: JsonObject): { symbols: string[]; default: string | und
       throw new InvalidSchemaError(`An enum symbol must be a string: ${printAvroJson(symbol)}`);
     return symbol;
   });
-  const repeated = repeatedItem(symbols);
-  if (repeated !== undefined) throw new InvalidSchemaError(`Duplicate enum symbol: ${repeated}`);
+  const duplicate = findDuplicate(symbols);
+  if (duplicate !== undefined) throw new InvalidSchemaError(`Duplicate enum symbol: ${duplicate}`);
   const symbol = optionalText(json, 'default');
   if (symbol !== undefined && !symbols.includes(symbol)) {
     throw new InvalidSchemaError(`The Enum Default: ${symbol} is not in the enum symbol set: [${symbols.join(', ')}]`);
@@ -323,7 +323,7 @@ function optionalText(json: JsonObject, name: string): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-function repeatedItem(items: readonly string[]): string | undefined {
+function findDuplicate(items: readonly string[]): string | undefined {
   const seen = new Set<string>();
   return items.find((item) => seen.size === seen.add(item).size);
 }

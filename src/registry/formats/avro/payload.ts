@@ -10,19 +10,19 @@ import type { AvroType } from './types.ts';
 export function decodePayload(type: AvroType, payload: Buffer, decode = decodeToJson): string {
   if (type.kind !== 'bytes') return decode(type, payload);
   const output = new ByteOutput();
-  output.sized(payload);
+  output.lengthPrefixed(payload);
   return decode(type, output.finish());
 }
 
 export function encodePayload(
   type: AvroType,
   text: string,
-  example?: Buffer,
+  original?: Buffer,
   isAvroJson?: boolean | 'unchecked',
 ): Buffer {
-  if (type.kind !== 'bytes') return encodeJson(type, text, example, isAvroJson);
-  const sized = encodeJson(type, text, undefined, isAvroJson);
-  return sized.subarray(sized.findIndex((byte) => byte < 0x80) + 1);
+  if (type.kind !== 'bytes') return encodeJson(type, text, original, isAvroJson);
+  const lengthPrefixed = encodeJson(type, text, undefined, isAvroJson);
+  return lengthPrefixed.subarray(lengthPrefixed.findIndex((byte) => byte < 0x80) + 1);
 }
 
 export function shapesOf(type: AvroType): Set<ValueShape> {

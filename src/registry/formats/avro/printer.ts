@@ -14,7 +14,7 @@ import {
 } from './types.ts';
 
 /** Apache Avro writes these words as full names, because without a namespace they are types. */
-const TYPE_WORDS = 'record enum array map union fixed string bytes int long float double boolean null'.split(' ');
+const TYPE_KEYWORDS = 'record enum array map union fixed string bytes int long float double boolean null'.split(' ');
 
 const INTEGER = /^-?\d+$/;
 
@@ -167,7 +167,7 @@ class Printer {
 }
 
 function qualified(name: Name, namespace: string): string {
-  const isShort = name.namespace !== '' && name.namespace === namespace && !TYPE_WORDS.includes(name.name);
+  const isShort = name.namespace !== '' && name.namespace === namespace && !TYPE_KEYWORDS.includes(name.name);
   return isShort ? name.name : fullNameOf(name);
 }
 

@@ -1,5 +1,5 @@
-import { blaming, InvalidSchemaError, type Strictness } from '../../types.ts';
-import { DefaultCheck } from './defaults.ts';
+import { InvalidSchemaError, type Strictness, withErrorNode } from '../../types.ts';
+import { DefaultValueValidator } from './defaults.ts';
 import type { NamedType } from './types.ts';
 
 /** Java takes letters and digits of all scripts, if they have 16 bits. Avro's specification has only those of ASCII. */
@@ -17,14 +17,14 @@ export function validateTypes(types: readonly NamedType[], strictness: Strictnes
     if (illegal.any.test(name)) throw new InvalidSchemaError(`Illegal character in: ${name}`);
   };
   const namespaces = new Set<string>();
-  const defaults = new DefaultCheck();
+  const defaults = new DefaultValueValidator();
   for (const type of types) {
-    blaming(type, () => checkName(type.name.name));
+    withErrorNode(type, () => checkName(type.name.name));
     if (strictness === 'strict') for (const alias of type.aliases) checkName(alias.name);
     namespaces.add(type.name.namespace);
-    if (type.kind === 'enum') blaming(type, () => type.symbols.forEach(checkName));
+    if (type.kind === 'enum') withErrorNode(type, () => type.symbols.forEach(checkName));
     for (const field of type.kind === 'record' ? type.fields : []) {
-      blaming(field, () => checkName(field.name));
+      withErrorNode(field, () => checkName(field.name));
       if (strictness === 'strict') defaults.check(field);
     }
   }

@@ -1,4 +1,4 @@
-import type { Limits, OthersRule, SchemaNode } from './nodes.ts';
+import type { AdditionalRule, Limits, SchemaNode } from './nodes.ts';
 
 /** A change after which the new schema no longer allows all values that the old one allowed. */
 export interface Change {
@@ -33,10 +33,10 @@ export function limitChanges(before: Limits, after: Limits): readonly Change[] {
 }
 
 /** Changes of the rule for unlisted properties or items, e.g. of `additionalProperties`. */
-export function othersChanges(
+export function additionalKeywordChanges(
   keyword: string,
-  before: OthersRule,
-  after: OthersRule,
+  before: AdditionalRule,
+  after: AdditionalRule,
   compare: Compare,
 ): readonly Change[] {
   const name = typeNameOf(keyword);
@@ -44,7 +44,7 @@ export function othersChanges(
     return after === false && before !== false ? change(`${name}_REMOVED`, `/${keyword}`) : [];
   }
   if (typeof before !== 'object') return change(`${name}_NARROWED`, `/${keyword}`);
-  return below(`/${keyword}`, compare(before, after));
+  return prefixPaths(`/${keyword}`, compare(before, after));
 }
 
 export function change(type: string, path = ''): readonly [Change] {
@@ -52,12 +52,12 @@ export function change(type: string, path = ''): readonly [Change] {
 }
 
 /** Puts the path of a subschema in front of the paths of its changes. */
-export function below(path: string, changes: readonly Change[]): readonly Change[] {
+export function prefixPaths(path: string, changes: readonly Change[]): readonly Change[] {
   return changes.map((one) => ({ type: one.type, path: path + one.path }));
 }
 
-export function isSubset<T>(part: ReadonlySet<T>, whole: ReadonlySet<T>): boolean {
-  return [...part].every((item) => whole.has(item));
+export function isSubset<T>(subset: ReadonlySet<T>, superset: ReadonlySet<T>): boolean {
+  return [...subset].every((item) => superset.has(item));
 }
 
 /** Writes a keyword as it is written in types of changes: `maxLength` is `MAX_LENGTH`. */

@@ -1,6 +1,6 @@
 import type { RE2JS } from 're2js';
 import { loadRe2js } from '../../../base/system/dependencies.ts';
-import { Budget } from '../budget.ts';
+import { StepBudget } from '../budget.ts';
 import { arrayChanges } from './array-rules.ts';
 import { type Change, type Compare, change, isSubset, limitChanges } from './changes.ts';
 import type { CombinedNode, NumberNode, SchemaNode, StringNode } from './nodes.ts';
@@ -17,36 +17,36 @@ const MAX_DEPTH = 500;
  * Error when the schemas are too complex.
  */
 export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient = false): readonly Change[] {
-  const shared: Shared = { budget: new Budget(), isLenient, patterns: new Map() };
+  const shared: SharedState = { budget: new StepBudget(), isLenient, patterns: new Map() };
   // Recursive schemas are compared until a fixed point, because the first pass assumes some results.
-  let known = new Comparison(shared, undefined);
-  let changes = known.compare(before, after);
-  while (known.hasAssumed) {
-    const next = new Comparison(shared, known);
+  let previous = new Comparison(shared, undefined);
+  let changes = previous.compare(before, after);
+  while (previous.hasAssumed) {
+    const next = new Comparison(shared, previous);
     changes = next.compare(before, after);
-    if (next.breakingPairs === known.breakingPairs) break;
-    known = next;
+    if (next.breakingPairs === previous.breakingPairs) break;
+    previous = next;
   }
   return changes;
 }
 
 /** The state that is shared by all rounds of a comparison. */
-interface Shared {
-  readonly budget: Budget;
+interface SharedState {
+  readonly budget: StepBudget;
   readonly isLenient: boolean;
   /** The compiled patterns; undefined for those that are not valid. */
   readonly patterns: Map<string, RE2JS | undefined>;
 }
 
 class Comparison {
-  readonly #shared: Shared;
+  readonly #shared: SharedState;
   readonly #previous: Comparison | undefined;
   readonly #results = new Map<SchemaNode, Map<SchemaNode, readonly Change[] | 'running'>>();
   #depth = 0;
   hasAssumed = false;
   breakingPairs = 0;
 
-  constructor(shared: Shared, previous: Comparison | undefined) {
+  constructor(shared: SharedState, previous: Comparison | undefined) {
     this.#shared = shared;
     this.#previous = previous;
   }
@@ -58,11 +58,11 @@ class Comparison {
     if (before === undefined) return change('SCHEMA_ADDED');
     const results = this.#results.get(before) ?? new Map<SchemaNode, readonly Change[] | 'running'>();
     this.#results.set(before, results);
-    const known = results.get(after);
-    budget.spend(1 + (known?.length ?? sizeOf(before) + sizeOf(after)));
-    if (known === 'running') return this.#assume(before, after);
-    if (known !== undefined) return known;
-    Budget.checkDepth(this.#depth, MAX_DEPTH);
+    const cached = results.get(after);
+    budget.spend(1 + (cached?.length ?? sizeOf(before) + sizeOf(after)));
+    if (cached === 'running') return this.#assume(before, after);
+    if (cached !== undefined) return cached;
+    StepBudget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(after, 'running');
     this.#depth++;
     const changes = this.#changes(before, after).slice(0, MAX_CHANGES);
@@ -94,12 +94,12 @@ class Comparison {
     if (before.kind === 'never' || after.kind === 'any') return [];
     if (before.kind === 'combined' && after.kind === 'combined') return this.#combinedChanges(before, after);
     if (after.kind === 'combined') {
-      const isChoice = after.criterion !== 'allOf' || after.parts.length === 1;
-      if (isChoice && after.parts.some((part) => this.#isCompatible(before, part))) return [];
+      const isChoice = after.criterion !== 'allOf' || after.subschemas.length === 1;
+      if (isChoice && after.subschemas.some((part) => this.#isCompatible(before, part))) return [];
     }
     if (before.kind === 'combined') {
-      const isNarrower = before.criterion === 'allOf' || before.parts.length === 1;
-      if (isNarrower && before.parts.some((part) => this.#isCompatible(part, after))) return [];
+      const isNarrower = before.criterion === 'allOf' || before.subschemas.length === 1;
+      if (isNarrower && before.subschemas.some((part) => this.#isCompatible(part, after))) return [];
     }
     if (before.kind !== after.kind) {
       return before.isConnectBytes && after.isConnectBytes ? [] : change('TYPE_CHANGED');
@@ -147,14 +147,14 @@ class Comparison {
   #combinedChanges(before: CombinedNode, after: CombinedNode): readonly Change[] {
     if (!canReplaceCriterion(before, after)) return change('COMBINED_TYPE_CHANGED');
     const changes: Change[] = [];
-    const [oldCount, newCount] = [before.parts.length, after.parts.length];
+    const [oldCount, newCount] = [before.subschemas.length, after.subschemas.length];
     if (oldCount < newCount && after.criterion === 'allOf') changes.push(...change('PRODUCT_TYPE_EXTENDED'));
     if (oldCount > newCount && before.criterion !== 'allOf') changes.push(...change('SUM_TYPE_NARROWED'));
-    const fits = (left: number, right: number): boolean => {
-      const [old, part] = [before.parts[left], after.parts[right]];
+    const isCompatible = (left: number, right: number): boolean => {
+      const [old, part] = [before.subschemas[left], after.subschemas[right]];
       return old !== undefined && part !== undefined && this.#isCompatible(old, part);
     };
-    if (largestMatching(oldCount, newCount, fits, this.#shared.budget) < Math.min(oldCount, newCount))
+    if (maximumMatching(oldCount, newCount, isCompatible, this.#shared.budget) < Math.min(oldCount, newCount))
       changes.push(...change('COMBINED_TYPE_SUBSCHEMAS_CHANGED'));
     return changes;
   }
@@ -163,7 +163,7 @@ class Comparison {
 /** Reports whether the new combination can allow all that the old one did, apart from its parts. */
 function canReplaceCriterion(before: CombinedNode, after: CombinedNode): boolean {
   if (before.criterion === after.criterion || after.criterion === 'anyOf') return true;
-  const [isOldSingle, isNewSingle] = [before.parts.length === 1, after.parts.length === 1];
+  const [isOldSingle, isNewSingle] = [before.subschemas.length === 1, after.subschemas.length === 1];
   return isOldSingle ? isNewSingle || after.criterion === 'oneOf' : isNewSingle && before.criterion === 'allOf';
 }
 
@@ -204,14 +204,14 @@ function compile(pattern: string): RE2JS | undefined {
 /** The number of parts that a comparison looks at in a schema itself. */
 function sizeOf(node: SchemaNode): number {
   if (node.kind === 'enum') return node.values.size / 4;
-  if (node.kind === 'array') return 2 + node.firstItems.length;
+  if (node.kind === 'array') return 2 + node.prefixItems.length;
   if (node.kind !== 'object') return 1;
   let size = 2 + node.properties.size + node.schemaDependencies.size;
   for (const names of node.propertyDependencies.values()) size += 1 + names.size;
   return size;
 }
 
-function resolve(node: SchemaNode | undefined, budget: Budget): SchemaNode | undefined {
+function resolve(node: SchemaNode | undefined, budget: StepBudget): SchemaNode | undefined {
   if (node?.kind !== 'reference') return node;
   const seen = new Set<SchemaNode>();
   let found: SchemaNode | undefined = node;
@@ -224,11 +224,11 @@ function resolve(node: SchemaNode | undefined, budget: Budget): SchemaNode | und
 }
 
 /** The size of a maximum bipartite matching: the most pairs of a left and a right item that fit, with no item used twice. */
-function largestMatching(
+function maximumMatching(
   leftCount: number,
   rightCount: number,
-  fits: (left: number, right: number) => boolean,
-  budget: Budget,
+  isCompatible: (left: number, right: number) => boolean,
+  budget: StepBudget,
 ): number {
   const leftOf = new Map<number, number>();
   // Most changes keep the order of the parts, so the search begins after the last partner.
@@ -239,12 +239,12 @@ function largestMatching(
     for (let i = 0; i < rightCount; i++) {
       const right = (start + i) % rightCount;
       budget.spend(1 / 8);
-      if (tried.has(right) || !fits(left, right)) continue;
+      if (tried.has(right) || !isCompatible(left, right)) continue;
       tried.add(right);
-      const rival = leftOf.get(right);
-      if (rival === undefined || assign(rival, tried)) {
+      const currentMatch = leftOf.get(right);
+      if (currentMatch === undefined || assign(currentMatch, tried)) {
         leftOf.set(right, left);
-        if (rival === undefined) start = right + 1;
+        if (currentMatch === undefined) start = right + 1;
         return true;
       }
     }

@@ -3,7 +3,7 @@ import type { Change } from './changes.ts';
 type Describe = (path: string, reader: string, writer: string) => string;
 
 /** The messages of Confluent's registry, by change type. */
-const KNOWN_SENTENCES: readonly [RegExp, Describe][] = [
+const MESSAGE_TEMPLATES: readonly [RegExp, Describe][] = [
   [
     /_ADDED_TO_OPEN_CONTENT_MODEL$/,
     (path, reader, writer) =>
@@ -35,7 +35,7 @@ const describeOther: Describe = (path, reader, writer) =>
   `The ${reader} schema does not allow everything at path '${path}' that the ${writer} schema allows`;
 
 /** The mismatched quotes are deliberate: Confluent's registry has them too. */
-export function describe({ type, path }: Change, reader: 'new' | 'old'): string {
-  const sentence = KNOWN_SENTENCES.find(([pattern]) => pattern.test(type))?.[1] ?? describeOther;
-  return `{errorType:"${type}", description:"${sentence(`#${path || '/'}`, reader, reader === 'new' ? 'old' : 'new')}'}`;
+export function describeChange({ type, path }: Change, reader: 'new' | 'old'): string {
+  const template = MESSAGE_TEMPLATES.find(([pattern]) => pattern.test(type))?.[1] ?? describeOther;
+  return `{errorType:"${type}", description:"${template(`#${path || '/'}`, reader, reader === 'new' ? 'old' : 'new')}'}`;
 }

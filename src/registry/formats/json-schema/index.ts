@@ -2,7 +2,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { AS_WRITTEN, printJson } from '../../../base/text/json-values.ts';
 import { stringIn } from '../../json.ts';
-import { finish, type Work } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../steps.ts';
 import type {
   ComparisonOptions,
   ConsoleOptions,
@@ -13,53 +13,53 @@ import type {
 } from '../../types.ts';
 import { parseJson, parseRecordJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
-import { describe } from './descriptions.ts';
-import { Documents } from './documents.ts';
+import { describeChange } from './descriptions.ts';
+import { RefResolver } from './documents.ts';
 import type { SchemaNode } from './nodes.ts';
 import { readSchema } from './reader.ts';
-import { ValueCheck } from './value-check.ts';
+import { JsonSchemaValidator } from './value-check.ts';
 
 export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',
 
   parse(text, references) {
-    return finish(this.parseInSteps(text, references));
+    return runToCompletion(this.parseInSteps(text, references));
   },
 
-  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): SteppedTask<ParsedSchema> {
     const json = parseJson(text);
     yield;
-    const documents = new Documents(json);
+    const resolver = new RefResolver(json);
     for (const reference of references) {
       yield;
-      documents.add(reference.name, parseJson(reference.text));
+      resolver.add(reference.name, parseJson(reference.text));
     }
     yield;
-    const root = yield* readSchema(documents);
+    const root = yield* readSchema(resolver);
     yield;
-    return new JsonSchema(documents, root);
+    return new JsonSchema(resolver, root);
   },
 };
 
 class JsonSchema implements ParsedSchema {
   readonly type = 'JSON';
   readonly canonicalText: string;
-  readonly #documents: Documents;
+  readonly #resolver: RefResolver;
   readonly #root: SchemaNode;
-  #valueCheck: ValueCheck | undefined;
+  #cachedValidator: JsonSchemaValidator | undefined;
 
-  constructor(documents: Documents, root: SchemaNode) {
-    this.#documents = documents;
+  constructor(resolver: RefResolver, root: SchemaNode) {
+    this.#resolver = resolver;
     this.#root = root;
-    this.canonicalText = printJson(documents.root.json, { number: printDecimal });
+    this.canonicalText = printJson(resolver.root.json, { number: printDecimal });
   }
 
   get normalizedText(): string {
-    return printJson(this.#documents.root.json, { number: printDecimal, sorted: true });
+    return printJson(this.#resolver.root.json, { number: printDecimal, sorted: true });
   }
 
   get fieldNames(): string[] {
-    const { json } = this.#documents.root;
+    const { json } = this.#resolver.root;
     const properties = json instanceof Map ? json.get('properties') : undefined;
     return properties instanceof Map ? [...properties.keys()] : [];
   }
@@ -68,14 +68,14 @@ class JsonSchema implements ParsedSchema {
     return this.canonicalText;
   }
 
-  problemsReading(
+  readIncompatibilities(
     writer: ParsedSchema,
     reader: 'new' | 'old' = 'new',
     { isLenient = false }: ComparisonOptions = {},
   ): string[] {
     if (!(writer instanceof JsonSchema)) return ['Incompatible because of different schema type'];
     try {
-      return breakingChanges(writer.#root, this.#root, isLenient).map((change) => describe(change, reader));
+      return breakingChanges(writer.#root, this.#root, isLenient).map((change) => describeChange(change, reader));
     } catch (error) {
       return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
     }
@@ -89,7 +89,7 @@ class JsonSchema implements ParsedSchema {
   }
 
   fromJson(text: string): Buffer {
-    this.#check().check(parseRecordJson(text));
+    this.#validator().validate(parseRecordJson(text));
     return Buffer.from(text);
   }
 
@@ -103,7 +103,7 @@ class JsonSchema implements ParsedSchema {
 
   #compact(text: string, { skipsValidation }: ConsoleOptions): string {
     const value = parseRecordJson(text);
-    if (!skipsValidation) this.#check().check(value);
+    if (!skipsValidation) this.#validator().validate(value);
     return printJson(value, AS_WRITTEN);
   }
 
@@ -112,22 +112,22 @@ class JsonSchema implements ParsedSchema {
   }
 
   get shapes(): ReadonlySet<ValueShape> {
-    return this.#check().shapes;
+    return this.#validator().shapes;
   }
 
-  #check(): ValueCheck {
-    this.#valueCheck ??= new ValueCheck(this.#documents);
-    return this.#valueCheck;
+  #validator(): JsonSchemaValidator {
+    this.#cachedValidator ??= new JsonSchemaValidator(this.#resolver);
+    return this.#cachedValidator;
   }
 }
 
 /** Writes a number like Java's BigDecimal.toString, which keeps all digits: 1.50 stays 1.50, and 1e2 is 1E+2. */
 function printDecimal(text: string): string {
   const [mantissa = '', exponentText] = text.toLowerCase().split('e');
-  const [whole = '', fraction = ''] = mantissa.replace('-', '').split('.');
+  const [integerPart = '', fraction = ''] = mantissa.replace('-', '').split('.');
   // A plain integer keeps its text.
   if (exponentText === undefined && !mantissa.includes('.')) return text === '-0' ? '0' : text;
-  const digits = `${whole}${fraction}`.replace(/^0+(?=.)/, '');
+  const digits = `${integerPart}${fraction}`.replace(/^0+(?=.)/, '');
   const sign = text.startsWith('-') && !/^0+$/.test(digits) ? '-' : '';
   const scale = fraction.length - Number(exponentText ?? 0);
   const exponent = digits.length - 1 - scale;

@@ -1,16 +1,16 @@
 import { type Json, JsonNumber, type JsonObject, printJson } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { child, type Located } from './documents.ts';
+import { childSchema, type LocatedSchema } from './documents.ts';
 import type { Limits } from './nodes.ts';
 
 const MAX_SHOWN_LENGTH = 100;
 
 /** The keywords of one schema object. Every method throws {@link InvalidSchemaError} when a value has the wrong type. */
 export class Keywords {
-  readonly #schema: Located;
+  readonly #schema: LocatedSchema;
   readonly #json: JsonObject;
 
-  constructor(schema: Located, json: JsonObject) {
+  constructor(schema: LocatedSchema, json: JsonObject) {
     this.#schema = schema;
     this.#json = json;
   }
@@ -19,25 +19,25 @@ export class Keywords {
     return names.some((name) => this.#json.has(name));
   }
 
-  schema(name: string): Located | undefined {
-    return child(this.#schema, name);
+  schema(name: string): LocatedSchema | undefined {
+    return childSchema(this.#schema, name);
   }
 
   /** The schemas of an array, e.g. of `allOf`. */
-  schemaList(name: string): Located[] {
+  schemaList(name: string): LocatedSchema[] {
     const list = this.schema(name);
-    return (this.#list(name) ?? []).flatMap((_item, index) => (list && child(list, String(index))) ?? []);
+    return (this.#list(name) ?? []).flatMap((_item, index) => (list && childSchema(list, String(index))) ?? []);
   }
 
   /** The schemas of an object, e.g. of `properties`. */
-  schemaMap(name: string): Map<string, Located> {
+  schemaMap(name: string): Map<string, LocatedSchema> {
     const json = this.#json.get(name);
     if (json === undefined) return new Map();
     if (!(json instanceof Map)) throw this.invalid(name, 'an object');
     const map = this.schema(name);
     return new Map(
       [...json.keys()].flatMap((key) => {
-        const schema = map && child(map, key);
+        const schema = map && childSchema(map, key);
         return schema === undefined ? [] : [[key, schema] as const];
       }),
     );
@@ -93,11 +93,12 @@ export class Keywords {
     return Number(value.text);
   }
 
-  limits(names: readonly string[], isWhole: boolean): Limits {
+  limits(names: readonly string[], mustBeInteger: boolean): Limits {
     return Object.fromEntries(
       names.map((name) => {
         const limit = this.number(name);
-        if (isWhole && limit !== undefined && !Number.isInteger(limit)) throw this.invalid(name, 'a whole number');
+        if (mustBeInteger && limit !== undefined && !Number.isInteger(limit))
+          throw this.invalid(name, 'a whole number');
         return [name, limit];
       }),
     );
@@ -110,17 +111,17 @@ export class Keywords {
   }
 
   invalid(name: string, expected: string): InvalidSchemaError {
-    return invalid(
+    return invalidKeywordError(
       { ...this.#schema, json: this.#json.get(name) ?? null, path: `${this.#schema.path}/${name}` },
       expected,
     );
   }
 }
 
-export function invalid({ json, path }: Located, expected: string): InvalidSchemaError {
+export function invalidKeywordError({ json, path }: LocatedSchema, expected: string): InvalidSchemaError {
   const value = printValue(json);
-  const shown = value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}...` : value;
-  return new InvalidSchemaError(`Invalid JSON schema: ${path} must be ${expected}, not ${shown}`);
+  const excerpt = value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}...` : value;
+  return new InvalidSchemaError(`Invalid JSON schema: ${path} must be ${expected}, not ${excerpt}`);
 }
 
 function printValue(json: Json): string {

@@ -39,7 +39,7 @@ export interface NumberNode {
 }
 
 /** The rule for properties or items that are not listed. Is undefined when the schema has no rule: all are allowed. */
-export type OthersRule = boolean | SchemaNode | undefined;
+export type AdditionalRule = boolean | SchemaNode | undefined;
 
 export interface ObjectNode {
   readonly kind: 'object';
@@ -48,8 +48,8 @@ export interface ObjectNode {
   readonly patternProperties: ReadonlyMap<string, SchemaNode>;
   readonly propertyDependencies: ReadonlyMap<string, ReadonlySet<string>>;
   readonly schemaDependencies: ReadonlyMap<string, SchemaNode>;
-  readonly additional: OthersRule;
-  readonly unevaluated: OthersRule;
+  readonly additional: AdditionalRule;
+  readonly unevaluated: AdditionalRule;
   readonly limits: Limits;
 }
 
@@ -57,9 +57,9 @@ export interface ArrayNode {
   readonly kind: 'array';
   /** The schema of all items, or of each of the first items. */
   readonly items: SchemaNode | undefined;
-  readonly firstItems: readonly SchemaNode[];
-  readonly additional: OthersRule;
-  readonly unevaluated: OthersRule;
+  readonly prefixItems: readonly SchemaNode[];
+  readonly additional: AdditionalRule;
+  readonly unevaluated: AdditionalRule;
   readonly isUnique: boolean;
   readonly limits: Limits;
 }
@@ -69,7 +69,7 @@ type Criterion = 'allOf' | 'anyOf' | 'oneOf';
 export interface CombinedNode {
   readonly kind: 'combined';
   readonly criterion: Criterion;
-  readonly parts: readonly SchemaNode[];
+  readonly subschemas: readonly SchemaNode[];
 }
 
 export interface ReferenceNode {

@@ -1,27 +1,27 @@
 import {
-  below,
+  additionalKeywordChanges,
   type Change,
   type Compare,
   change,
   isSubset,
   limitChanges,
   type ObjectContext,
-  othersChanges,
+  prefixPaths,
 } from './changes.ts';
-import type { ObjectNode, OthersRule, SchemaNode } from './nodes.ts';
+import type { AdditionalRule, ObjectNode, SchemaNode } from './nodes.ts';
 
 export function objectChanges(before: ObjectNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
   const { compare, isLenient } = context;
   const names = new Set([...before.properties.keys(), ...after.properties.keys()]);
-  const ofOthers = (keyword: string, old: OthersRule, changed: OthersRule): readonly Change[] =>
+  const additionalChanges = (keyword: string, old: AdditionalRule, changed: AdditionalRule): readonly Change[] =>
     isLenient && (typeof old !== 'object' || typeof changed !== 'object')
       ? []
-      : othersChanges(keyword, old, changed, compare);
+      : additionalKeywordChanges(keyword, old, changed, compare);
   return [
     ...[...names].flatMap((name) => propertyChanges(name, before, after, context)),
     ...dependencyChanges(before, after, compare),
-    ...ofOthers('additionalProperties', before.additional, after.additional),
-    ...ofOthers('unevaluatedProperties', before.unevaluated, after.unevaluated),
+    ...additionalChanges('additionalProperties', before.additional, after.additional),
+    ...additionalChanges('unevaluatedProperties', before.unevaluated, after.unevaluated),
     ...limitChanges(before.limits, after.limits),
   ];
 }
@@ -37,19 +37,19 @@ function propertyChanges(
   const isNewlyRequired = after.required.has(name) && !before.required.has(name) && !changed?.hasDefault;
   const path = `/properties/${name}`;
   if (old !== undefined && changed !== undefined) {
-    const changes = below(path, compare(old, changed));
+    const changes = prefixPaths(path, compare(old, changed));
     return isNewlyRequired ? [...change('REQUIRED_ATTRIBUTE_ADDED', `/required/${name}`), ...changes] : changes;
   }
-  if (old !== undefined) return below(path, removalChanges(name, old, after, context));
+  if (old !== undefined) return prefixPaths(path, removalChanges(name, old, after, context));
   if (changed === undefined) return [];
   const isRequired = after.required.has(name) && !changed.hasDefault;
   if (isOpen(before))
     return changed.kind === 'any' || (isLenient && !isRequired)
       ? []
       : change('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL', path);
-  const rule = ruleFor(name, before, context);
+  const rule = additionalPropertySchema(name, before, context);
   const changes = rule === undefined ? [] : compare(rule, changed);
-  return below(path, [
+  return prefixPaths(path, [
     ...changes,
     ...(changes.length > 0 ? change('PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL') : []),
     ...(isRequired ? change('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL') : []),
@@ -58,7 +58,7 @@ function propertyChanges(
 
 function removalChanges(name: string, old: SchemaNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
   if (isOpen(after)) return [];
-  const rule = ruleFor(name, after, context);
+  const rule = additionalPropertySchema(name, after, context);
   if (rule === undefined)
     return old.kind === 'never' || context.isLenient ? [] : change('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL');
   const changes = context.compare(old, rule);
@@ -78,7 +78,7 @@ function allowsAll(rule: ObjectNode['unevaluated']): boolean {
 }
 
 /** The schema for a property that is not listed. Is undefined when the property is not allowed. */
-function ruleFor(
+function additionalPropertySchema(
   name: string,
   { additional, unevaluated, patternProperties }: ObjectNode,
   context: ObjectContext,
@@ -103,7 +103,9 @@ function dependencyChanges(before: ObjectNode, after: ObjectNode, compare: Compa
   for (const [name, schema] of after.schemaDependencies) {
     const old = before.schemaDependencies.get(name);
     const path = `/dependencies/${name}`;
-    changes.push(...(old === undefined ? change('DEPENDENCY_SCHEMA_ADDED', path) : below(path, compare(old, schema))));
+    changes.push(
+      ...(old === undefined ? change('DEPENDENCY_SCHEMA_ADDED', path) : prefixPaths(path, compare(old, schema))),
+    );
   }
   return changes;
 }

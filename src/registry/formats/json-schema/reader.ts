@@ -1,9 +1,9 @@
 import { type Json, printJson } from '../../../base/text/json-values.ts';
-import type { Work } from '../../steps.ts';
+import type { SteppedTask } from '../../steps.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import type { Documents, Located } from './documents.ts';
-import { invalid, Keywords } from './keywords.ts';
-import type { OthersRule, ReferenceNode, SchemaNode } from './nodes.ts';
+import type { LocatedSchema, RefResolver } from './documents.ts';
+import { invalidKeywordError, Keywords } from './keywords.ts';
+import type { AdditionalRule, ReferenceNode, SchemaNode } from './nodes.ts';
 
 const CRITERIA = ['allOf', 'anyOf', 'oneOf'] as const;
 const STRING_LIMITS = ['minLength', 'maxLength'];
@@ -11,11 +11,11 @@ const NUMBER_LIMITS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaxim
 const OBJECT_LIMITS = ['minProperties', 'maxProperties'];
 const ARRAY_LIMITS = ['minItems', 'maxItems', 'maxContains'];
 
-type Restricted = 'array' | 'object' | 'number' | 'string';
-const RESTRICTED: readonly Restricted[] = ['array', 'object', 'number', 'string'];
+type ConstrainedType = 'array' | 'object' | 'number' | 'string';
+const CONSTRAINED_TYPES: readonly ConstrainedType[] = ['array', 'object', 'number', 'string'];
 
 /** The keywords that restrict values of one type. Schemas can use them without naming the type. */
-const KEYWORDS: Readonly<Record<Restricted, readonly string[]>> = {
+const KEYWORDS: Readonly<Record<ConstrainedType, readonly string[]>> = {
   array: ['minItems', 'maxItems', 'items', 'additionalItems', 'uniqueItems', 'contains'],
   object: [
     ...['minProperties', 'maxProperties', 'properties', 'required', 'dependencies'],
@@ -25,7 +25,7 @@ const KEYWORDS: Readonly<Record<Restricted, readonly string[]>> = {
   string: [...STRING_LIMITS, 'pattern', 'format'],
 };
 /** The same for keywords that came with draft 2019-09 or later. */
-const NEW_KEYWORDS: Readonly<Record<Restricted, readonly string[]>> = {
+const NEW_KEYWORDS: Readonly<Record<ConstrainedType, readonly string[]>> = {
   array: ['prefixItems', 'unevaluatedItems'],
   object: ['dependentRequired', 'dependentSchemas', 'unevaluatedProperties'],
   number: [],
@@ -42,71 +42,71 @@ const DRAFTS: readonly [number, RegExp][] = [
 const DEFAULT_DRAFT = 7;
 
 /** The draft that a document names in `$schema`. */
-export function statedDraft(document: Json): number | undefined {
+export function declaredDraft(document: Json): number | undefined {
   const url = document instanceof Map ? document.get('$schema') : undefined;
   return DRAFTS.find(([, pattern]) => typeof url === 'string' && pattern.test(url))?.[0];
 }
 
 /** Reads JSON schemas of the drafts 4, 6, 7, 2019-09 and 2020-12. Throws {@link InvalidSchemaError}. */
-export function readSchema(documents: Documents): Work<SchemaNode> {
-  return new SchemaReader(documents).readRoot();
+export function readSchema(resolver: RefResolver): SteppedTask<SchemaNode> {
+  return new SchemaReader(resolver).readRoot();
 }
 
 class SchemaReader {
-  readonly #documents: Documents;
+  readonly #resolver: RefResolver;
   readonly #draft: number;
   /** Each schema is read once, also when others refer to it, or to one around it. */
   readonly #nodes = new Map<Json, SchemaNode>();
-  readonly #identities = new Identities();
-  readonly #unresolved: { reference: ReferenceNode; address: string; from: Located }[] = [];
+  readonly #interner = new JsonInterner();
+  readonly #unresolved: { reference: ReferenceNode; uri: string; from: LocatedSchema }[] = [];
 
-  constructor(documents: Documents) {
-    this.#documents = documents;
-    this.#draft = statedDraft(documents.root.json) ?? DEFAULT_DRAFT;
+  constructor(resolver: RefResolver) {
+    this.#resolver = resolver;
+    this.#draft = declaredDraft(resolver.root.json) ?? DEFAULT_DRAFT;
   }
 
-  *readRoot(): Work<SchemaNode> {
-    const root = this.#read(this.#documents.root);
+  *readRoot(): SteppedTask<SchemaNode> {
+    const root = this.#read(this.#resolver.root);
     for (let next = this.#unresolved.pop(); next !== undefined; next = this.#unresolved.pop()) {
       yield;
-      const schema = this.#documents.find(next.address, next.from);
+      const schema = this.#resolver.find(next.uri, next.from);
       next.reference.target.schema = schema === undefined ? { kind: 'any' } : this.#read(schema);
     }
     return root;
   }
 
-  #read(schema: Located): SchemaNode {
+  #read(schema: LocatedSchema): SchemaNode {
     const node = this.#nodes.get(schema.json) ?? this.#readNew(schema);
     this.#nodes.set(schema.json, node);
     return node;
   }
 
-  #readNew(schema: Located): SchemaNode {
+  #readNew(schema: LocatedSchema): SchemaNode {
     const { json } = schema;
     if (typeof json === 'boolean') return { kind: json ? 'any' : 'never' };
-    if (!(json instanceof Map)) throw invalid(schema, 'an object, true or false');
+    if (!(json instanceof Map)) throw invalidKeywordError(schema, 'an object, true or false');
     const keywords = new Keywords(schema, json);
     for (const name of ['title', 'description']) keywords.text(name);
     const reference = keywords.text('$ref');
-    const parts: SchemaNode[] = reference === undefined ? [] : [this.#reference(reference, schema)];
+    const subschemas: SchemaNode[] = reference === undefined ? [] : [this.#reference(reference, schema)];
     // Up to draft 7 the other keywords beside a reference have no meaning.
     const hasOthers = reference === undefined || this.#draft >= 2019;
-    if (hasOthers) parts.push(...this.#parts(keywords));
+    if (hasOthers) subschemas.push(...this.#parts(keywords));
     const common = {
       hasDefault: hasOthers && json.has('default'),
       isConnectBytes: json.get('connect.type') === 'bytes',
     };
-    const [first, second] = parts;
+    const [first, second] = subschemas;
     if (first === undefined) return { kind: 'any', ...common };
     return second === undefined
       ? Object.assign(first, common)
-      : { kind: 'combined', criterion: 'allOf', parts, ...common };
+      : { kind: 'combined', criterion: 'allOf', subschemas, ...common };
   }
 
-  #reference(address: string, from: Located): SchemaNode {
-    if (this.#documents.isMetaSchema(address, from)) return { kind: 'any' };
+  #reference(uri: string, from: LocatedSchema): SchemaNode {
+    if (this.#resolver.isMetaSchema(uri, from)) return { kind: 'any' };
     const reference: ReferenceNode = { kind: 'reference', target: {} };
-    this.#unresolved.push({ reference, address, from });
+    this.#unresolved.push({ reference, uri, from });
     return reference;
   }
 
@@ -116,7 +116,11 @@ class SchemaReader {
     if (enumValues !== undefined) parts.push({ kind: 'enum', values: new Set(enumValues) });
     for (const criterion of CRITERIA) {
       if (!keywords.has(criterion)) continue;
-      parts.push({ kind: 'combined', criterion, parts: this.#readAll(this.#distinct(keywords.schemaList(criterion))) });
+      parts.push({
+        kind: 'combined',
+        criterion,
+        subschemas: this.#readAll(this.#distinct(keywords.schemaList(criterion))),
+      });
     }
     const not = this.#readOptional(keywords.schema('not'));
     if (not !== undefined) parts.push({ kind: 'not', schema: not });
@@ -124,10 +128,10 @@ class SchemaReader {
     if (constant !== undefined && this.#draft > 4) parts.push({ kind: 'const', value: constant });
     const types = keywords.types();
     if (types !== undefined) parts.push(this.#typed(types, keywords));
-    for (const kind of RESTRICTED) {
+    for (const kind of CONSTRAINED_TYPES) {
       const isRead = types?.names.some((type) => type === kind || (type === 'integer' && kind === 'number')) ?? false;
       const newKeywords = this.#draft >= 2019 ? NEW_KEYWORDS[kind] : [];
-      if (!isRead && keywords.has(...KEYWORDS[kind], ...newKeywords)) parts.push(this.#restriction(kind, keywords));
+      if (!isRead && keywords.has(...KEYWORDS[kind], ...newKeywords)) parts.push(this.#readConstraints(kind, keywords));
     }
     if (this.#draft > 6 && keywords.has('if', 'then', 'else')) {
       for (const name of ['if', 'then', 'else']) this.#readOptional(keywords.schema(name));
@@ -137,18 +141,18 @@ class SchemaReader {
   }
 
   #typed({ names, isList }: { names: readonly string[]; isList: boolean }, keywords: Keywords): SchemaNode {
-    const parts = [...new Set(names)].map((name): SchemaNode => {
+    const subschemas = [...new Set(names)].map((name): SchemaNode => {
       if (name === 'null' || name === 'boolean') return { kind: name };
-      const kind = name === 'integer' ? 'number' : RESTRICTED.find((restricted) => restricted === name);
+      const kind = name === 'integer' ? 'number' : CONSTRAINED_TYPES.find((type) => type === name);
       if (kind === undefined) throw keywords.invalid('type', 'a type of JSON Schema');
-      const restriction = this.#restriction(kind, keywords);
-      return restriction.kind === 'number' ? { ...restriction, isInteger: name === 'integer' } : restriction;
+      const constraints = this.#readConstraints(kind, keywords);
+      return constraints.kind === 'number' ? { ...constraints, isInteger: name === 'integer' } : constraints;
     });
-    const [first] = parts;
-    return isList || first === undefined ? { kind: 'combined', criterion: 'anyOf', parts } : first;
+    const [first] = subschemas;
+    return isList || first === undefined ? { kind: 'combined', criterion: 'anyOf', subschemas } : first;
   }
 
-  #restriction(kind: Restricted, keywords: Keywords): SchemaNode {
+  #readConstraints(kind: ConstrainedType, keywords: Keywords): SchemaNode {
     switch (kind) {
       case 'string':
         keywords.text('format');
@@ -174,8 +178,8 @@ class SchemaReader {
   #object(keywords: Keywords): SchemaNode {
     const dependencies = keywords.schemaMap('dependencies');
     const schemaDependencies = new Map([...dependencies].filter(([, { json }]) => !Array.isArray(json)));
-    const isNew = this.#draft >= 2019;
-    if (isNew)
+    const isDraft2019OrLater = this.#draft >= 2019;
+    if (isDraft2019OrLater)
       for (const [name, schema] of keywords.schemaMap('dependentSchemas')) schemaDependencies.set(name, schema);
     this.#readOptional(keywords.schema('propertyNames'));
     return {
@@ -185,11 +189,11 @@ class SchemaReader {
       patternProperties: this.#readMap(keywords.schemaMap('patternProperties')),
       propertyDependencies: new Map([
         ...keywords.textLists('dependencies'),
-        ...(isNew ? keywords.textLists('dependentRequired') : []),
+        ...(isDraft2019OrLater ? keywords.textLists('dependentRequired') : []),
       ]),
       schemaDependencies: this.#readMap(schemaDependencies),
-      additional: this.#othersRule(keywords.schema('additionalProperties')),
-      unevaluated: isNew ? this.#othersRule(keywords.schema('unevaluatedProperties')) : undefined,
+      additional: this.#additionalRule(keywords.schema('additionalProperties')),
+      unevaluated: isDraft2019OrLater ? this.#additionalRule(keywords.schema('unevaluatedProperties')) : undefined,
       limits: keywords.limits(OBJECT_LIMITS, true),
     };
   }
@@ -197,23 +201,23 @@ class SchemaReader {
   #array(keywords: Keywords): SchemaNode {
     const items = keywords.schema('items');
     const contained = this.#readOptional(keywords.schema('contains'));
-    const isNew = this.#draft >= 2019;
-    const hasPrefix = isNew && keywords.has('prefixItems');
+    const isDraft2019OrLater = this.#draft >= 2019;
+    const hasPrefix = isDraft2019OrLater && keywords.has('prefixItems');
     const hasList = Array.isArray(items?.json);
     // Since draft 2020-12, "items" has the rule for the items after those of "prefixItems".
-    const isRule = hasPrefix || (isNew && typeof items?.json === 'boolean');
-    const defaultMinContains = isNew && contained !== undefined ? 1 : undefined;
+    const isRule = hasPrefix || (isDraft2019OrLater && typeof items?.json === 'boolean');
+    const defaultMinContains = isDraft2019OrLater && contained !== undefined ? 1 : undefined;
     const all = isRule || hasList ? undefined : this.#readOptional(items);
-    const additional = this.#othersRule(isRule ? items : keywords.schema('additionalItems'));
+    const additional = this.#additionalRule(isRule ? items : keywords.schema('additionalItems'));
     return {
       kind: 'array',
       items: all,
-      firstItems: this.#readAll(
+      prefixItems: this.#readAll(
         hasPrefix ? keywords.schemaList('prefixItems') : hasList ? keywords.schemaList('items') : [],
       ),
       // There are no additional items when all have the same schema.
       additional: all !== undefined && additional === false ? undefined : additional,
-      unevaluated: isNew ? this.#othersRule(keywords.schema('unevaluatedItems')) : undefined,
+      unevaluated: isDraft2019OrLater ? this.#additionalRule(keywords.schema('unevaluatedItems')) : undefined,
       isUnique: keywords.flag('uniqueItems'),
       limits: {
         ...keywords.limits(ARRAY_LIMITS, true),
@@ -222,35 +226,35 @@ class SchemaReader {
     };
   }
 
-  #othersRule(schema: Located | undefined): OthersRule {
+  #additionalRule(schema: LocatedSchema | undefined): AdditionalRule {
     return typeof schema?.json === 'boolean' ? schema.json : this.#readOptional(schema);
   }
 
-  #readOptional(schema: Located | undefined): SchemaNode | undefined {
+  #readOptional(schema: LocatedSchema | undefined): SchemaNode | undefined {
     return schema && this.#read(schema);
   }
 
-  #distinct(schemas: readonly Located[]): Located[] {
-    return [...new Map(schemas.map((schema) => [this.#identities.of(schema.json), schema])).values()];
+  #distinct(schemas: readonly LocatedSchema[]): LocatedSchema[] {
+    return [...new Map(schemas.map((schema) => [this.#interner.of(schema.json), schema])).values()];
   }
 
-  #readAll(schemas: readonly Located[]): SchemaNode[] {
+  #readAll(schemas: readonly LocatedSchema[]): SchemaNode[] {
     return schemas.map((schema) => this.#read(schema));
   }
 
-  #readMap(schemas: ReadonlyMap<string, Located>): Map<string, SchemaNode> {
+  #readMap(schemas: ReadonlyMap<string, LocatedSchema>): Map<string, SchemaNode> {
     return new Map([...schemas].map(([name, schema]) => [name, this.#read(schema)]));
   }
 }
 
 /** Gives structurally equal values the same id. Each value is visited once, however deeply it is nested. */
-class Identities {
+class JsonInterner {
   readonly #numbers = new Map<string, number>();
-  readonly #known = new Map<Json, number>();
+  readonly #cache = new Map<Json, number>();
 
   of(json: Json): number {
-    const known = this.#known.get(json);
-    if (known !== undefined) return known;
+    const cached = this.#cache.get(json);
+    if (cached !== undefined) return cached;
     let text: string;
     if (Array.isArray(json)) text = `[${json.map((item) => this.of(item)).join()}]`;
     else if (json instanceof Map) {
@@ -261,7 +265,7 @@ class Identities {
     } else text = printJson(json, { number: (number) => number });
     const number = this.#numbers.get(text) ?? this.#numbers.size;
     this.#numbers.set(text, number);
-    this.#known.set(json, number);
+    this.#cache.set(json, number);
     return number;
   }
 }

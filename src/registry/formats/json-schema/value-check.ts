@@ -2,38 +2,38 @@
 
 import type { Json, JsonObject } from '../../../base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
-import { mismatch, NO_VALUE, type Place } from '../mismatch.ts';
-import type { Documents } from './documents.ts';
+import { type JsonPath, mismatchError, NO_VALUE } from '../mismatch.ts';
+import type { RefResolver } from './documents.ts';
 import { Patterns } from './patterns.ts';
-import { canonicalText, type Rule, Rules } from './value-rules.ts';
+import { type CompiledSchema, canonicalText, SchemaCompiler } from './value-rules.ts';
 
 /** Schemas can refer to themselves, so that a check might never end. */
 const MAX_STEPS = 3_000_000;
-const CHARACTERS_A_STEP = 8;
+const CHARACTERS_PER_STEP = 8;
 
-interface Problem {
-  readonly place: Place | undefined;
-  readonly needed: string;
+interface Violation {
+  readonly path: JsonPath | undefined;
+  readonly expected: string;
   readonly received: Json | undefined;
 }
 
 /** The value being validated. */
-interface Subject {
+interface Instance {
   readonly value: Json;
-  readonly place: Place | undefined;
+  readonly path: JsonPath | undefined;
   /** The evaluated properties or items; tracked only for `unevaluatedProperties` and `unevaluatedItems`. */
-  readonly seen?: Set<string | number> | undefined;
+  readonly evaluated?: Set<string | number> | undefined;
 }
 
-export class ValueCheck {
-  readonly #root: Rule;
+export class JsonSchemaValidator {
+  readonly #root: CompiledSchema;
   readonly #patterns = new Patterns();
   /** The dynamic scope: the schema resources entered so far, outermost first. */
-  #scope: Rule[] = [];
+  #scope: CompiledSchema[] = [];
   #stepsLeft = 0;
 
-  constructor(documents: Documents) {
-    this.#root = new Rules(documents).of(documents.root);
+  constructor(resolver: RefResolver) {
+    this.#root = new SchemaCompiler(resolver).of(resolver.root);
   }
 
   get shapes(): Set<ValueShape> {
@@ -42,74 +42,79 @@ export class ValueCheck {
   }
 
   /** Throws Error when the value does not fit the schema, and when the check would take too long. */
-  check(value: Json): void {
+  validate(value: Json): void {
     this.#scope = [];
     this.#stepsLeft = MAX_STEPS;
     this.#patterns.restart();
-    let problem: Problem | undefined;
+    let violation: Violation | undefined;
     try {
-      problem = this.#find(this.#root, { value, place: undefined });
+      violation = this.#validate(this.#root, { value, path: undefined });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       throw new Error(
         'The value cannot be checked: it is nested too deeply, or the schema refers to itself without end',
       );
     }
-    if (problem) throw mismatch(problem.place, problem.needed, problem.received);
+    if (violation) throw mismatchError(violation.path, violation.expected, violation.received);
   }
 
   readonly #spend = (characters: number): void => {
-    this.#stepsLeft -= characters / CHARACTERS_A_STEP;
+    this.#stepsLeft -= characters / CHARACTERS_PER_STEP;
     if (this.#stepsLeft < 0) throw new Error(`The value cannot be checked: it takes more than ${MAX_STEPS} steps`);
   };
 
-  #find(rule: Rule, outer: Subject): Problem | undefined {
-    this.#spend(CHARACTERS_A_STEP);
-    const { value, place } = outer;
-    const needed = rule.isNever ? NO_VALUE : rule.needed(value, this.#patterns, this.#spend);
-    if (needed !== undefined) return { place, needed, received: value };
-    const rest = rule.part(Array.isArray(value) ? 'unevaluatedItems' : 'unevaluatedProperties');
-    const subject = rest ? { value, place, seen: new Set<string | number>() } : outer;
-    const isEntered = this.#scope.at(-1)?.base !== rule.base;
-    if (isEntered) this.#scope.push(rule);
-    const problem =
-      this.#findInTargets(rule, subject) ??
-      this.#findInParts(rule, subject) ??
-      (value instanceof Map ? this.#findInObject(rule, value, subject) : undefined) ??
-      (Array.isArray(value) ? this.#findInArray(rule, value, subject) : undefined) ??
-      (rest && this.#findInRest(rest, subject, outer));
+  #validate(schema: CompiledSchema, outer: Instance): Violation | undefined {
+    this.#spend(CHARACTERS_PER_STEP);
+    const { value, path } = outer;
+    const expected = schema.isNever ? NO_VALUE : schema.checkAssertions(value, this.#patterns, this.#spend);
+    if (expected !== undefined) return { path, expected, received: value };
+    const unevaluated = schema.subschema(Array.isArray(value) ? 'unevaluatedItems' : 'unevaluatedProperties');
+    const instance = unevaluated ? { value, path, evaluated: new Set<string | number>() } : outer;
+    const isEntered = this.#scope.at(-1)?.base !== schema.base;
+    if (isEntered) this.#scope.push(schema);
+    const violation =
+      this.#validateRefs(schema, instance) ??
+      this.#validateCombinators(schema, instance) ??
+      (value instanceof Map ? this.#validateObject(schema, value, instance) : undefined) ??
+      (Array.isArray(value) ? this.#validateArray(schema, value, instance) : undefined) ??
+      (unevaluated && this.#validateUnevaluated(unevaluated, instance, outer));
     if (isEntered) this.#scope.pop();
-    return problem;
+    return violation;
   }
 
   /** Validates against a subschema that may fail, as in `anyOf`. It adds to `evaluated` only on success. */
-  #try(rule: Rule, { value, place, seen }: Subject): Problem | undefined {
-    const own = seen && new Set<string | number>();
-    const problem = this.#find(rule, { value, place, seen: own });
-    if (problem === undefined) for (const name of own ?? []) seen?.add(name);
-    return problem;
+  #tryValidate(schema: CompiledSchema, { value, path, evaluated }: Instance): Violation | undefined {
+    const branchEvaluated = evaluated && new Set<string | number>();
+    const violation = this.#validate(schema, { value, path, evaluated: branchEvaluated });
+    if (violation === undefined) for (const name of branchEvaluated ?? []) evaluated?.add(name);
+    return violation;
   }
 
-  #findInMember(rule: Rule, name: string | number, value: Json, { place, seen }: Subject): Problem | undefined {
-    seen?.add(name);
-    return this.#find(rule, { value, place: { parent: place, name } });
+  #validateMember(
+    schema: CompiledSchema,
+    name: string | number,
+    value: Json,
+    { path, evaluated }: Instance,
+  ): Violation | undefined {
+    evaluated?.add(name);
+    return this.#validate(schema, { value, path: { parent: path, name } });
   }
 
-  #findInTargets(rule: Rule, subject: Subject): Problem | undefined {
+  #validateRefs(schema: CompiledSchema, instance: Instance): Violation | undefined {
     for (const keyword of REFERENCES) {
-      const reference = rule.keywords.get(keyword);
-      const target = typeof reference === 'string' ? this.#targetOf(rule, keyword, reference) : undefined;
-      const problem = target && this.#find(target, subject);
-      if (problem) return problem;
+      const reference = schema.keywords.get(keyword);
+      const target = typeof reference === 'string' ? this.#targetOf(schema, keyword, reference) : undefined;
+      const violation = target && this.#validate(target, instance);
+      if (violation) return violation;
     }
     return undefined;
   }
 
   /** A dynamic reference leads to the outermost resource that has the same anchor as its target. */
-  #targetOf(rule: Rule, keyword: string, reference: string): Rule | undefined {
-    const target = rule.target(reference);
+  #targetOf(schema: CompiledSchema, keyword: string, reference: string): CompiledSchema | undefined {
+    const target = schema.target(reference);
     if (keyword === '$ref') return target;
-    const isRecursive = (root: Rule | undefined): boolean => root?.keywords.get('$recursiveAnchor') === true;
+    const isRecursive = (root: CompiledSchema | undefined): boolean => root?.keywords.get('$recursiveAnchor') === true;
     const name = reference.slice(reference.indexOf('#') + 1);
     const isDynamic = keyword === '$dynamicRef';
     if (isDynamic ? target?.keywords.get('$dynamicAnchor') !== name : !isRecursive(target)) return target;
@@ -120,136 +125,149 @@ export class ValueCheck {
     return target;
   }
 
-  #findInParts(rule: Rule, subject: Subject): Problem | undefined {
-    const { value, place } = subject;
-    for (const part of rule.list('allOf')) {
-      const problem = this.#find(part, subject);
-      if (problem) return problem;
+  #validateCombinators(schema: CompiledSchema, instance: Instance): Violation | undefined {
+    const { value, path } = instance;
+    for (const subschema of schema.list('allOf')) {
+      const violation = this.#validate(subschema, instance);
+      if (violation) return violation;
     }
-    const problem = this.#findInChoice(rule, 'anyOf', subject) ?? this.#findInChoice(rule, 'oneOf', subject);
-    if (problem) return problem;
-    const forbidden = rule.part('not');
-    if (forbidden && !this.#find(forbidden, { value, place })) {
-      return { place, needed: 'a value that does not fit the schema of "not"', received: value };
+    const violation =
+      this.#validateAlternatives(schema, 'anyOf', instance) ?? this.#validateAlternatives(schema, 'oneOf', instance);
+    if (violation) return violation;
+    const forbidden = schema.subschema('not');
+    if (forbidden && !this.#validate(forbidden, { value, path })) {
+      return { path, expected: 'a value that does not fit the schema of "not"', received: value };
     }
-    const condition = rule.part('if');
-    const consequence = condition && rule.part(this.#try(condition, subject) ? 'else' : 'then');
-    return consequence && this.#find(consequence, subject);
+    const condition = schema.subschema('if');
+    const consequence = condition && schema.subschema(this.#tryValidate(condition, instance) ? 'else' : 'then');
+    return consequence && this.#validate(consequence, instance);
   }
 
-  #findInChoice(rule: Rule, keyword: 'anyOf' | 'oneOf', subject: Subject): Problem | undefined {
-    const parts = rule.list(keyword);
-    if (parts.length === 0) return undefined;
-    const problems: Problem[] = [];
-    for (const part of parts) {
-      const problem = this.#try(part, subject);
-      if (problem) problems.push(problem);
-      else if (keyword === 'anyOf' && subject.seen === undefined) return undefined;
+  #validateAlternatives(schema: CompiledSchema, keyword: 'anyOf' | 'oneOf', instance: Instance): Violation | undefined {
+    const subschemas = schema.list(keyword);
+    if (subschemas.length === 0) return undefined;
+    const violations: Violation[] = [];
+    for (const subschema of subschemas) {
+      const violation = this.#tryValidate(subschema, instance);
+      if (violation) violations.push(violation);
+      else if (keyword === 'anyOf' && instance.evaluated === undefined) return undefined;
     }
-    const fitting = parts.length - problems.length;
-    if (fitting === 0) return closestOf(problems, subject.place);
-    if (fitting === 1 || keyword === 'anyOf') return undefined;
-    const needed = `a value that fits one schema of "oneOf", not ${fitting},`;
-    return { place: subject.place, needed, received: subject.value };
+    const matchCount = subschemas.length - violations.length;
+    if (matchCount === 0) return bestMatch(violations, instance.path);
+    if (matchCount === 1 || keyword === 'anyOf') return undefined;
+    const expected = `a value that fits one schema of "oneOf", not ${matchCount},`;
+    return { path: instance.path, expected, received: instance.value };
   }
 
-  #findInObject(rule: Rule, value: JsonObject, subject: Subject): Problem | undefined {
-    const early =
-      this.#findMissing(rule.keywords.get('required'), value, subject) ??
-      this.#findInDependencies(rule, value, subject);
-    if (early) return early;
-    const [properties, patterned] = [rule.map('properties'), rule.map('patternProperties')];
-    const [others, names] = [rule.part('additionalProperties'), rule.part('propertyNames')];
-    if (!properties && !patterned && !others && !names) return undefined;
+  #validateObject(schema: CompiledSchema, value: JsonObject, instance: Instance): Violation | undefined {
+    const requiredViolation =
+      this.#validateRequired(schema.keywords.get('required'), value, instance) ??
+      this.#validateDependencies(schema, value, instance);
+    if (requiredViolation) return requiredViolation;
+    const [properties, patterned] = [schema.map('properties'), schema.map('patternProperties')];
+    const [additional, names] = [schema.subschema('additionalProperties'), schema.subschema('propertyNames')];
+    if (!properties && !patterned && !additional && !names) return undefined;
     for (const [name, member] of value) {
-      this.#spend(CHARACTERS_A_STEP + (patterned?.size ?? 0) * (name.length + CHARACTERS_A_STEP));
-      const wrongName = names && this.#find(names, { value: name, place: { parent: subject.place, name } });
-      if (wrongName) return { ...wrongName, needed: `as the name, ${wrongName.needed}` };
-      const listed = properties?.get(name);
-      const parts = listed ? [listed] : [];
-      for (const [pattern, part] of patterned ?? []) if (this.#patterns.matches(pattern, name)) parts.push(part);
-      if (parts.length === 0 && others) parts.push(others);
-      for (const part of parts) {
-        const problem = this.#findInMember(part, name, member, subject);
-        if (problem) return problem;
+      this.#spend(CHARACTERS_PER_STEP + (patterned?.size ?? 0) * (name.length + CHARACTERS_PER_STEP));
+      const wrongName = names && this.#validate(names, { value: name, path: { parent: instance.path, name } });
+      if (wrongName) return { ...wrongName, expected: `as the name, ${wrongName.expected}` };
+      const propertySchema = properties?.get(name);
+      const subschemas = propertySchema ? [propertySchema] : [];
+      for (const [pattern, subschema] of patterned ?? [])
+        if (this.#patterns.matches(pattern, name)) subschemas.push(subschema);
+      if (subschemas.length === 0 && additional) subschemas.push(additional);
+      for (const subschema of subschemas) {
+        const violation = this.#validateMember(subschema, name, member, instance);
+        if (violation) return violation;
       }
     }
     return undefined;
   }
 
-  #findMissing(names: Json | undefined, value: JsonObject, { place }: Subject): Problem | undefined {
+  #validateRequired(names: Json | undefined, value: JsonObject, { path }: Instance): Violation | undefined {
     if (!Array.isArray(names)) return undefined;
     this.#spend(names.length);
     const name = names.find((one) => typeof one === 'string' && !value.has(one));
     return typeof name === 'string'
-      ? { place: { parent: place, name }, needed: 'a value', received: undefined }
+      ? { path: { parent: path, name }, expected: 'a value', received: undefined }
       : undefined;
   }
 
-  #findInDependencies(rule: Rule, value: JsonObject, subject: Subject): Problem | undefined {
+  #validateDependencies(schema: CompiledSchema, value: JsonObject, instance: Instance): Violation | undefined {
     for (const keyword of DEPENDENCIES) {
-      const dependencies = rule.keywords.get(keyword);
+      const dependencies = schema.keywords.get(keyword);
       if (!(dependencies instanceof Map)) continue;
       this.#spend(dependencies.size);
       for (const [name, dependency] of dependencies) {
         if (!value.has(name)) continue;
-        const part = Array.isArray(dependency) ? undefined : rule.map(keyword)?.get(name);
-        const problem = part ? this.#find(part, subject) : this.#findMissing(dependency, value, subject);
-        if (problem) return problem;
+        const subschema = Array.isArray(dependency) ? undefined : schema.map(keyword)?.get(name);
+        const violation = subschema
+          ? this.#validate(subschema, instance)
+          : this.#validateRequired(dependency, value, instance);
+        if (violation) return violation;
       }
     }
     return undefined;
   }
 
-  #findInArray(rule: Rule, items: readonly Json[], subject: Subject): Problem | undefined {
-    const isTuple = Array.isArray(rule.keywords.get('items'));
-    const [first, others] = [
-      rule.list(isTuple ? 'items' : 'prefixItems'),
-      rule.part(isTuple ? 'additionalItems' : 'items'),
+  #validateArray(schema: CompiledSchema, items: readonly Json[], instance: Instance): Violation | undefined {
+    const isTuple = Array.isArray(schema.keywords.get('items'));
+    const [first, additional] = [
+      schema.list(isTuple ? 'items' : 'prefixItems'),
+      schema.subschema(isTuple ? 'additionalItems' : 'items'),
     ];
     for (const [index, item] of items.entries()) {
-      const part = first[index] ?? others;
-      if (!part) break;
-      const problem = this.#findInMember(part, index, item, subject);
-      if (problem) return problem;
+      const subschema = first[index] ?? additional;
+      if (!subschema) break;
+      const violation = this.#validateMember(subschema, index, item, instance);
+      if (violation) return violation;
     }
-    const repeated = rule.keywords.get('uniqueItems') === true ? this.#findRepeated(items, subject) : undefined;
-    return repeated ?? this.#findContained(rule, items, subject);
+    const repeated =
+      schema.keywords.get('uniqueItems') === true ? this.#validateUniqueItems(items, instance) : undefined;
+    return repeated ?? this.#validateContains(schema, items, instance);
   }
 
-  #findRepeated(items: readonly Json[], { place }: Subject): Problem | undefined {
+  #validateUniqueItems(items: readonly Json[], { path }: Instance): Violation | undefined {
     const texts = new Set<string>();
     for (const [name, item] of items.entries()) {
       const text = canonicalText(item);
       this.#spend(text.length);
       if (texts.has(text))
-        return { place: { parent: place, name }, needed: 'an item that is not there yet', received: item };
+        return { path: { parent: path, name }, expected: 'an item that is not there yet', received: item };
       texts.add(text);
     }
     return undefined;
   }
 
-  #findContained(rule: Rule, items: readonly Json[], { place, seen, value }: Subject): Problem | undefined {
-    const part = rule.part('contains');
-    if (!part) return undefined;
+  #validateContains(
+    schema: CompiledSchema,
+    items: readonly Json[],
+    { path, evaluated, value }: Instance,
+  ): Violation | undefined {
+    const subschema = schema.subschema('contains');
+    if (!subschema) return undefined;
     let count = 0;
     for (const [index, item] of items.entries()) {
-      if (this.#find(part, { value: item, place })) continue;
+      if (this.#validate(subschema, { value: item, path })) continue;
       count++;
-      if (rule.containsEvaluates) seen?.add(index);
+      if (schema.containsEvaluates) evaluated?.add(index);
     }
-    const [min = 1, max = Number.POSITIVE_INFINITY] = [rule.count('minContains'), rule.count('maxContains')];
+    const [min = 1, max = Number.POSITIVE_INFINITY] = [schema.count('minContains'), schema.count('maxContains')];
     if (count >= min && count <= max) return undefined;
     const amount = count < min ? `at least ${min}` : `at most ${max}`;
-    return { place, needed: `an array in which ${amount} of the items fit the schema of "contains"`, received: value };
+    return { path, expected: `an array in which ${amount} of the items fit the schema of "contains"`, received: value };
   }
 
-  #findInRest(rest: Rule, { value, seen }: Subject, outer: Subject): Problem | undefined {
+  #validateUnevaluated(
+    unevaluated: CompiledSchema,
+    { value, evaluated }: Instance,
+    outer: Instance,
+  ): Violation | undefined {
     if (!(value instanceof Map) && !Array.isArray(value)) return undefined;
     for (const [name, member] of value.entries()) {
-      outer.seen?.add(name);
-      const problem = seen?.has(name) ? undefined : this.#findInMember(rest, name, member, outer);
-      if (problem) return problem;
+      outer.evaluated?.add(name);
+      const violation = evaluated?.has(name) ? undefined : this.#validateMember(unevaluated, name, member, outer);
+      if (violation) return violation;
     }
     return undefined;
   }
@@ -260,14 +278,14 @@ const DEPENDENCIES = ['dependencies', 'dependentRequired', 'dependentSchemas'];
 const MAX_ALTERNATIVES = 10;
 
 /** The deepest violation belongs to the alternative that the user most likely intended. */
-function closestOf(problems: readonly Problem[], place: Place | undefined): Problem | undefined {
-  const depthOf = (problem: Problem): number => {
+function bestMatch(violations: readonly Violation[], path: JsonPath | undefined): Violation | undefined {
+  const depthOf = (violation: Violation): number => {
     let depth = 0;
-    for (let at = problem.place; at !== undefined && at !== place; at = at.parent) depth++;
+    for (let at = violation.path; at !== undefined && at !== path; at = at.parent) depth++;
     return depth;
   };
-  const [first] = problems.toSorted((a, b) => depthOf(b) - depthOf(a));
-  if (first === undefined || first.place !== place) return first;
-  const needed = new Set(problems.flatMap((problem) => problem.needed.split(' or ')));
-  return { ...first, needed: [...needed].slice(0, MAX_ALTERNATIVES).join(' or ') };
+  const [first] = violations.toSorted((a, b) => depthOf(b) - depthOf(a));
+  if (first === undefined || first.path !== path) return first;
+  const expected = new Set(violations.flatMap((violation) => violation.expected.split(' or ')));
+  return { ...first, expected: [...expected].slice(0, MAX_ALTERNATIVES).join(' or ') };
 }

@@ -1,11 +1,11 @@
 /** A JSON schema compiled for validation: its subschemas, and the assertions that need no other schema. */
 
-import { canonicalNumber, compareNumbers, isMultiple, isWhole } from '../../../base/text/decimal.ts';
+import { canonicalNumber, compareNumbers, isIntegerText, isMultiple } from '../../../base/text/decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
-import { baseOf, child, type Documents, type Located } from './documents.ts';
+import { baseUriOf, childSchema, type LocatedSchema, type RefResolver } from './documents.ts';
 import type { Patterns } from './patterns.ts';
-import { statedDraft } from './reader.ts';
+import { declaredDraft } from './reader.ts';
 import { STRING_FORMATS } from './string-formats.ts';
 
 /** The first and the last draft of the keywords that not all drafts have. A schema that states no draft has all keywords. */
@@ -38,46 +38,46 @@ const NUMBER_LIMITS: readonly [string, string, number, string, string][] = [
   ['maximum', 'exclusiveMaximum', -1, 'a number up to', 'a number below'],
 ];
 const MAX_SHOWN_LENGTH = 300;
-const NO_RULES: readonly Rule[] = [];
+const NO_SCHEMAS: readonly CompiledSchema[] = [];
 
 /** Compiles and caches the subschemas of one registered schema and its references. */
-export class Rules {
-  readonly documents: Documents;
-  readonly #rules = new Map<Json, Rule>();
+export class SchemaCompiler {
+  readonly resolver: RefResolver;
+  readonly #cache = new Map<Json, CompiledSchema>();
 
-  constructor(documents: Documents) {
-    this.documents = documents;
+  constructor(resolver: RefResolver) {
+    this.resolver = resolver;
   }
 
-  of(schema: Located): Rule {
-    const rule = this.#rules.get(schema.json) ?? new Rule(this, schema);
-    this.#rules.set(schema.json, rule);
-    return rule;
+  of(schema: LocatedSchema): CompiledSchema {
+    const compiled = this.#cache.get(schema.json) ?? new CompiledSchema(this, schema);
+    this.#cache.set(schema.json, compiled);
+    return compiled;
   }
 }
 
-export class Rule {
+export class CompiledSchema {
   readonly isNever: boolean;
   /** The base URI of the enclosing schema resource. */
   readonly base: string;
   /** The keywords that have a meaning in the schema's draft. */
   readonly keywords: ReadonlyMap<string, Json>;
-  readonly #rules: Rules;
-  readonly #schema: Located;
+  readonly #compiler: SchemaCompiler;
+  readonly #schema: LocatedSchema;
   readonly #draft: number | undefined;
-  readonly #parts = new Map<string, readonly Rule[]>();
-  readonly #maps = new Map<string, ReadonlyMap<string, Rule>>();
-  readonly #targets = new Map<string, Rule | undefined>();
+  readonly #subschemas = new Map<string, readonly CompiledSchema[]>();
+  readonly #maps = new Map<string, ReadonlyMap<string, CompiledSchema>>();
+  readonly #targets = new Map<string, CompiledSchema | undefined>();
   #enumTexts: ReadonlySet<string> | undefined;
 
-  constructor(rules: Rules, schema: Located) {
+  constructor(compiler: SchemaCompiler, schema: LocatedSchema) {
     const { json, document } = schema;
-    const draft = statedDraft(document) ?? statedDraft(rules.documents.root.json);
-    this.#rules = rules;
+    const draft = declaredDraft(document) ?? declaredDraft(compiler.resolver.root.json);
+    this.#compiler = compiler;
     this.#schema = schema;
     this.#draft = draft;
     this.isNever = json === false;
-    this.base = baseOf(schema);
+    this.base = baseUriOf(schema);
     const all = json instanceof Map ? [...json] : [];
     const hasOnlyReference = draft !== undefined && draft <= 7 && all.some(([name]) => name === '$ref');
     this.keywords = new Map(
@@ -94,51 +94,53 @@ export class Rule {
   }
 
   /** The schema of a keyword; undefined when it has none, or a list. */
-  part(keyword: string): Rule | undefined {
-    return Array.isArray(this.keywords.get(keyword)) ? undefined : this.#partsOf(keyword)[0];
+  subschema(keyword: string): CompiledSchema | undefined {
+    return Array.isArray(this.keywords.get(keyword)) ? undefined : this.#subschemasOf(keyword)[0];
   }
 
-  list(keyword: string): readonly Rule[] {
-    return Array.isArray(this.keywords.get(keyword)) ? this.#partsOf(keyword) : NO_RULES;
+  list(keyword: string): readonly CompiledSchema[] {
+    return Array.isArray(this.keywords.get(keyword)) ? this.#subschemasOf(keyword) : NO_SCHEMAS;
   }
 
-  #partsOf(keyword: string): readonly Rule[] {
-    if (!this.keywords.has(keyword)) return NO_RULES;
-    const known = this.#parts.get(keyword);
-    if (known) return known;
-    const own = child(this.#schema, keyword);
-    const schemas = Array.isArray(own?.json) ? own.json.map((_, index) => child(own, String(index))) : [own];
-    const parts = schemas.flatMap((schema) => (schema ? this.#rules.of(schema) : []));
-    this.#parts.set(keyword, parts);
-    return parts;
+  #subschemasOf(keyword: string): readonly CompiledSchema[] {
+    if (!this.keywords.has(keyword)) return NO_SCHEMAS;
+    const cached = this.#subschemas.get(keyword);
+    if (cached) return cached;
+    const keywordSchema = childSchema(this.#schema, keyword);
+    const schemas = Array.isArray(keywordSchema?.json)
+      ? keywordSchema.json.map((_, index) => childSchema(keywordSchema, String(index)))
+      : [keywordSchema];
+    const subschemas = schemas.flatMap((schema) => (schema ? this.#compiler.of(schema) : []));
+    this.#subschemas.set(keyword, subschemas);
+    return subschemas;
   }
 
-  map(keyword: string): ReadonlyMap<string, Rule> | undefined {
+  map(keyword: string): ReadonlyMap<string, CompiledSchema> | undefined {
     const json = this.keywords.get(keyword);
     if (!(json instanceof Map)) return undefined;
-    const known = this.#maps.get(keyword);
-    if (known) return known;
-    const own = child(this.#schema, keyword);
-    const parts = new Map<string, Rule>();
+    const cached = this.#maps.get(keyword);
+    if (cached) return cached;
+    const keywordSchema = childSchema(this.#schema, keyword);
+    const subschemas = new Map<string, CompiledSchema>();
     for (const name of json.keys()) {
-      const schema = own && child(own, name);
-      if (schema) parts.set(name, this.#rules.of(schema));
+      const schema = keywordSchema && childSchema(keywordSchema, name);
+      if (schema) subschemas.set(name, this.#compiler.of(schema));
     }
-    this.#maps.set(keyword, parts);
-    return parts;
+    this.#maps.set(keyword, subschemas);
+    return subschemas;
   }
 
   /** The target of a reference; undefined for the meta-schemas. Throws Error when there is none. */
-  target(reference: string): Rule | undefined {
+  target(reference: string): CompiledSchema | undefined {
     if (this.#targets.has(reference)) return this.#targets.get(reference);
-    const found = this.#rules.documents.find(reference, this.#schema);
-    const rule = found && this.#rules.of(found);
-    this.#targets.set(reference, rule);
-    return rule;
+    const found = this.#compiler.resolver.find(reference, this.#schema);
+    const compiled = found && this.#compiler.of(found);
+    this.#targets.set(reference, compiled);
+    return compiled;
   }
 
   /** The schema with this `$dynamicAnchor` in the same resource. */
-  dynamicAnchor(name: string): Rule | undefined {
+  dynamicAnchor(name: string): CompiledSchema | undefined {
     const reference = `#${name}`;
     try {
       const found = this.target(reference);
@@ -158,15 +160,13 @@ export class Rule {
    * Returns a description of the expected value if an assertion fails. `spend` counts long strings against the step
    * limit.
    */
-  needed(value: Json, patterns: Patterns, spend: (characters: number) => void): string | undefined {
-    const general = this.#neededType(value) ?? this.#neededValue(value, spend);
+  checkAssertions(value: Json, patterns: Patterns, spend: (characters: number) => void): string | undefined {
+    const general = this.#checkType(value) ?? this.#checkConstAndEnum(value, spend);
     if (general !== undefined) return general;
-    if (value instanceof JsonNumber) return this.#neededNumber(value.text);
-    if (typeof value === 'string') return this.#neededString(value, patterns, spend);
-    if (value instanceof Map) return this.#neededSize('Properties', value.size, 'an object with a number of members');
-    return Array.isArray(value)
-      ? this.#neededSize('Items', value.length, 'an array with a number of items')
-      : undefined;
+    if (value instanceof JsonNumber) return this.#checkNumber(value.text);
+    if (typeof value === 'string') return this.#checkString(value, patterns, spend);
+    if (value instanceof Map) return this.#checkSize('Properties', value.size, 'an object with a number of members');
+    return Array.isArray(value) ? this.#checkSize('Items', value.length, 'an array with a number of items') : undefined;
   }
 
   #types(): string[] {
@@ -174,53 +174,54 @@ export class Rule {
     return (Array.isArray(type) ? type : [type]).filter((name) => typeof name === 'string');
   }
 
-  #neededType(value: Json): string | undefined {
-    const own = typeOf(value);
+  #checkType(value: Json): string | undefined {
+    const actualType = typeOf(value);
     const type = this.keywords.get('type');
-    if (type === undefined || type === own) return undefined;
+    if (type === undefined || type === actualType) return undefined;
     const types = this.#types();
     const isInteger =
-      value instanceof JsonNumber && (this.#draft === 4 ? !/[.e]/i.test(value.text) : isWhole(value.text));
-    if (types.includes(own) || (isInteger && types.includes('integer'))) return undefined;
+      value instanceof JsonNumber && (this.#draft === 4 ? !/[.e]/i.test(value.text) : isIntegerText(value.text));
+    if (types.includes(actualType) || (isInteger && types.includes('integer'))) return undefined;
     return types.map((name) => TYPE_TEXTS.get(name) ?? name).join(' or ');
   }
 
-  #neededValue(value: Json, spend: (characters: number) => void): string | undefined {
+  #checkConstAndEnum(value: Json, spend: (characters: number) => void): string | undefined {
     const [constant, list] = [this.keywords.get('const'), this.keywords.get('enum')];
     if (constant === undefined && list === undefined) return undefined;
     const text = canonicalText(value);
     spend(text.length);
-    if (constant !== undefined && canonicalText(constant) !== text) return shown([constant]);
+    if (constant !== undefined && canonicalText(constant) !== text) return formatValues([constant]);
     if (!Array.isArray(list)) return undefined;
     this.#enumTexts ??= new Set(list.map(canonicalText));
     if (this.#enumTexts.has(text)) return undefined;
-    return list.length === 1 ? shown(list) : `one of ${shown(list)}`;
+    return list.length === 1 ? formatValues(list) : `one of ${formatValues(list)}`;
   }
 
-  #neededNumber(text: string): string | undefined {
+  #checkNumber(text: string): string | undefined {
     for (const [keyword, exclusiveKeyword, sign, from, above] of NUMBER_LIMITS) {
       const [limit, exclusive] = [this.keywords.get(keyword), this.keywords.get(exclusiveKeyword)];
       // In draft 4 the second keyword is a switch for the first.
-      const open = exclusive === true ? limit : exclusive;
-      if (open instanceof JsonNumber && !(sign * orderOf(text, open) > 0)) return `${above} ${open.text}`;
+      const exclusiveLimit = exclusive === true ? limit : exclusive;
+      if (exclusiveLimit instanceof JsonNumber && !(sign * orderOf(text, exclusiveLimit) > 0))
+        return `${above} ${exclusiveLimit.text}`;
       if (limit instanceof JsonNumber && !(sign * orderOf(text, limit) >= 0)) return `${from} ${limit.text}`;
     }
     const factor = this.keywords.get('multipleOf');
     return factor instanceof JsonNumber && !isMultiple(text, factor.text) ? `a multiple of ${factor.text}` : undefined;
   }
 
-  #neededString(text: string, patterns: Patterns, spend: (characters: number) => void): string | undefined {
+  #checkString(text: string, patterns: Patterns, spend: (characters: number) => void): string | undefined {
     const [pattern, format] = [this.keywords.get('pattern'), this.keywords.get('format')];
     const hasLength = this.keywords.has('minLength') || this.keywords.has('maxLength');
     if (hasLength || pattern !== undefined || format !== undefined) spend(text.length);
-    const needed = hasLength ? this.#neededSize('Length', [...text].length, 'a string with a length') : undefined;
-    if (needed !== undefined) return needed;
+    const expected = hasLength ? this.#checkSize('Length', [...text].length, 'a string with a length') : undefined;
+    if (expected !== undefined) return expected;
     if (typeof pattern === 'string' && !patterns.matches(pattern, text)) return `a string with the pattern ${pattern}`;
-    const isRight = typeof format !== 'string' || (STRING_FORMATS.get(format)?.(text) ?? true);
-    return isRight ? undefined : `a string in the format ${format}`;
+    const isValid = typeof format !== 'string' || (STRING_FORMATS.get(format)?.(text) ?? true);
+    return isValid ? undefined : `a string in the format ${format}`;
   }
 
-  #neededSize(measure: keyof typeof SIZE_KEYWORDS, size: number, text: string): string | undefined {
+  #checkSize(measure: keyof typeof SIZE_KEYWORDS, size: number, text: string): string | undefined {
     const [minKeyword, maxKeyword] = SIZE_KEYWORDS[measure];
     const [min, max] = [this.count(minKeyword), this.count(maxKeyword)];
     if (min !== undefined && size < min) return `${text} from ${min}`;
@@ -228,7 +229,7 @@ export class Rule {
   }
 
   /** The shapes that the schema's keywords name. A schema with only `properties` allows strings, too, but names only objects. */
-  shapes(seen = new Set<Rule>()): ValueShape[] {
+  shapes(seen = new Set<CompiledSchema>()): ValueShape[] {
     if (seen.has(this)) return [];
     seen.add(this);
     const [constant, list, reference] = ['const', 'enum', '$ref'].map((keyword) => this.keywords.get(keyword));
@@ -237,11 +238,11 @@ export class Rule {
     if (types.length > 0) {
       return types.map((type) => (type === 'null' ? type : (SHAPES.find((shape) => shape === type) ?? 'other')));
     }
-    const parts = ['allOf', 'anyOf', 'oneOf'].flatMap((keyword) => this.list(keyword));
+    const subschemas = ['allOf', 'anyOf', 'oneOf'].flatMap((keyword) => this.list(keyword));
     const target = typeof reference === 'string' ? this.target(reference) : undefined;
     return [
       ...SHAPES.filter((shape) => SHAPE_KEYWORDS[shape].some((keyword) => this.keywords.has(keyword))),
-      ...[...parts, ...(target ? [target] : [])].flatMap((part) => part.shapes(seen)),
+      ...[...subschemas, ...(target ? [target] : [])].flatMap((part) => part.shapes(seen)),
     ];
   }
 }
@@ -275,7 +276,7 @@ export function canonicalText(value: Json): string {
   return printJson(value, { number: canonicalNumber, sorted: true });
 }
 
-function shown(values: readonly Json[]): string {
+function formatValues(values: readonly Json[]): string {
   const first = values.slice(0, MAX_SHOWN_LENGTH / 3);
   const text = first.map((value) => printJson(value, AS_WRITTEN)).join(', ');
   return text.length > MAX_SHOWN_LENGTH || first.length < values.length

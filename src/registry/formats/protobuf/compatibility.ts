@@ -3,13 +3,13 @@
  * Enums and services are not compared.
  */
 
-import { join, type LinkedFile } from './schema/linker.ts';
+import { type LinkedFile, qualify } from './schema/linker.ts';
 import { type Field, isMapEntry, type Message, type Oneof, SCALAR_TYPES } from './schema/model.ts';
 
-interface DifferencePlace {
+interface DifferenceContext {
   readonly path: string;
-  readonly reader: SchemaAge;
-  readonly writer: SchemaAge;
+  readonly reader: SchemaLabel;
+  readonly writer: SchemaLabel;
 }
 
 /** The messages of Confluent's registry, including the two spaces after "A required field". */
@@ -36,11 +36,11 @@ const DESCRIPTIONS = {
     `Multiple fields in the oneof at path '${path}' in the ${reader} schema are outside a oneof in the ${writer} schema`,
   FIELD_MOVED_TO_EXISTING_ONEOF: ({ path, reader, writer }) =>
     `A field in the oneof at path '${path}' in the ${reader} schema is outside an existing oneof in the ${writer} schema`,
-} as const satisfies Record<string, (place: DifferencePlace) => string>;
+} as const satisfies Record<string, (context: DifferenceContext) => string>;
 type Difference = keyof typeof DESCRIPTIONS;
 
 /** The texts call the schema that is being registered the new one; it can be the reader or the writer. */
-export type SchemaAge = 'new' | 'old';
+export type SchemaLabel = 'new' | 'old';
 
 /** Types in one group have the same form on the wire, so readers understand each other's values. */
 const WIRE_GROUPS: Readonly<Record<string, string>> = {
@@ -62,16 +62,16 @@ const WIRE_GROUPS: Readonly<Record<string, string>> = {
 };
 
 /** The reasons why readers with the schema `reader` cannot read all that was written with `writer`. */
-export function findIncompatibilities(reader: LinkedFile, writer: LinkedFile, readerAge: SchemaAge): string[] {
-  return new Comparison(reader, writer, readerAge).compareFiles();
+export function findIncompatibilities(reader: LinkedFile, writer: LinkedFile, readerLabel: SchemaLabel): string[] {
+  return new Comparison(reader, writer, readerLabel).compareFiles();
 }
 
-interface FieldPlace {
+interface FieldEntry {
   readonly field: Field;
   readonly oneof: string | undefined;
 }
 
-interface Located {
+interface ScopedMessage {
   readonly message: Message;
   readonly scope: string;
 }
@@ -79,126 +79,133 @@ interface Located {
 class Comparison {
   readonly #reader: LinkedFile;
   readonly #writer: LinkedFile;
-  readonly #ages: Omit<DifferencePlace, 'path'>;
+  readonly #labels: Omit<DifferenceContext, 'path'>;
   readonly #problems: string[] = [];
   readonly #comparedImports = new Set<string>();
 
-  constructor(reader: LinkedFile, writer: LinkedFile, readerAge: SchemaAge) {
+  constructor(reader: LinkedFile, writer: LinkedFile, readerLabel: SchemaLabel) {
     this.#reader = reader;
     this.#writer = writer;
-    this.#ages = { reader: readerAge, writer: readerAge === 'new' ? 'old' : 'new' };
+    this.#labels = { reader: readerLabel, writer: readerLabel === 'new' ? 'old' : 'new' };
   }
 
   compareFiles(): string[] {
     if (this.#reader.file.package !== this.#writer.file.package) this.#add('PACKAGE_CHANGED', '#/');
-    const readable = listMessages(this.#reader);
-    const written = [...listMessages(this.#writer)].sort(([a], [b]) => (a < b ? -1 : 1));
-    for (const [path, old] of written) {
-      const now = readable.get(path);
-      if (now) this.#compareMessages(`#/${path}`, now, old);
+    const readerMessages = listMessages(this.#reader);
+    const writerMessages = [...listMessages(this.#writer)].sort(([a], [b]) => (a < b ? -1 : 1));
+    for (const [path, writer] of writerMessages) {
+      const reader = readerMessages.get(path);
+      if (reader) this.#compareMessages(`#/${path}`, reader, writer);
       else this.#add('MESSAGE_REMOVED', `#/${path}`);
     }
     return this.#problems;
   }
 
   #add(difference: Difference, path: string): void {
-    const description = DESCRIPTIONS[difference]({ path, ...this.#ages });
+    const description = DESCRIPTIONS[difference]({ path, ...this.#labels });
     this.#problems.push(`{errorType:"${difference}", description:"${description}"}`);
   }
 
-  #compareMessages(path: string, now: Located, old: Located): void {
-    const readable = placesByNumber(now.message);
-    const written = placesByNumber(old.message);
-    for (const [number, before] of written) {
-      const after = readable.get(number);
+  #compareMessages(path: string, reader: ScopedMessage, writer: ScopedMessage): void {
+    const readerFields = fieldsByNumber(reader.message);
+    const writerFields = fieldsByNumber(writer.message);
+    for (const [number, before] of writerFields) {
+      const after = readerFields.get(number);
       const oneof = before.oneof ?? after?.oneof;
       const fieldPath = `${path}/${oneof === undefined ? '' : `${oneof}/`}${number}`;
-      if (after) this.#compareFields(fieldPath, after.field, now.scope, before.field, old.scope);
+      if (after) this.#compareFields(fieldPath, after.field, reader.scope, before.field, writer.scope);
       else if (before.field.label === 'required') this.#add('REQUIRED_FIELD_REMOVED', fieldPath);
     }
-    for (const [number, { field }] of readable) {
-      if (!written.has(number) && field.label === 'required') this.#add('REQUIRED_FIELD_ADDED', `${path}/${number}`);
+    for (const [number, { field }] of readerFields) {
+      if (!writerFields.has(number) && field.label === 'required')
+        this.#add('REQUIRED_FIELD_ADDED', `${path}/${number}`);
     }
-    const oldOneofs = new Map(old.message.oneofs.map((oneof) => [oneof.name, oneof]));
-    for (const oneof of now.message.oneofs)
-      this.#compareOneof(`${path}/${oneof.name}`, oneof, oldOneofs.get(oneof.name), written);
+    const writerOneofs = new Map(writer.message.oneofs.map((oneof) => [oneof.name, oneof]));
+    for (const oneof of reader.message.oneofs)
+      this.#compareOneof(`${path}/${oneof.name}`, oneof, writerOneofs.get(oneof.name), writerFields);
   }
 
-  #compareOneof(path: string, now: Oneof, old: Oneof | undefined, written: ReadonlyMap<number, FieldPlace>): void {
-    const members = new Set(now.fields.map(({ number }) => number));
-    const removed = old?.fields.filter(({ number }) => !members.has(number)) ?? [];
+  #compareOneof(
+    path: string,
+    reader: Oneof,
+    writer: Oneof | undefined,
+    writerFields: ReadonlyMap<number, FieldEntry>,
+  ): void {
+    const members = new Set(reader.fields.map(({ number }) => number));
+    const removed = writer?.fields.filter(({ number }) => !members.has(number)) ?? [];
     for (const { number } of removed) this.#add('ONEOF_FIELD_REMOVED', `${path}/${number}`);
-    const moved = now.fields.filter(({ number }) => {
-      const before = written.get(number);
+    const moved = reader.fields.filter(({ number }) => {
+      const before = writerFields.get(number);
       return before && before.oneof === undefined;
     });
-    if (old && moved.length > 0 && removed.length === 0) this.#add('FIELD_MOVED_TO_EXISTING_ONEOF', path);
-    if (!old && moved.length > 1) this.#add('MULTIPLE_FIELDS_MOVED_TO_ONEOF', path);
+    if (writer && moved.length > 0 && removed.length === 0) this.#add('FIELD_MOVED_TO_EXISTING_ONEOF', path);
+    if (!writer && moved.length > 1) this.#add('MULTIPLE_FIELDS_MOVED_TO_ONEOF', path);
   }
 
-  #compareFields(path: string, now: Field, nowScope: string, old: Field, oldScope: string): void {
+  #compareFields(path: string, reader: Field, readerScope: string, writer: Field, writerScope: string): void {
     const problemCount = this.#problems.length;
-    const nowEntry = entryOfMap(this.#reader, now, nowScope);
-    const oldEntry = entryOfMap(this.#writer, old, oldScope);
-    if (nowEntry && oldEntry) {
-      this.#compareTypes(path, nowEntry.key, nowEntry.scope, oldEntry.key, oldEntry.scope);
-      this.#compareTypes(path, nowEntry.value, nowEntry.scope, oldEntry.value, oldEntry.scope);
-    } else if (nowEntry || oldEntry) this.#add('FIELD_KIND_CHANGED', path);
-    else this.#compareTypes(path, now.type, nowScope, old.type, oldScope);
-    const haveLabels = now.label !== undefined && old.label !== undefined;
-    const isNumeric = wireGroup(old.type) !== 'bytes' && !messageOf(this.#writer, old.type, oldScope);
-    if (this.#problems.length === problemCount && haveLabels && now.label !== old.label && isNumeric) {
+    const readerEntry = entryOfMap(this.#reader, reader, readerScope);
+    const writerEntry = entryOfMap(this.#writer, writer, writerScope);
+    if (readerEntry && writerEntry) {
+      this.#compareTypes(path, readerEntry.key, readerEntry.scope, writerEntry.key, writerEntry.scope);
+      this.#compareTypes(path, readerEntry.value, readerEntry.scope, writerEntry.value, writerEntry.scope);
+    } else if (readerEntry || writerEntry) this.#add('FIELD_KIND_CHANGED', path);
+    else this.#compareTypes(path, reader.type, readerScope, writer.type, writerScope);
+    const haveLabels = reader.label !== undefined && writer.label !== undefined;
+    const isNumeric = wireGroup(writer.type) !== 'bytes' && !messageOf(this.#writer, writer.type, writerScope);
+    if (this.#problems.length === problemCount && haveLabels && reader.label !== writer.label && isNumeric) {
       this.#add('FIELD_NUMERIC_LABEL_CHANGED', path);
     }
   }
 
-  #compareTypes(path: string, now: string, nowScope: string, old: string, oldScope: string): void {
-    const nowMessage = messageOf(this.#reader, now, nowScope);
-    const oldMessage = messageOf(this.#writer, old, oldScope);
-    if (nowMessage && oldMessage) {
-      if (nowMessage.name !== oldMessage.name) this.#add('FIELD_NAMED_TYPE_CHANGED', path);
-      else if (nowMessage.isImported && oldMessage.isImported) this.#compareImported(path, nowMessage, oldMessage);
-    } else if (nowMessage || oldMessage) this.#add('FIELD_KIND_CHANGED', path);
-    else if (wireGroup(now) !== wireGroup(old)) {
+  #compareTypes(path: string, reader: string, readerScope: string, writer: string, writerScope: string): void {
+    const readerMessage = messageOf(this.#reader, reader, readerScope);
+    const writerMessage = messageOf(this.#writer, writer, writerScope);
+    if (readerMessage && writerMessage) {
+      if (readerMessage.name !== writerMessage.name) this.#add('FIELD_NAMED_TYPE_CHANGED', path);
+      else if (readerMessage.isImported && writerMessage.isImported)
+        this.#compareImported(path, readerMessage, writerMessage);
+    } else if (readerMessage || writerMessage) this.#add('FIELD_KIND_CHANGED', path);
+    else if (wireGroup(reader) !== wireGroup(writer)) {
       this.#add('FIELD_SCALAR_KIND_CHANGED', path);
     }
   }
 
   /** Messages of other files are compared where a field uses them, once. */
-  #compareImported(path: string, now: Located, old: Located): void {
-    if (now.message === old.message || this.#comparedImports.has(now.scope)) return;
-    this.#comparedImports.add(now.scope);
-    this.#compareMessages(path, now, old);
+  #compareImported(path: string, reader: ScopedMessage, writer: ScopedMessage): void {
+    if (reader.message === writer.message || this.#comparedImports.has(reader.scope)) return;
+    this.#comparedImports.add(reader.scope);
+    this.#compareMessages(path, reader, writer);
   }
 }
 
 /** All messages of the file by their path, e.g. `Order/Item`. */
-function listMessages({ file }: LinkedFile): Map<string, Located> {
-  const listed = new Map<string, Located>();
-  const visit = (messages: readonly Message[], path: string, around: string): void => {
+function listMessages({ file }: LinkedFile): Map<string, ScopedMessage> {
+  const byPath = new Map<string, ScopedMessage>();
+  const visit = (messages: readonly Message[], path: string, parentScope: string): void => {
     for (const message of messages) {
       if (isMapEntry(message)) continue;
-      const scope = join(around, message.name);
-      listed.set(path + message.name, { message, scope });
+      const scope = qualify(parentScope, message.name);
+      byPath.set(path + message.name, { message, scope });
       visit(message.messages, `${path}${message.name}/`, scope);
     }
   };
   visit(file.messages, '', file.package);
-  return listed;
+  return byPath;
 }
 
-function placesByNumber(message: Message): Map<number, FieldPlace> {
-  const places = message.fields.map((field): FieldPlace => ({ field, oneof: undefined }));
-  for (const { name, fields } of message.oneofs) for (const field of fields) places.push({ field, oneof: name });
-  places.sort((a, b) => a.field.number - b.field.number);
-  return new Map(places.map((place) => [place.field.number, place]));
+function fieldsByNumber(message: Message): Map<number, FieldEntry> {
+  const entries = message.fields.map((field): FieldEntry => ({ field, oneof: undefined }));
+  for (const { name, fields } of message.oneofs) for (const field of fields) entries.push({ field, oneof: name });
+  entries.sort((a, b) => a.field.number - b.field.number);
+  return new Map(entries.map((entry) => [entry.field.number, entry]));
 }
 
 function messageOf(
   linked: LinkedFile,
   type: string,
   scope: string,
-): (Located & { name: string; isImported: boolean }) | undefined {
+): (ScopedMessage & { name: string; isImported: boolean }) | undefined {
   const found = SCALAR_TYPES.has(type) ? undefined : linked.getType(type, scope);
   if (!found?.message) return undefined;
   const isImported = found.file !== linked.file;

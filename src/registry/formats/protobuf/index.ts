@@ -1,17 +1,17 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
 import { messageOf } from '../../../base/errors.ts';
-import { finish, type Work } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../steps.ts';
 import {
   type ConsoleOptions,
-  type EncodingChoices,
+  type EncodingOptions,
   InvalidSchemaError,
   type ParsedSchema,
   type ReferencedSchema,
   type SchemaFormat,
   type ValueShape,
 } from '../../types.ts';
-import { findIncompatibilities, type SchemaAge } from './compatibility.ts';
+import { findIncompatibilities, type SchemaLabel } from './compatibility.ts';
 import type { FileDescriptor, OptionsObject } from './descriptors/descriptor.ts';
 import { readFileDescriptor } from './descriptors/descriptor-reader.ts';
 import { createFileDescriptor } from './descriptors/descriptor-writer.ts';
@@ -24,7 +24,7 @@ import { printProtoFile } from './schema/printer.ts';
 import { decodeMessage, type MessageValue } from './values/message-decoder.ts';
 import { encodeMessage } from './values/message-encoder.ts';
 import { type FieldType, findValueName, MessageTypes } from './values/message-types.ts';
-import { decodePayload, encodePayload, messagesIn, namedMessage } from './values/payload.ts';
+import { decodePayload, encodePayload, messagesIn, readMessageType } from './values/payload.ts';
 
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;
@@ -32,10 +32,10 @@ const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'pla
 export const protobufFormat: SchemaFormat = {
   type: 'PROTOBUF',
   parse(text, references) {
-    return finish(this.parseInSteps(text, references));
+    return runToCompletion(this.parseInSteps(text, references));
   },
 
-  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): SteppedTask<ParsedSchema> {
     const files = new Map<string, ProtoFile>();
     for (const reference of references) files.set(reference.name, yield* readSchema(reference.text, files));
     const linked = new LinkedFile(yield* readSchema(text, files), files);
@@ -62,10 +62,10 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   get normalizedText(): string {
-    return finish(this.normalizedInSteps());
+    return runToCompletion(this.normalizedInSteps());
   }
 
-  *normalizedInSteps(): Work<string> {
+  *normalizedInSteps(): SteppedTask<string> {
     const file = normalizeFile(this.#linked);
     yield;
     return printProtoFile(file);
@@ -80,10 +80,10 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   formatted(format: string): string {
-    return finish(this.formattedInSteps(format));
+    return runToCompletion(this.formattedInSteps(format));
   }
 
-  *formattedInSteps(format: string): Work<string> {
+  *formattedInSteps(format: string): SteppedTask<string> {
     if (format !== 'serialized') return this.canonicalText;
     const types = createDescriptorTypes(this.#linked, this.#references);
     yield;
@@ -99,7 +99,7 @@ class ProtobufSchema implements ParsedSchema {
     return Buffer.concat(parts).toString('base64');
   }
 
-  problemsReading(writer: ParsedSchema, reader: SchemaAge = 'new'): string[] {
+  readIncompatibilities(writer: ParsedSchema, reader: SchemaLabel = 'new'): string[] {
     if (!(writer instanceof ProtobufSchema)) return ['Incompatible because of different schema type'];
     return findIncompatibilities(this.#linked, writer.#linked, reader);
   }
@@ -112,8 +112,8 @@ class ProtobufSchema implements ParsedSchema {
     return decodePayload(payload, this.#linked.file, this.#types(), { withDefaults: true });
   }
 
-  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
-    return encodePayload(text, this.#linked.file, this.#types(), example, choices?.message);
+  fromJson(text: string, original?: Buffer, options?: EncodingOptions): Buffer {
+    return encodePayload(text, this.#linked.file, this.#types(), original, options?.message);
   }
 
   toConsoleJson(payload: Buffer, { keepsFieldNames = false }: ConsoleOptions): string {
@@ -138,7 +138,7 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   messageOf(payload: Buffer): { name: string; length: number } {
-    return namedMessage(payload, this.#linked.file);
+    return readMessageType(payload, this.#linked.file);
   }
 
   #types(): MessageTypes {
@@ -147,7 +147,7 @@ class ProtobufSchema implements ParsedSchema {
   }
 }
 
-function* readSchema(text: string, references: Files): Work<ProtoFile> {
+function* readSchema(text: string, references: Files): SteppedTask<ProtoFile> {
   const isBase64 = /^\s*[A-Za-z0-9+/]+=*\s*$/.test(text);
   // The text is what is stored and read again, so a descriptor must pass the parser, too.
   const source = isBase64 ? yield* textOfDescriptor(Buffer.from(text, 'base64'), references) : text;
@@ -157,7 +157,7 @@ function* readSchema(text: string, references: Files): Work<ProtoFile> {
   return file;
 }
 
-function* textOfDescriptor(bytes: Buffer, references: Files): Work<string> {
+function* textOfDescriptor(bytes: Buffer, references: Files): SteppedTask<string> {
   // The types of custom options can be in the imports and in the file itself, so it is read without them first.
   const plainTypes = getPlainDescriptorTypes();
   const withoutCustomOptions = decodeFile(bytes, plainTypes);

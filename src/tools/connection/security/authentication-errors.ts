@@ -5,7 +5,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { isAuthenticationFailure } from '../../../client/connections/open-connection.ts';
 import { ClientError, TlsError } from '../../../network/errors.ts';
 
-const FILE = 'the profile, or in the file of --command-config or OTTLA_COMMAND_CONFIG';
+const CONFIG_LOCATION = 'the profile, or in the file of --command-config or OTTLA_COMMAND_CONFIG';
 
 export const NAME_MISMATCH_HINT =
   'Connect to a name in the certificate; for a tunnel, keep that name and add --connect-to NAME:PORT=LOCAL_HOST:PORT';
@@ -28,24 +28,24 @@ export function authenticationErrorText(address: string, error: KafkaError | und
     case 'speaks-plaintext':
       return `${message}: put that into a file and name it with --command-config or OTTLA_COMMAND_CONFIG`;
     case 'takes-no-login':
-      return `${address} does not use authentication: use security.protocol=PLAINTEXT or SSL in ${FILE}`;
+      return `${address} does not use authentication: use security.protocol=PLAINTEXT or SSL in ${CONFIG_LOCATION}`;
     case 'server-certificate-untrusted':
-      return `${address} has a certificate that is not trusted: name the certificate of its authority with ssl.truststore.location in ${FILE}`;
+      return `${address} has a certificate that is not trusted: name the certificate of its authority with ssl.truststore.location in ${CONFIG_LOCATION}`;
     case 'server-certificate-of-other-host':
       return `TLS with ${address} failed: ${nameMismatchText(error)}. ${NAME_MISMATCH_HINT}`;
     case 'client-certificate-refused':
-      return `${address} wants a client certificate that it trusts: name one with ssl.keystore.location in ${FILE}`;
+      return `${address} wants a client certificate that it trusts: name one with ssl.keystore.location in ${CONFIG_LOCATION}`;
     case 'client-certificate-suspected':
-      return `${message}: check ssl.keystore.location in ${FILE}`;
+      return `${message}: check ssl.keystore.location in ${CONFIG_LOCATION}`;
     case 'no-token':
-      return `${message}: check the provider's address, the client id and the secret in ${FILE}`;
+      return `${message}: check the provider's address, the client id and the secret in ${CONFIG_LOCATION}`;
     case 'token-refused':
       return `${address} rejected the bearer token (${message}): only the broker's log says why`;
   }
   if (error instanceof TlsError) {
-    return `TLS with ${address} failed (${causesOf(error).at(-1)?.message}): check the ssl settings in ${FILE}`;
+    return `TLS with ${address} failed (${causesOf(error).at(-1)?.message}): check the ssl settings in ${CONFIG_LOCATION}`;
   }
-  if (error.errorName === 'UNSUPPORTED_SASL_MECHANISM') return `${message}: set sasl.mechanism in ${FILE}`;
+  if (error.errorName === 'UNSUPPORTED_SASL_MECHANISM') return `${message}: set sasl.mechanism in ${CONFIG_LOCATION}`;
   if (!isAuthenticationFailure(error)) return undefined;
-  return `${address} rejected the credentials (${message}): check the user and the password in ${FILE}`;
+  return `${address} rejected the credentials (${message}): check the user and the password in ${CONFIG_LOCATION}`;
 }

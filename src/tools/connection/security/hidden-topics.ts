@@ -1,16 +1,16 @@
 import type { KafkaClient } from '../../../client/index.ts';
-import { allowedTo } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
 
 const TIMEOUT_MS = 5000;
 
 /** True when ACLs may hide topics from a client. */
-export async function mayMissTopics(client: KafkaClient): Promise<boolean> {
-  return (await allowedTo(client, { timeoutMs: TIMEOUT_MS }).catch(() => undefined))?.isLimited === true;
+export async function aclsMayHideTopics(client: KafkaClient): Promise<boolean> {
+  return (await getAuthorizedOperations(client, { timeoutMs: TIMEOUT_MS }).catch(() => undefined))?.isLimited === true;
 }
 
 /** The suffix for a "there is no ..." message when ACLs may hide topics and groups from the client. */
-export async function orHidden(client: KafkaClient): Promise<string> {
-  return (await mayMissTopics(client)) ? ', or none that you may see' : '';
+export async function hiddenByAclsSuffix(client: KafkaClient): Promise<string> {
+  return (await aclsMayHideTopics(client)) ? ', or none that you may see' : '';
 }
 
 /**
@@ -18,15 +18,15 @@ export async function orHidden(client: KafkaClient): Promise<string> {
  * none.
  */
 async function formerTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
-  const { formerTopicsText } = await import('../../instances/resize-advice.ts');
-  const text = formerTopicsText(({ clusterId }) => clusterId === client.metadata.clusterId, env);
+  const { previousTopicsHint } = await import('../../instances/resize-advice.ts');
+  const text = previousTopicsHint(({ clusterId }) => clusterId === client.metadata.clusterId, env);
   return text === undefined ? '' : ` ${text}`;
 }
 
 /** The message for an empty topic list. `command` is the command name as typed. */
-export async function noTopicsSentence(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<string> {
+export async function noTopicsMessage(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<string> {
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
-  return (await mayMissTopics(client))
+  return (await aclsMayHideTopics(client))
     ? 'There are no topics, or none that you may see.'
     : `There are no topics yet; ${command} ${create} NAME makes one.${await formerTopicsNote(client, env)}`;
 }

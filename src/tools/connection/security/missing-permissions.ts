@@ -1,12 +1,12 @@
 /** Derives the missing ACLs from the authorization errors in a response, and the command that grants each. */
 import { REGISTRY_CLIENT_ID } from '../../../base/own-clients.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/offered-command.ts';
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { localSettings } from './local-settings.ts';
+import { findLocalClientConfig } from './local-settings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -65,16 +65,20 @@ function operationOf({ apiName, client }: Exchange, resource: Resource): string 
   return ADMIN_OPERATIONS.find(([apis]) => apis.test(apiName))?.[1] ?? 'Describe';
 }
 
-/** Calls `found` for each authorization failure in a response, with the structs around it from the inside out. */
-function findDenials(value: unknown, around: Fields[], found: (resource: Resource, around: Fields[]) => void): void {
+/** Calls `onDenial` for each authorization failure in a response, with the structs around it from the inside out. */
+function findDenials(
+  value: unknown,
+  ancestors: Fields[],
+  onDenial: (resource: Resource, ancestors: Fields[]) => void,
+): void {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return;
   const fields = value as Fields;
   const code = fields['errorCode'] ?? fields['partitionErrorCode'];
   const resource = typeof code === 'number' ? RESOURCE_BY_ERROR[errorOf(code)?.errorName ?? ''] : undefined;
-  around.unshift(fields);
-  if (resource !== undefined) found(resource, around);
-  for (const inner of Object.values(fields)) findDenials(inner, around, found);
-  around.shift();
+  ancestors.unshift(fields);
+  if (resource !== undefined) onDenial(resource, ancestors);
+  for (const inner of Object.values(fields)) findDenials(inner, ancestors, onDenial);
+  ancestors.shift();
 }
 
 /** The name of the denied resource; undefined when neither the response nor the request has it. */
@@ -93,14 +97,14 @@ function nameOf(resource: Resource, structs: readonly Fields[], { client }: Exch
 function missingPermissions(exchange: Exchange): Permission[] {
   const { client, request, response } = exchange;
   const permissions: Permission[] = [];
-  findDenials(response, [], (resource, around) => {
+  findDenials(response, [], (resource, ancestors) => {
     const operation = operationOf(exchange, resource);
     if (resource === 'cluster' && client.config.kind === 'producer') {
       // The broker denies a producer id to a user without Write on any topic.
       for (const name of client.metadata.topics.keys()) permissions.push({ operation, resource: 'topic', name });
       return;
     }
-    const name = resource === 'cluster' ? '' : nameOf(resource, [...around, request as Fields], exchange);
+    const name = resource === 'cluster' ? '' : nameOf(resource, [...ancestors, request as Fields], exchange);
     if (name !== undefined) permissions.push({ operation, resource, name });
   });
   return permissions;
@@ -110,37 +114,37 @@ function missingPermissions(exchange: Exchange): Permission[] {
 export function principalOf({ config }: Exchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
   if (config.securityProtocol === 'SSL') {
-    if (!config.showsCertificate) return 'User:ANONYMOUS';
+    if (!config.usesClientCertificate) return 'User:ANONYMOUS';
     return config.clientCertificate && `User:${subjectName(config.clientCertificate)}`;
   }
-  const login = config.values.string('sasl.jaas.config');
-  const user = /\s(?:username|unsecuredLoginStringClaim_sub)\s*=\s*"([^"\\]+)"/.exec(login)?.[1];
-  return user === undefined || /\stokenauth\s*=\s*"?true/i.test(login) ? undefined : `User:${user}`;
+  const jaasConfig = config.values.string('sasl.jaas.config');
+  const user = /\s(?:username|unsecuredLoginStringClaim_sub)\s*=\s*"([^"\\]+)"/.exec(jaasConfig)?.[1];
+  return user === undefined || /\stokenauth\s*=\s*"?true/i.test(jaasConfig) ? undefined : `User:${user}`;
 }
 
 /**
  * The command that grants the client's principal the operations and resources in `args`. Only kafka-acls can connect to
  * a controller.
  */
-export function grantCommand(client: Exchange['client'], io: CommandContext, words: readonly string[]): string {
+export function grantCommand(client: Exchange['client'], io: CommandContext, args: readonly string[]): string {
   const { config } = client;
-  const local = localSettings(config.bootstrapServers, io);
-  return offeredCommand(config.usesControllers ? 'kafka-acls --add' : 'ottla acls create', [
+  const local = findLocalClientConfig(config.bootstrapServers, io);
+  return suggestedCommand(config.usesControllers ? 'kafka-acls --add' : 'ottla acls create', [
     `--bootstrap-${config.usesControllers ? 'controller' : 'server'}`,
     local?.address ?? config.bootstrapServers.join(','),
     ...['--command-config', local?.file ?? 'ADMIN.properties'],
     ...['--allow-principal', principalOf(client) ?? 'User:NAME'],
-    ...words,
+    ...args,
   ]);
 }
 
 /** A two-line hint for each authorization failure in a response: the missing ACL, and the command that grants it. */
-export function permissionAdvice(exchange: Exchange, io: CommandContext): string[] {
+export function permissionHints(exchange: Exchange, io: CommandContext): string[] {
   return missingPermissions(exchange).map(({ operation, resource, name }) => {
     const { config } = exchange.client;
     const principal = principalOf(exchange.client);
     const prefix = resource === 'group' ? RANDOM_GROUP.exec(name)?.[1] : undefined;
-    const what = resource === 'cluster' ? 'the cluster' : `${resource.replace('-', ' ')} ${name}`;
+    const resourceText = resource === 'cluster' ? 'the cluster' : `${resource.replace('-', ' ')} ${name}`;
     const isProducer = config.kind === 'producer' && resource === 'topic';
     // Without a type, a name that ends with * would be a prefix.
     const patternType = prefix !== undefined ? 'prefixed' : name.endsWith('*') ? 'literal' : undefined;
@@ -149,15 +153,17 @@ export function permissionAdvice(exchange: Exchange, io: CommandContext): string
       ...(resource === 'cluster' ? ['--cluster'] : [`--${resource}`, prefix ?? name]),
       ...(patternType === undefined ? [] : ['--resource-pattern-type', patternType]),
     ]);
-    const sentence = safeLine(`${principal ?? 'This user'} needs the permission ${operation} on ${what}.`);
+    const message = safeLine(`${principal ?? 'This user'} needs the permission ${operation} on ${resourceText}.`);
     // The command would grant every resource, or several topics.
-    if (name === '*' || (resource === 'topic' && name.includes(','))) return sentence;
+    if (name === '*' || (resource === 'topic' && name.includes(','))) return message;
     const grant =
       prefix === undefined
         ? 'An administrator grants it with:'
         : 'That name is random: choose a group with --group NAME, or an administrator allows all such groups with:';
-    const isSubject = config.securityProtocol === 'SSL' && config.clientCertificate !== undefined;
-    const mapping = isSubject ? " (The broker's ssl.principal.mapping.rules may give this user another name.)" : '';
-    return `${sentence}${mapping} ${grant}\n  ${command}`;
+    const isCertificatePrincipal = config.securityProtocol === 'SSL' && config.clientCertificate !== undefined;
+    const mapping = isCertificatePrincipal
+      ? " (The broker's ssl.principal.mapping.rules may give this user another name.)"
+      : '';
+    return `${message}${mapping} ${grant}\n  ${command}`;
   });
 }

@@ -2,10 +2,15 @@
 import { InvalidArgumentError } from 'commander';
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from '../../../base/text/durations.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { MOMENT_FORMS, type Moment, momentHint, readMoment } from '../../../base/text/moments.ts';
+import {
+  type ParsedTimestamp,
+  parseTimestampInput,
+  TIMESTAMP_FORMATS,
+  timestampHint,
+} from '../../../base/text/moments.ts';
 import type { CommandContext } from '../context.ts';
 
-export function warnOfDoubt(io: CommandContext, warning: string | undefined): void {
+export function warnIfAmbiguous(io: CommandContext, warning: string | undefined): void {
   if (warning !== undefined) io.stderr.write(`WARNING: ${safeLine(warning)}\n`);
 }
 
@@ -14,31 +19,36 @@ export function warnOfDoubt(io: CommandContext, warning: string | undefined): vo
  * @param unitless a non-zero number without a unit is ambiguous, so it is rejected unless the option needs seconds for
  *   backward compatibility
  */
-export function duration(io: CommandContext, plainNumber: 'refused' | 'seconds' = 'refused'): (text: string) => number {
-  return (typed) => {
-    const text = typed.trim();
-    const isPlain = /^[\d.]+$/.test(text);
-    const durationMs = parseDuration(isPlain ? `${text}s` : text);
+export function durationParser(
+  io: CommandContext,
+  unitless: 'refused' | 'seconds' = 'refused',
+): (text: string) => number {
+  return (input) => {
+    const text = input.trim();
+    const isUnitless = /^[\d.]+$/.test(text);
+    const durationMs = parseDuration(isUnitless ? `${text}s` : text);
     if (durationMs === undefined)
       throw new InvalidArgumentError(`It must be a duration, such as 500ms, 10s or 5m${calendarHint(text)}.`);
-    if (isPlain && durationMs > 0) {
-      if (plainNumber === 'refused') throw new InvalidArgumentError(`It needs a unit, such as ${text}ms or ${text}s.`);
-      warnOfDoubt(io, `${text} has no unit, and means ${fullDurationText(durationMs)}. Write ${text}s for that`);
+    if (isUnitless && durationMs > 0) {
+      if (unitless === 'refused') throw new InvalidArgumentError(`It needs a unit, such as ${text}ms or ${text}s.`);
+      warnIfAmbiguous(io, `${text} has no unit, and means ${fullDurationText(durationMs)}. Write ${text}s for that`);
     }
-    warnOfDoubt(io, durationWarning(text));
+    warnIfAmbiguous(io, durationWarning(text));
     return Math.round(durationMs);
   };
 }
 
 /** Parses an option with a time in the past. */
-export function pastMoment(io: CommandContext): (text: string) => Moment {
+export function pastTimeParser(io: CommandContext): (text: string) => ParsedTimestamp {
   return (text) => {
     const nowMs = io.clock.nowMs();
-    const moment = readMoment(text, nowMs);
-    if (moment === undefined)
-      throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists${momentHint(text)}.`);
-    if (moment.timeMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
-    warnOfDoubt(io, moment.warning);
-    return moment;
+    const time = parseTimestampInput(text, nowMs);
+    if (time === undefined)
+      throw new InvalidArgumentError(
+        `It must be like ${TIMESTAMP_FORMATS}, and a time that exists${timestampHint(text)}.`,
+      );
+    if (time.timeMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
+    warnIfAmbiguous(io, time.warning);
+    return time;
   };
 }

@@ -3,16 +3,16 @@ export type Examples = Readonly<Record<string, string>>;
 
 /** The width of the examples. It is the same in every window, because they are there to be copied. */
 const WIDTH = 80;
-const CONTINUED = ' \\';
+const LINE_CONTINUATION = ' \\';
 /** A line may be broken before an option, or behind a pipe or `&&`, unless that is inside quotes. */
-const PARTS = /(?:'[^']*'|"[^"]*"|(?! --?\w|(?<=\||&&) ).)+/g;
+const UNBREAKABLE_SEGMENTS = /(?:'[^']*'|"[^"]*"|(?! --?\w|(?<=\||&&) ).)+/g;
 
-function commandLines(line: string): string[] {
+function wrapCommand(line: string): string[] {
   if (line.length + 2 <= WIDTH) return [`  ${line}`];
   const lines: string[] = [];
-  for (const part of line.match(PARTS) ?? []) {
-    const longer = `${lines.at(-1)} ${part}`;
-    if (lines.length > 0 && longer.length + CONTINUED.length <= WIDTH) lines[lines.length - 1] = longer;
+  for (const part of line.match(UNBREAKABLE_SEGMENTS) ?? []) {
+    const joined = `${lines.at(-1)} ${part}`;
+    if (lines.length > 0 && joined.length + LINE_CONTINUATION.length <= WIDTH) lines[lines.length - 1] = joined;
     else lines.push(`${lines.length === 0 ? '  ' : '    '}${part}`);
   }
   return lines;
@@ -24,8 +24,8 @@ function commandLines(line: string): string[] {
  */
 export function examplesText(examples: Examples, command?: string): string {
   const texts = Object.entries(examples).map(([line, purpose]) => {
-    const whole = command === undefined ? line : `${command} ${line}`;
-    return `  # ${purpose}\n${commandLines(whole).join(`${CONTINUED}\n`)}\n`;
+    const fullLine = command === undefined ? line : `${command} ${line}`;
+    return `  # ${purpose}\n${wrapCommand(fullLine).join(`${LINE_CONTINUATION}\n`)}\n`;
   });
   return texts.length === 0 ? '' : `Examples:\n${texts.join('\n')}`;
 }

@@ -5,23 +5,23 @@ type Parser = (text: string, previous: never) => unknown;
 
 /** An option without `help` is hidden. */
 export function option(flags: string, help?: string, parse?: Parser): Option {
-  const made = new Option(flags, help).hideHelp(help === undefined);
-  return parse === undefined ? made : made.argParser(parse as (text: string) => unknown);
+  const result = new Option(flags, help).hideHelp(help === undefined);
+  return parse === undefined ? result : result.argParser(parse as (text: string) => unknown);
 }
 
 /** Stores the value of an option under another name. */
-export function storedAs(name: string, of: Option): Option {
-  return Object.assign(of, { attributeName: () => name });
+export function storedAs(name: string, base: Option): Option {
+  return Object.assign(base, { attributeName: () => name });
 }
 
 /**
  * Adds hidden aliases that other tools use for an option with a value, such as `--replicas` for `--replication-factor`.
  */
-export function withAliases(of: Option, ...aliases: readonly string[]): Option[] {
+export function withAliases(base: Option, ...aliases: readonly string[]): Option[] {
   const hidden = aliases.map((flags) =>
-    storedAs(of.attributeName(), option(`${flags} <value>`, undefined, of.parseArg)),
+    storedAs(base.attributeName(), option(`${flags} <value>`, undefined, base.parseArg)),
   );
-  return [of, ...hidden];
+  return [base, ...hidden];
 }
 
 /** Puts options under a heading of the help. */

@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import { restoreConfigCommas, splitList } from '../../../base/text/lists.ts';
 
-export function wholeNumber(min: number, max: number): (text: string) => number {
+export function integerInRange(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (!/^\d+$/.test(text) || value < min || value > max) {
@@ -46,5 +46,5 @@ export function partitionNumbers(text: string, previous: readonly number[] = [])
 
 /** The value of `--tail`, as Docker takes it: a number of lines, or `all`. */
 export function tailCount(text: string): number {
-  return text === 'all' ? Number.POSITIVE_INFINITY : wholeNumber(0, 1_000_000)(text);
+  return text === 'all' ? Number.POSITIVE_INFINITY : integerInRange(0, 1_000_000)(text);
 }

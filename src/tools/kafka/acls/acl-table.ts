@@ -3,7 +3,7 @@
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { type Acl, operationOption } from '../../../client/admin/security/acls.ts';
-import { shownWidth, wrapped } from '../../terminal/table-width.ts';
+import { displayWidth, wrapText } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { aclJson } from './acl-text.ts';
 
@@ -44,8 +44,8 @@ function rowsOf(acls: readonly Acl[]): Row[] {
 /** One block per resource, with a line for each row. */
 function blocksOf(rows: readonly Row[], columns: number): string {
   const lines = rows.flatMap(({ resource, principal, access, operations, host }, i) => {
-    const sentence = `${access} ${principal}${host === '*' ? '' : ` from ${host}`}: ${operations.join(', ')}`;
-    const indented = `  ${wrapped(sentence, Math.max(columns - 4, 1)).replaceAll('\n', '\n    ')}`;
+    const text = `${access} ${principal}${host === '*' ? '' : ` from ${host}`}: ${operations.join(', ')}`;
+    const indented = `  ${wrapText(text, Math.max(columns - 4, 1)).replaceAll('\n', '\n    ')}`;
     return resource === rows[i - 1]?.resource ? [indented] : [resource, indented];
   });
   return `${lines.join('\n')}\n`;
@@ -62,5 +62,5 @@ export async function aclTable(acls: readonly Acl[], columns: number): Promise<s
     ['Resource', 'Principal', 'Access', 'Operations', 'From host'].slice(0, columnCount),
     rows.map((row) => [row.resource, row.principal, row.access, row.operations.join(', '), row.host]),
   );
-  return table.split('\n').every((line) => shownWidth(line) <= columns) ? table : blocksOf(rows, columns);
+  return table.split('\n').every((line) => displayWidth(line) <= columns) ? table : blocksOf(rows, columns);
 }

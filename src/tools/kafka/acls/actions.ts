@@ -16,17 +16,17 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
-import { askBeforeDeletion, canAsk, draw } from '../../terminal/terminal.ts';
-import { type AdminRun, asExecution } from '../admin/admin-session.ts';
+import { canPrompt, confirmDeletion, draw } from '../../terminal/terminal.ts';
+import { type AdminActionContext, withExecutionException } from '../admin/admin-session.ts';
 import { executionException, JavaException } from '../java/errors.ts';
 import { printJson } from '../runner/json-output.ts';
 import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
-import type { AclsLine } from './options.ts';
+import type { AclsCommandLine } from './options.ts';
 import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
-import { slipsIn } from './slips.ts';
+import { aclWarnings } from './slips.ts';
 
-type Run = AdminRun<AclsLine>;
+type AclsContext = AdminActionContext<AclsCommandLine>;
 
 const ANY_ENTRY = { principal: null, host: null, operation: AclOperation.ANY, permissionType: AclPermission.ANY };
 const ANY_RESOURCE = { resourceType: AclResource.ANY, resourceName: null, patternType: AclPattern.ANY };
@@ -39,7 +39,7 @@ function throwFirst(errors: readonly (KafkaError | undefined)[]): void {
 async function matchingAcls(admin: KafkaClient, filters: readonly AclFilter[]): Promise<Acl[]> {
   const found = new Map<string, Acl>();
   for (const filter of filters) {
-    for (const acl of await asExecution(describeAcls(admin, filter))) found.set(aclKey(acl), acl);
+    for (const acl of await withExecutionException(describeAcls(admin, filter))) found.set(aclKey(acl), acl);
   }
   return [...found.values()];
 }
@@ -54,7 +54,7 @@ function entryLines(acls: readonly Acl[]): string {
 }
 
 /** Runs `--add`: creates the ACLs that do not exist yet. */
-export async function addAcls({ admin, line, io }: Run): Promise<void> {
+export async function addAcls({ admin, line, io }: AclsContext): Promise<void> {
   const pattern = patternTypeName(line);
   if (pattern === 'ANY' || pattern === 'MATCH') {
     line.reject(`A '--resource-pattern-type' value of '${pattern}' is not valid when adding acls.`);
@@ -63,7 +63,7 @@ export async function addAcls({ admin, line, io }: Run): Promise<void> {
   if (requested.some(({ entries }) => entries.length === 0)) {
     line.reject('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.');
   }
-  const printForScripts = (text: string): void => {
+  const printIfPiped = (text: string): void => {
     if (line.output === 'text' && !io.terminal.stdout) io.stdout.write(text);
   };
   const added: Acl[] = [];
@@ -73,13 +73,13 @@ export async function addAcls({ admin, line, io }: Run): Promise<void> {
       const existing = new Set((await matchingAcls(admin, [{ ...resource, ...ANY_ENTRY }])).map(aclKey));
       const acls = entries.map((entry) => ({ ...resource, ...entry }));
       for (const acl of acls.filter((candidate) => existing.has(aclKey(candidate)))) {
-        printForScripts(`Acl (pattern=${patternText(acl)}, entry=${entryText(acl)}) already exists.\n`);
+        printIfPiped(`Acl (pattern=${patternText(acl)}, entry=${entryText(acl)}) already exists.\n`);
         unchanged.push(acl);
       }
       const missing = acls.filter((acl) => !existing.has(aclKey(acl)));
       if (missing.length === 0) continue;
-      printForScripts(`Adding ACLs for resource \`${patternText(resource)}\`: \n ${entryLines(missing)}\n\n`);
-      const errors = await asExecution(createAcls(admin, missing));
+      printIfPiped(`Adding ACLs for resource \`${patternText(resource)}\`: \n ${entryLines(missing)}\n\n`);
+      const errors = await withExecutionException(createAcls(admin, missing));
       added.push(...missing.filter((_, i) => errors[i] === undefined));
       throwFirst(errors);
     }
@@ -92,7 +92,7 @@ export async function addAcls({ admin, line, io }: Run): Promise<void> {
   }
   if (io.terminal.stderr) {
     await io.stdout.drained();
-    for (const slip of slipsIn(requested)) printLine(io, `${io.calledAs}: ${slip}`, 'stderr');
+    for (const warning of aclWarnings(requested)) printLine(io, `${io.calledAs}: ${warning}`, 'stderr');
   }
   if (line.output === 'json') printJson(io, { added: added.map(aclJson) });
 }
@@ -101,7 +101,7 @@ function filtersOf({ resource, entries }: ResourceEntries): AclFilter[] {
   return (entries.length === 0 ? [ANY_ENTRY] : entries).map((entry) => ({ ...resource, ...entry }));
 }
 
-function questionText({ resource, entries }: ResourceEntries): string {
+function confirmationPrompt({ resource, entries }: ResourceEntries): string {
   const where = `resource filter \`${patternText(resource)}\``;
   const acls = entries.map((entry) => ({ ...resource, ...entry }));
   const what =
@@ -114,7 +114,7 @@ async function confirmedOnStdin(requested: readonly ResourceEntries[], io: Comma
   const answers = createInterface({ input: io.stdin })[Symbol.asyncIterator]();
   const filters: AclFilter[] = [];
   for (const each of requested) {
-    io.stdout.write(questionText(each));
+    io.stdout.write(confirmationPrompt(each));
     const answer = await answers.next();
     if (answer.done) throw usageError('cannot prompt for confirmation', 'Add --force.');
     if (answer.value.toLowerCase() === 'y') filters.push(...filtersOf(each));
@@ -126,7 +126,7 @@ async function confirmedOnStdin(requested: readonly ResourceEntries[], io: Comma
 /** Fails like Kafka's tool when it has no console to prompt on. */
 function failWithoutConsole(first: ResourceEntries, io: CommandContext): never {
   if (io.terminal.stderr) throw usageError('cannot prompt for confirmation', 'Add --force.');
-  io.stdout.write(questionText(first));
+  io.stdout.write(confirmationPrompt(first));
   throw new JavaException(
     'java.lang.NullPointerException',
     'Cannot invoke "java.io.Console.readLine()" because the return value of "java.lang.System.console()" is null',
@@ -135,29 +135,29 @@ function failWithoutConsole(first: ResourceEntries, io: CommandContext): never {
 
 /** Shows the ACLs that would be removed, and asks. Returns those ACLs: one that is added meanwhile must stay. */
 async function confirmedFilters(
-  { admin, line, io }: Run,
+  { admin, line, io }: AclsContext,
   requested: readonly ResourceEntries[],
 ): Promise<readonly AclFilter[]> {
-  if (!io.terminal.stdin && line.output === 'text' && io.tool?.oldSpellings.has('--authorizer-properties'))
+  if (!io.terminal.stdin && line.output === 'text' && io.tool?.legacyUsages.has('--authorizer-properties'))
     return confirmedOnStdin(requested, io);
-  if (!canAsk(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
+  if (!canPrompt(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
   const acls = await matchingAcls(admin, requested.flatMap(filtersOf));
   if (acls.length === 0) return [];
   draw(io, await aclTable(acls, io.columns));
-  await askBeforeDeletion(io, 'Remove these ACLs?');
+  await confirmDeletion(io, 'Remove these ACLs?');
   return acls;
 }
 
 /** Runs `--remove`: asks for confirmation unless `--force` is given. */
-export async function removeAcls(run: Run): Promise<void> {
-  const { admin, line, io } = run;
+export async function removeAcls(context: AclsContext): Promise<void> {
+  const { admin, line, io } = context;
   const requested = requestedAcls(line);
   const isForced = line.has('force');
   // Like Kafka's tool, --force sends a request for each resource: a controller removes at most 10,000 ACLs at once.
-  const requests = isForced ? requested.map(filtersOf) : [await confirmedFilters(run, requested)];
+  const requests = isForced ? requested.map(filtersOf) : [await confirmedFilters(context, requested)];
   const removed = new Map<string, Acl>();
   for (const filters of requests)
-    for (const result of filters.length === 0 ? [] : await asExecution(deleteAcls(admin, filters))) {
+    for (const result of filters.length === 0 ? [] : await withExecutionException(deleteAcls(admin, filters))) {
       if (result instanceof KafkaError) throw executionException(result);
       throwFirst(result.map(({ error }) => error));
       for (const { acl } of result) removed.set(aclKey(acl), acl);
@@ -176,15 +176,15 @@ function printBlocks(acls: readonly Acl[], io: CommandContext): void {
 }
 
 /** Runs `--list`. */
-export async function listAcls({ admin, line, io }: Run): Promise<void> {
+export async function listAcls({ admin, line, io }: AclsContext): Promise<void> {
   const resources = resourcesOf(line);
   const principals = principalsOf(line, 'principal');
   const filters = (resources.length === 0 ? [ANY_RESOURCE] : resources).map((resource) => ({
     ...resource,
     ...ANY_ENTRY,
   }));
-  const named = filters.flatMap((filter) => principals.map((principal) => ({ ...filter, principal })));
-  const all = await matchingAcls(admin, principals.length === 0 ? filters : named);
+  const principalFilters = filters.flatMap((filter) => principals.map((principal) => ({ ...filter, principal })));
+  const all = await matchingAcls(admin, principals.length === 0 ? filters : principalFilters);
   const acls = all.filter(({ principal }) => principals.length === 0 || principals.includes(principal));
   if (line.output === 'json') printJson(io, acls.map(aclJson));
   else if (io.terminal.stdout) {

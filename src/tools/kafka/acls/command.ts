@@ -1,24 +1,24 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { javaFailure } from '../runner/failures.ts';
-import { ACLS_OPTIONS, type AclsLine } from './options.ts';
+import { ACLS_OPTIONS, type AclsCommandLine } from './options.ts';
 
 const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   name: 'kafka-acls',
   summary: 'Manage ACLs',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: ACLS_OPTIONS,
-  helpSentence: 'This tool helps to manage acls on kafka.',
+  helpMessage: 'This tool helps to manage acls on kafka.',
   parserErrors: 'message and usage',
   connects: { writes: ['add', 'remove'], destroys: ['remove'] },
-  failure,
+  failure: toCommandError,
   // Many guides write `--cluster kafka-cluster`. That is the resource's only name, so it is not a stray argument.
-  respell: (line) =>
+  rewriteArgs: (line) =>
     line.options.some(({ name }) => name === 'cluster')
-      ? { ...line, leftOver: line.leftOver.filter((word) => word !== 'kafka-cluster') }
+      ? { ...line, unconsumed: line.unconsumed.filter((arg) => arg !== 'kafka-cluster') }
       : undefined,
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all ACLs',
@@ -31,14 +31,14 @@ const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   },
 };
 
-function check(line: AclsLine): void {
+function check(line: AclsCommandLine): void {
   if (line.count('bootstrap-server', 'bootstrap-controller') > 1) {
     line.reject('Only one of --bootstrap-server or --bootstrap-controller must be specified');
   }
   if (line.count('bootstrap-server', 'bootstrap-controller') === 0) {
-    line.rejectOrAsk('One of --bootstrap-server or --bootstrap-controller must be specified', ['bootstrap-server']);
+    line.rejectOrPrompt('One of --bootstrap-server or --bootstrap-controller must be specified', ['bootstrap-server']);
   }
-  line.oneAction(['list', 'add', 'remove'], '--list, --add, --remove. ');
+  line.requireOneAction(['list', 'add', 'remove'], '--list, --add, --remove. ');
   line.forbidWith('list', 'producer', 'consumer', 'allow-host', 'allow-principal', 'deny-host', 'deny-principal');
   line.forbidWith('producer', 'operation', 'deny-principal', 'deny-host');
   line.forbidWith('consumer', 'operation', 'deny-principal', 'deny-host');
@@ -58,17 +58,17 @@ function check(line: AclsLine): void {
   }
 }
 
-function reasonForPeople(error: unknown): string {
+function friendlyMessage(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined;
-  if (!(cause instanceof KafkaError) || cause.errorName !== 'SECURITY_DISABLED') return reasonOf(error);
+  if (!(cause instanceof KafkaError) || cause.errorName !== 'SECURITY_DISABLED') return rootCauseMessage(error);
   const config = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer';
   return `this cluster does not check ACLs, so everybody may do everything. Start it with --acls, or with ${config}`;
 }
 
-function failure(error: unknown): CommandError {
+function toCommandError(error: unknown): CommandError {
   const reason = javaMessageOf(error);
   const stdout = `Error while executing ACL command: ${reason}\n${javaTrace(error)}\n\n`;
-  return javaFailure(error, { stdout, reason }, reasonForPeople(error));
+  return javaFailure(error, { stdout, reason }, friendlyMessage(error));
 }
 
 export const tool = joptTool(SPEC, async (line, io) => {

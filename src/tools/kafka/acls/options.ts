@@ -85,4 +85,4 @@ export const ACLS_OPTIONS = {
   ),
 } satisfies OptionDeclarations;
 
-export type AclsLine = CommandLine<typeof ACLS_OPTIONS>;
+export type AclsCommandLine = CommandLine<typeof ACLS_OPTIONS>;

@@ -13,7 +13,7 @@ import {
 import { illegalArgument } from '../java/errors.ts';
 import { parsePrincipal } from '../java/principal.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
-import type { AclsLine } from './options.ts';
+import type { AclsCommandLine } from './options.ts';
 
 /** A resource that the command line names. */
 export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
@@ -34,7 +34,7 @@ const CLUSTER: ResourceFilter = {
 };
 
 /** The name of the pattern type. Throws JoptError for an unknown type. */
-export function patternTypeName(line: AclsLine): keyof typeof AclPattern {
+export function patternTypeName(line: AclsCommandLine): keyof typeof AclPattern {
   const text = line.valueOf('resource-pattern-type') ?? 'LITERAL';
   const name = (['ANY', 'MATCH', 'LITERAL', 'PREFIXED'] as const).find((known) => known === text.toUpperCase());
   if (name !== undefined) return name;
@@ -45,7 +45,10 @@ export function patternTypeName(line: AclsLine): keyof typeof AclPattern {
 }
 
 /** The principals of an option. Throws JavaException when a text is not a principal. */
-export function principalsOf(line: AclsLine, option: 'allow-principal' | 'deny-principal' | 'principal'): string[] {
+export function principalsOf(
+  line: AclsCommandLine,
+  option: 'allow-principal' | 'deny-principal' | 'principal',
+): string[] {
   return [...new Set(line.valuesGiven(option).map(parsePrincipal))];
 }
 
@@ -58,7 +61,7 @@ const RESOURCE_OPTIONS = {
 } as const;
 
 /** The resources that the command line names. */
-export function resourcesOf(line: AclsLine): ResourceFilter[] {
+export function resourcesOf(line: AclsCommandLine): ResourceFilter[] {
   const pattern = patternTypeName(line);
   const patternType = AclPattern[pattern];
   const resources: ResourceFilter[] = [];
@@ -73,7 +76,7 @@ export function resourcesOf(line: AclsLine): ResourceFilter[] {
   return resources;
 }
 
-function requiredResources(line: AclsLine): ResourceFilter[] {
+function requiredResources(line: AclsCommandLine): ResourceFilter[] {
   const resources = resourcesOf(line);
   if (resources.length === 0) {
     line.reject(
@@ -92,15 +95,15 @@ function operationName(text: string): OperationName {
   return names.find((name) => name.replaceAll('_', '') === text.toUpperCase()) ?? 'UNKNOWN';
 }
 
-function entriesFor(line: AclsLine, operations: readonly OperationName[]): Entry[] {
-  const sides = [
+function entriesFor(line: AclsCommandLine, operations: readonly OperationName[]): Entry[] {
+  const permissionOptions = [
     ['allow-principal', 'allow-host', 'ALLOW'],
     ['deny-principal', 'deny-host', 'DENY'],
   ] as const;
-  return sides.flatMap(([principalOption, hostOption, permission]) => {
+  return permissionOptions.flatMap(([principalOption, hostOption, permission]) => {
     const principals = principalsOf(line, principalOption);
-    const given = line.valuesGiven(hostOption).map((host) => host.trim());
-    const hosts = given.length > 0 ? [...new Set(given)] : ['*'];
+    const hostArgs = line.valuesGiven(hostOption).map((host) => host.trim());
+    const hosts = hostArgs.length > 0 ? [...new Set(hostArgs)] : ['*'];
     return principals.flatMap((principal) =>
       operations.flatMap((operation) =>
         hosts.map((host) => ({
@@ -118,7 +121,7 @@ function byType(resources: readonly ResourceFilter[], type: ResourceType): Resou
   return resources.filter(({ resourceType }) => resourceType === AclResource[type]);
 }
 
-function checkOperations(line: AclsLine, requested: readonly ResourceEntries[]): void {
+function checkOperations(line: AclsCommandLine, requested: readonly ResourceEntries[]): void {
   for (const { resource, entries } of requested) {
     const type = aclName(AclResource, resource.resourceType) as ResourceType;
     const valid: (Operation | 'ALL')[] = [...OPERATIONS_BY_RESOURCE[type], 'ALL'];
@@ -129,14 +132,14 @@ function checkOperations(line: AclsLine, requested: readonly ResourceEntries[]):
 }
 
 /** The ACLs that `--add` or `--remove` specify. Exits with the usage text when the options conflict. */
-export function requestedAcls(line: AclsLine): ResourceEntries[] {
+export function requestedAcls(line: AclsCommandLine): ResourceEntries[] {
   const requested = new Map<string, ResourceEntries>();
   const add = (resources: readonly ResourceFilter[], entries: readonly Entry[]) => {
     for (const resource of resources) {
       const key = JSON.stringify(resource);
-      const known = requested.get(key)?.entries ?? [];
-      const isNew = (entry: Entry) => !known.some((other) => JSON.stringify(other) === JSON.stringify(entry));
-      requested.set(key, { resource, entries: [...known, ...entries.filter(isNew)] });
+      const existing = requested.get(key)?.entries ?? [];
+      const isNew = (entry: Entry) => !existing.some((other) => JSON.stringify(other) === JSON.stringify(entry));
+      requested.set(key, { resource, entries: [...existing, ...entries.filter(isNew)] });
     }
   };
   if (!line.has('producer') && !line.has('consumer')) {

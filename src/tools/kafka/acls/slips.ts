@@ -11,7 +11,7 @@ const OPTIONS: ReadonlyMap<number, string> = new Map([
   [AclResource.TRANSACTIONAL_ID, '--transactional-id'],
 ]);
 
-export function nameSlip({
+export function resourceNameWarning({
   resourceType,
   resourceName,
 }: Pick<ResourceEntries['resource'], 'resourceType' | 'resourceName'>): string | undefined {
@@ -28,18 +28,18 @@ export function nameSlip({
   return resourceName.includes('*') ? `the * in ${resourceName} is no wildcard` : undefined;
 }
 
-export function hostSlip(host: string): string | undefined {
+export function hostWarning(host: string): string | undefined {
   if (host === '*' || parseAddressRange(host) !== undefined) return undefined;
   if (/\S[ ,]+\S/.test(host)) return `the host "${host}" never matches; for several hosts, repeat the option`;
   const address = isIP(host) === 0 ? undefined : addressText(addressBytes(host));
   if (address === host) return undefined;
-  const meant = host === 'localhost' ? '127.0.0.1' : address;
-  const question = meant === undefined ? '' : `; did you mean ${meant}?`;
-  return `the host ${host} never matches, because hosts are IP addresses as Java prints them${question}`;
+  const suggestedHost = host === 'localhost' ? '127.0.0.1' : address;
+  const suggestion = suggestedHost === undefined ? '' : `; did you mean ${suggestedHost}?`;
+  return `the host ${host} never matches, because hosts are IP addresses as Java prints them${suggestion}`;
 }
 
 /** The distinguished name of a certificate has commas, and may have blanks inside its values (RFC 2253). */
-export function principalSlip(principal: string): string | undefined {
+export function principalWarning(principal: string): string | undefined {
   const [, type = '', name = ''] = /^([^:]*):(.*)$/s.exec(principal) ?? [];
   if (type !== 'User' && /^user$/i.test(type))
     return `${principal} never matches, because the type is written User; did you mean User:${name}?`;
@@ -56,10 +56,10 @@ export function principalSlip(principal: string): string | undefined {
 }
 
 /** One warning for each suspicious resource name, principal or host. */
-export function slipsIn(requested: readonly ResourceEntries[]): string[] {
-  const slips = requested.flatMap(({ resource, entries }) => [
-    nameSlip(resource),
-    ...entries.flatMap(({ principal, host }) => [principalSlip(principal), hostSlip(host)]),
+export function aclWarnings(requested: readonly ResourceEntries[]): string[] {
+  const warnings = requested.flatMap(({ resource, entries }) => [
+    resourceNameWarning(resource),
+    ...entries.flatMap(({ principal, host }) => [principalWarning(principal), hostWarning(host)]),
   ]);
-  return [...new Set(slips)].filter((slip) => slip !== undefined);
+  return [...new Set(warnings)].filter((warning) => warning !== undefined);
 }

@@ -4,7 +4,7 @@ import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
-import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { executionException, JavaException, javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
 import { logText } from '../java/log-line.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 import { javaFailure, messageAndTrace, oneLine } from '../runner/failures.ts';
@@ -19,14 +19,14 @@ export interface AdminAddress {
 }
 
 /** The arguments of an action of a tool with a jopt-simple command line. */
-export interface AdminRun<Line> {
+export interface AdminActionContext<Line> {
   readonly admin: KafkaClient;
   readonly line: Line;
   readonly io: CommandContext;
 }
 
 /** The same for a subcommand of a tool with an argparse4j command line. */
-export interface SubcommandRun extends Omit<AdminRun<never>, 'line'> {
+export interface SubcommandContext extends Omit<AdminActionContext<never>, 'line'> {
   readonly parsed: ParsedArguments;
 }
 
@@ -103,7 +103,7 @@ export async function runAdminCommand(
     throw javaFailure(
       error,
       { stdout: `Error while executing ${command} : ${reason}\n`, stderr, reason },
-      oneLine(reasonOf(error)),
+      oneLine(rootCauseMessage(error)),
     );
   } finally {
     admin.close();
@@ -111,7 +111,7 @@ export async function runAdminCommand(
 }
 
 /** Waits like Java's Future.get: a KafkaError becomes the cause of an ExecutionException. */
-export async function asExecution<T>(call: Promise<T>): Promise<T> {
+export async function withExecutionException<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {

@@ -1,5 +1,5 @@
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
-import { reportWrongSettings } from '../../../network/errors.ts';
+import { reportInvalidSettings } from '../../../network/errors.ts';
 
 /**
  * Checks a list of addresses like some of Kafka's tools do before they connect. Returns Kafka's error text with its line end, or
@@ -15,6 +15,6 @@ export function bootstrapAddressProblem(addresses: string): string | undefined {
       .every((address) => parseHostPort(address) !== undefined)
   )
     return undefined;
-  reportWrongSettings(['bootstrap.servers']);
+  reportInvalidSettings(['bootstrap.servers']);
   return 'Please provide valid host:port like host1:9091,host2:9092\n';
 }

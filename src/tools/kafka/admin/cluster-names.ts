@@ -7,13 +7,13 @@ import type { CommandContext } from '../../framework/context.ts';
 import { type AdminAddress, withAdmin } from './admin-session.ts';
 
 /** Short timeouts for interactive name lookups. A healthy cluster responds sooner. */
-export const QUICK = new Map([
+export const SHORT_TIMEOUTS = new Map([
   ['request.timeout.ms', '5000'],
   ['default.api.timeout.ms', '5000'],
 ]);
 
 /** Looks up the topics, groups and partitions to list in interactive prompts. */
-export interface ClusterNames {
+export interface ResourceNameLookup {
   /** The topic names, sorted, without internal topics. */
   topic(): Promise<string[]>;
   /** The ids of the groups of some types, or of all groups. */
@@ -24,8 +24,8 @@ export interface ClusterNames {
 }
 
 /** The lookups fail the tool when the cluster does not respond. */
-export function clusterNames(io: CommandContext, { bootstrapServer }: AdminAddress): ClusterNames {
-  const address = { bootstrapServer, properties: QUICK };
+export function resourceNameLookup(io: CommandContext, { bootstrapServer }: AdminAddress): ResourceNameLookup {
+  const address = { bootstrapServer, properties: SHORT_TIMEOUTS };
   return {
     topic: async () => {
       const topics = await withAdmin(io, address, (admin) => listTopics(admin, { listInternal: false }));

@@ -6,32 +6,32 @@ import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
 import { JavaException } from '../java/errors.ts';
 
-export type FileReader = Pick<CommandContext, 'cwd' | 'stderr' | 'warnings'>;
+export type FileReadContext = Pick<CommandContext, 'cwd' | 'stderr' | 'warnings'>;
 
 /** The limit of ottla's brokers for the elements of one request. */
 const MAX_ENTRIES = 100_000;
-const WHOLE_NUMBER = /^-?\d{1,100}$/;
+const INTEGER_PATTERN = /^-?\d{1,100}$/;
 
 /** Reads a file that the command line names. Throws `java.io.IOException: Unable to read file` like Kafka's tools do. */
-export function readToolFile(path: string, io: FileReader): string {
+export function readToolFile(path: string, io: FileReadContext): string {
   try {
-    const { text, encoding, hadMark } = decodeTextWithEncoding(readUserFile(path, { cwd: io.cwd }), { name: path });
-    if (encoding !== 'UTF-8' || hadMark) {
-      const form = encoding === 'UTF-8' ? 'has a byte order mark' : `is in ${encoding}`;
-      warn(io, `${path} ${form}, which Apache Kafka's tool would misread; save it as UTF-8 without a mark`);
+    const { text, encoding, hadBom } = decodeTextWithEncoding(readUserFile(path, { cwd: io.cwd }), { name: path });
+    if (encoding !== 'UTF-8' || hadBom) {
+      const encodingProblem = encoding === 'UTF-8' ? 'has a byte order mark' : `is in ${encoding}`;
+      warn(io, `${path} ${encodingProblem}, which Apache Kafka's tool would misread; save it as UTF-8 without a mark`);
     }
     return text;
   } catch (error) {
-    const why = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
-    throw new JavaException('java.io.IOException', `Unable to read file ${path}${why}`, { cause: error });
+    const detail = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    throw new JavaException('java.io.IOException', `Unable to read file ${path}${detail}`, { cause: error });
   }
 }
 
 /**
  * Reads a file with a JSON object. Text after the object is left out, as in Kafka, but with a warning.
- * @param invalid Kafka's message for a text that is not JSON; by default the parser's
+ * @param invalidJsonMessage Kafka's message for a text that is not JSON; by default the parser's
  */
-export function readJsonFile(path: string, io: FileReader, invalid?: string): JsonObject {
+export function readJsonFile(path: string, io: FileReadContext, invalidJsonMessage?: string): JsonObject {
   const text = readToolFile(path, io);
   const reader = new JsonReader(text);
   try {
@@ -42,9 +42,9 @@ export function readJsonFile(path: string, io: FileReader, invalid?: string): Js
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     if (error.isTooDeep) throw new TextError(path, 'too large', `is nested more than ${MAX_JSON_DEPTH} levels deep`);
-    const why = text.trim() === '' ? 'it is empty' : `line ${error.line}: ${error.message.replaceAll(/\s+/g, ' ')}`;
-    const cause = new Error(`${path} is not valid JSON: ${why}`);
-    throw operationFailed(invalid ?? cause.message, cause);
+    const detail = text.trim() === '' ? 'it is empty' : `line ${error.line}: ${error.message.replaceAll(/\s+/g, ' ')}`;
+    const cause = new Error(`${path} is not valid JSON: ${detail}`);
+    throw operationFailed(invalidJsonMessage ?? cause.message, cause);
   }
 }
 
@@ -58,39 +58,39 @@ function mappingError(message: string): JavaException {
 
 /** Java prints a number that was written with a point or an exponent as a double. */
 function javaNumber(text: string): string {
-  if (WHOLE_NUMBER.test(text)) return text;
+  if (INTEGER_PATTERN.test(text)) return text;
   return Number.isInteger(Number(text)) ? Number(text).toFixed(1) : String(Number(text));
 }
 
-function unexpected(expected: string, value: Json): JavaException {
+function typeMismatch(expected: string, value: Json): JavaException {
   return mappingError(`Expected ${expected}, received ${printJson(value, { number: javaNumber })}`);
 }
 
 export function objectOf(value: Json): JsonObject {
   if (value instanceof Map) return value;
-  throw unexpected('JSON object', value);
+  throw typeMismatch('JSON object', value);
 }
 
 export function stringOf(value: Json): string {
   if (typeof value === 'string') return value;
-  throw unexpected('`String` value', value);
+  throw typeMismatch('`String` value', value);
 }
 
-function wholeNumberOf(value: Json, bits: number, expected: string): number {
-  const number = value instanceof JsonNumber && WHOLE_NUMBER.test(value.text) ? BigInt(value.text) : undefined;
-  if (number === undefined || BigInt.asIntN(bits, number) !== number) throw unexpected(expected, value);
+function sizedIntegerOf(value: Json, bits: number, expected: string): number {
+  const number = value instanceof JsonNumber && INTEGER_PATTERN.test(value.text) ? BigInt(value.text) : undefined;
+  if (number === undefined || BigInt.asIntN(bits, number) !== number) throw typeMismatch(expected, value);
   if (Number.isSafeInteger(Number(number))) return Number(number);
-  throw unexpected(`a value of at most ${Number.MAX_SAFE_INTEGER}`, value);
+  throw typeMismatch(`a value of at most ${Number.MAX_SAFE_INTEGER}`, value);
 }
 
 /** The value as an int32. Throws JavaException. */
 export function integerOf(value: Json): number {
-  return wholeNumberOf(value, 32, '`Integer` value');
+  return sizedIntegerOf(value, 32, '`Integer` value');
 }
 
 /** The value as an integer of up to 53 bits. Throws JavaException. */
 export function longOf(value: Json): number {
-  return wholeNumberOf(value, 64, '`Long` value');
+  return sizedIntegerOf(value, 64, '`Long` value');
 }
 
 /** The value of a field that must exist. Throws JavaException. */
@@ -103,7 +103,7 @@ export function fieldOf(object: JsonObject, name: string): Json {
 /** The array in a field of an object. Throws JavaException. */
 export function arrayIn(object: JsonObject, name: string, expected = 'JSON array'): readonly Json[] {
   const value = fieldOf(object, name);
-  if (!Array.isArray(value)) throw unexpected(expected, value);
+  if (!Array.isArray(value)) throw typeMismatch(expected, value);
   if (value.length <= MAX_ENTRIES) return value;
   throw operationFailed(`"${name}" has ${value.length} entries, and the limit is ${MAX_ENTRIES}; split the file`);
 }
@@ -119,7 +119,7 @@ export function partitionIn(entry: JsonObject): { topic: string; partition: numb
   return { topic: stringOf(fieldOf(entry, 'topic')), partition: integerOf(fieldOf(entry, 'partition')) };
 }
 
-export function repeated<T>(items: readonly T[]): T[] {
+export function findDuplicates<T>(items: readonly T[]): T[] {
   const seen = new Set<T>();
   return [...new Set(items.filter((item) => seen.has(item) || !seen.add(item)))];
 }

@@ -13,17 +13,21 @@ import { missingPartitionText, missingTopicText } from '../../records/topic-clie
 import { type GroupKind, kindOf } from '../group-tools/sibling-tools.ts';
 
 /** A short timeout, because a user is waiting. A healthy cluster responds sooner. */
-export const LOOKUP = { timeoutMs: 5000 };
+export const LOOKUP_OPTIONS = { timeoutMs: 5000 };
 
 /** A message suffix that suggests a similar name; empty when there is none. */
-export function suggestion(name: string, names: readonly string[]): string {
+export function didYouMean(name: string, names: readonly string[]): string {
   const similar = closestName(name, names);
   return similar === undefined ? '' : `; did you mean ${similar}?`;
 }
 
 /** The message for a topic or partition that does not exist. */
-export async function wrongTopicText(client: KafkaClient, topic: string, partition = 0): Promise<string | undefined> {
-  const found = (await describeTopics(client, [topic], LOOKUP).catch(() => undefined))?.get(topic);
+export async function unknownTopicMessage(
+  client: KafkaClient,
+  topic: string,
+  partition = 0,
+): Promise<string | undefined> {
+  const found = (await describeTopics(client, [topic], LOOKUP_OPTIONS).catch(() => undefined))?.get(topic);
   if (found === undefined) return undefined;
   if (found instanceof KafkaError) {
     if (found.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return undefined;
@@ -34,8 +38,13 @@ export async function wrongTopicText(client: KafkaClient, topic: string, partiti
 }
 
 /** The message for a broker that is fenced or does not exist. */
-export async function wrongBrokerText(client: KafkaClient, brokerId: number | string): Promise<string | undefined> {
-  const cluster = await describeCluster(client, { ...LOOKUP, includeFencedBrokers: true }).catch(() => undefined);
+export async function unavailableBrokerMessage(
+  client: KafkaClient,
+  brokerId: number | string,
+): Promise<string | undefined> {
+  const cluster = await describeCluster(client, { ...LOOKUP_OPTIONS, includeFencedBrokers: true }).catch(
+    () => undefined,
+  );
   if (cluster === undefined) return undefined;
   const broker = cluster.nodes.find(({ id }) => id === Number(brokerId));
   if (broker !== undefined) return broker.isFenced ? `broker ${brokerId} is down, so it cannot be asked` : undefined;
@@ -49,12 +58,12 @@ export async function missingGroup(
   group: string,
   kinds: readonly GroupKind[],
 ): Promise<{ suggestion: string } | undefined> {
-  const listed = await listGroups(client, LOOKUP).catch(() => undefined);
-  if (listed === undefined || listed.errors.length > 0) return undefined;
-  if (listed.groups.some(({ groupId }) => groupId === group)) return undefined;
-  const candidates = listed.groups.filter((listing) => kinds.some((kind) => kind === kindOf(listing)));
+  const result = await listGroups(client, LOOKUP_OPTIONS).catch(() => undefined);
+  if (result === undefined || result.errors.length > 0) return undefined;
+  if (result.groups.some(({ groupId }) => groupId === group)) return undefined;
+  const candidates = result.groups.filter((listing) => kinds.some((kind) => kind === kindOf(listing)));
   const names = candidates.map(({ groupId }) => groupId);
-  return { suggestion: suggestion(group, names) };
+  return { suggestion: didYouMean(group, names) };
 }
 
 export async function missingGroupText(

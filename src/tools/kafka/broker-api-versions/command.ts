@@ -11,14 +11,14 @@ import { printJson } from '../runner/json-output.ts';
 import { apiVersionsOf, nodeText, nodeVersionsJson, nodeVersionsText } from '../versions/api-versions-text.ts';
 import { BROKER_API_VERSIONS_OPTIONS } from './options.ts';
 
-type ApiVersionsLine = CommandLine<typeof BROKER_API_VERSIONS_OPTIONS>;
+type ApiVersionsCommandLine = CommandLine<typeof BROKER_API_VERSIONS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof BROKER_API_VERSIONS_OPTIONS> = {
   name: 'kafka-broker-api-versions',
   summary: 'Show the API versions of brokers',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: BROKER_API_VERSIONS_OPTIONS,
-  helpSentence: 'This tool helps to retrieve broker version information.',
+  helpMessage: 'This tool helps to retrieve broker version information.',
   parserErrors: 'message and trace',
   connects: {},
   failure: messageAndTrace,
@@ -30,7 +30,7 @@ const SPEC: CommandLineSpec<typeof BROKER_API_VERSIONS_OPTIONS> = {
 /** The timeout of Kafka's tool; it is shorter than that of an admin client. */
 const TIMEOUT_MS = 5000;
 
-async function printVersions(line: ApiVersionsLine, io: CommandContext): Promise<void> {
+async function printVersions(line: ApiVersionsCommandLine, io: CommandContext): Promise<void> {
   const bootstrapServer = line.valueOf('bootstrap-server') ?? '';
   await withAdmin(io, { bootstrapServer }, async (admin) => {
     const nodes = await describeApiVersions(admin, { timeoutMs: TIMEOUT_MS }).catch((error: unknown) => {

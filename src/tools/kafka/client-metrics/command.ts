@@ -10,7 +10,7 @@ import {
 import type { KafkaClient } from '../../../client/index.ts';
 import { printLine } from '../../framework/render.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { type AdminRun, addressOf, runAdminCommand } from '../admin/admin-session.ts';
+import { type AdminActionContext, addressOf, runAdminCommand } from '../admin/admin-session.ts';
 import { illegalArgument } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -18,16 +18,16 @@ import { messageAndTrace } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
-type MetricsLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;
+type MetricsCommandLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
   name: 'kafka-client-metrics',
   summary: 'Manage client metrics subscriptions',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: CLIENT_METRICS_OPTIONS,
-  helpSentence: 'This tool helps to manipulate and describe client metrics configurations.',
+  helpMessage: 'This tool helps to manipulate and describe client metrics configurations.',
   parserErrors: 'message and usage',
-  connects: { writes: ['alter', 'delete'], destroys: ['delete'], requires: 'ListConfigResources' },
+  connects: { writes: ['alter', 'delete'], destroys: ['delete'], requiredApi: 'ListConfigResources' },
   failure: messageAndTrace,
   examples: {
     '--bootstrap-server localhost:9092 --alter --name consumers --metrics org.apache.kafka.consumer. --interval 30000':
@@ -39,10 +39,10 @@ const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
 const ACTIONS = ['alter', 'delete', 'describe', 'list'] as const;
 const MAX_WAIT_MS = 30_000;
 
-type Run = AdminRun<MetricsLine>;
+type ActionContext = AdminActionContext<MetricsCommandLine>;
 
-function check(line: MetricsLine): void {
-  line.oneAction(ACTIONS, '--alter, --delete, --describe or --list.');
+function check(line: MetricsCommandLine): void {
+  line.requireOneAction(ACTIONS, '--alter, --delete, --describe or --list.');
   if (!line.has('bootstrap-server')) throw illegalArgument('--bootstrap-server must be specified.');
   line.forbidWith('delete', 'generate-name', 'interval', 'match', 'metrics');
   line.forbidWith('describe', 'generate-name', 'interval', 'match', 'metrics');
@@ -65,7 +65,7 @@ function timeoutOf(admin: KafkaClient): number {
   return Math.min(MAX_WAIT_MS, admin.config.defaultApiTimeoutMs);
 }
 
-async function subscriptions(admin: KafkaClient): Promise<string[]> {
+async function listSubscriptions(admin: KafkaClient): Promise<string[]> {
   const resources = await listConfigResources(admin, [ConfigResourceType.CLIENT_METRICS], {
     timeoutMs: timeoutOf(admin),
   });
@@ -82,8 +82,8 @@ async function configsOf(admin: KafkaClient, name: string): Promise<{ name: stri
   }));
 }
 
-async function change(
-  { admin }: Run,
+async function alterConfigs(
+  { admin }: ActionContext,
   name: string,
   ops: readonly { name: string; op: number; value: string | null }[],
 ): Promise<void> {
@@ -92,8 +92,8 @@ async function change(
   if (error !== undefined) throw error;
 }
 
-async function alter(run: Run): Promise<void> {
-  const { line, io } = run;
+async function alter(context: ActionContext): Promise<void> {
+  const { line, io } = context;
   const name = line.has('generate-name') ? randomUuid(io.random) : (line.valueOf('name') ?? '');
   const ops = [
     ['interval.ms', line.has('interval') ? line.valueOf('interval') : undefined],
@@ -103,27 +103,27 @@ async function alter(run: Run): Promise<void> {
     if (config === undefined || value === undefined) return [];
     return [{ name: config, op: value === '' ? AlterConfigOpType.DELETE : AlterConfigOpType.SET, value }];
   });
-  await change(run, name, ops);
+  await alterConfigs(context, name, ops);
   if (line.output === 'json')
     printJson(io, { name, changed: ops.map(({ name: config, value }) => ({ config, value })) });
   else printLine(io, `Altered client metrics config for ${name}.`);
 }
 
-async function remove(run: Run): Promise<void> {
-  const name = run.line.valueOf('name') ?? '';
-  const configs = await configsOf(run.admin, name);
-  await change(
-    run,
+async function remove(context: ActionContext): Promise<void> {
+  const name = context.line.valueOf('name') ?? '';
+  const configs = await configsOf(context.admin, name);
+  await alterConfigs(
+    context,
     name,
     configs.map((config) => ({ ...config, op: AlterConfigOpType.DELETE })),
   );
-  if (run.line.output === 'json') printJson(run.io, { deleted: name });
-  else printLine(run.io, `Deleted client metrics config for ${name}.`);
+  if (context.line.output === 'json') printJson(context.io, { deleted: name });
+  else printLine(context.io, `Deleted client metrics config for ${name}.`);
 }
 
-async function describe({ admin, line, io }: Run): Promise<void> {
+async function describe({ admin, line, io }: ActionContext): Promise<void> {
   const requestedName = line.valueOf('name');
-  const all = await subscriptions(admin);
+  const all = await listSubscriptions(admin);
   if (requestedName !== undefined && !all.includes(requestedName)) {
     if (line.output === 'json') printJson(io, []);
     else printLine(io, `The client metric resource ${requestedName} doesn't exist and doesn't have dynamic config.`);
@@ -148,18 +148,18 @@ async function describe({ admin, line, io }: Run): Promise<void> {
   if (line.output === 'json') printJson(io, documents);
 }
 
-async function list({ admin, line, io }: Run): Promise<void> {
-  const names = await subscriptions(admin);
+async function list({ admin, line, io }: ActionContext): Promise<void> {
+  const names = await listSubscriptions(admin);
   if (line.output === 'json') printJson(io, names);
   else if (names.length === 0 && io.terminal.stdout) io.stdout.write('No metrics are requested from clients.\n');
   else for (const name of names.length === 0 ? [''] : names) printLine(io, name);
 }
 
-const RUN = { alter, delete: remove, describe, list };
+const HANDLERS = { alter, delete: remove, describe, list };
 
 export const tool = joptTool(SPEC, async (line, io) => {
   check(line);
-  const action = RUN[ACTIONS.find((name) => line.has(name)) ?? 'list'];
+  const action = HANDLERS[ACTIONS.find((name) => line.has(name)) ?? 'list'];
   const logger = 'org.apache.kafka.tools.ClientMetricsCommand';
   await runAdminCommand(io, addressOf(line), 'client metrics command', logger, (admin) => action({ admin, line, io }));
 });

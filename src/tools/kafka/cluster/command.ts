@@ -9,9 +9,9 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { addressOf, asExecution, type SubcommandRun, withAdmin } from '../admin/admin-session.ts';
+import { addressOf, type SubcommandContext, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { illegalArgument, javaMessageOf } from '../java/errors.ts';
-import { logTwin } from '../java/log-line.ts';
+import { logErrorUnlessTerminal } from '../java/log-line.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { argparseUsage } from '../parsers/argparse/help.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
@@ -23,11 +23,11 @@ import { CLUSTER_PARSER } from './options.ts';
 const SPEC: ArgparseSpec = {
   name: 'kafka-cluster',
   summary: 'Show the id and the nodes of a cluster, unregister nodes',
-  answersInJson: true,
+  supportsJsonOutput: true,
   parser: CLUSTER_PARSER,
   helpExitCode: 1,
   connects: {
-    oldConfig: 'config',
+    deprecatedConfigOption: 'config',
     writes: ['unregister', 'unregister-controller'],
     destroys: ['unregister', 'unregister-controller'],
   },
@@ -38,8 +38,8 @@ const SPEC: ArgparseSpec = {
   },
 };
 
-async function clusterId({ admin, parsed, io }: SubcommandRun): Promise<void> {
-  const { clusterId: id } = await asExecution(describeCluster(admin));
+async function clusterId({ admin, parsed, io }: SubcommandContext): Promise<void> {
+  const { clusterId: id } = await withExecutionException(describeCluster(admin));
   if (parsed.output === 'json') printJson(io, { clusterId: id });
   else if (id === '') io.stdout.write('No cluster ID found. The Kafka version is probably too old.\n');
   else io.stdout.write(`Cluster ID: ${id}\n`);
@@ -47,7 +47,7 @@ async function clusterId({ admin, parsed, io }: SubcommandRun): Promise<void> {
 
 const ADMIN_LOGGER = 'org.apache.kafka.clients.admin.KafkaAdminClient';
 
-async function unregister({ admin, parsed, io }: SubcommandRun, kind: 'broker' | 'controller'): Promise<void> {
+async function unregister({ admin, parsed, io }: SubcommandContext, kind: 'broker' | 'controller'): Promise<void> {
   const id = parsed.numberOf('id') ?? 0;
   try {
     await (kind === 'broker' ? unregisterBroker(admin, id) : unregisterController(admin, id));
@@ -58,10 +58,10 @@ async function unregister({ admin, parsed, io }: SubcommandRun, kind: 'broker' |
       return;
     }
     if (error instanceof KafkaError) {
-      const what = `Unregister ${kind} request for ${kind} ID ${id} failed: ${javaMessageOf(error)}`;
-      logTwin(io, admin.config.logPrefix + what, ADMIN_LOGGER);
+      const message = `Unregister ${kind} request for ${kind} ID ${id} failed: ${javaMessageOf(error)}`;
+      logErrorUnlessTerminal(io, admin.config.logPrefix + message, ADMIN_LOGGER);
     }
-    await asExecution(Promise.reject(error));
+    await withExecutionException(Promise.reject(error));
   }
   const name = kind === 'broker' ? 'Broker' : 'Controller';
   if (parsed.output === 'json') printJson(io, { unregistered: id });
@@ -69,22 +69,22 @@ async function unregister({ admin, parsed, io }: SubcommandRun, kind: 'broker' |
 }
 
 /** The columns that a narrow window omits. */
-const NARROW: Readonly<Record<string, { leaveOut: number }>> = {
-  ENDPOINT_TYPE: { leaveOut: 1 },
-  RACK: { leaveOut: 2 },
+const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
+  ENDPOINT_TYPE: { dropOrder: 1 },
+  RACK: { dropOrder: 2 },
 };
 
 const WIDTH_WITHOUT_NODES = 100;
 const WIDTH_WITHOUT_RACKS = 10;
 
-async function listEndpoints({ admin, parsed, io }: SubcommandRun): Promise<void> {
+async function listEndpoints({ admin, parsed, io }: SubcommandContext): Promise<void> {
   const includeFencedBrokers = parsed.has('include-fenced-brokers');
-  const ofControllers = parsed.has('bootstrap-controller');
-  if (includeFencedBrokers && ofControllers) {
+  const usesControllers = parsed.has('bootstrap-controller');
+  if (includeFencedBrokers && usesControllers) {
     throw illegalArgument('The option --include-fenced-brokers is only supported with --bootstrap-server option');
   }
-  const { nodes } = await asExecution(describeCluster(admin, { includeFencedBrokers }));
-  const type = ofControllers ? 'controller' : 'broker';
+  const { nodes } = await withExecutionException(describeCluster(admin, { includeFencedBrokers }));
+  const type = usesControllers ? 'controller' : 'broker';
   if (parsed.output === 'json') {
     printJson(
       io,
@@ -92,25 +92,25 @@ async function listEndpoints({ admin, parsed, io }: SubcommandRun): Promise<void
     );
     return;
   }
-  const headers = ['ID', 'HOST', 'PORT', 'RACK', ...(ofControllers ? [] : ['STATE']), 'ENDPOINT_TYPE'];
+  const headers = ['ID', 'HOST', 'PORT', 'RACK', ...(usesControllers ? [] : ['STATE']), 'ENDPOINT_TYPE'];
   const rows = nodes.map(({ id, host, port, rack, isFenced }) => [
     String(id),
     host,
     String(port),
     rack ?? 'null',
-    ...(ofControllers ? [] : [isFenced ? 'fenced' : 'unfenced']),
+    ...(usesControllers ? [] : [isFenced ? 'fenced' : 'unfenced']),
     type,
   ]);
   if (io.terminal.stdout) {
     await writeTable(
       io,
-      headers.map((title) => ({ title, ...NARROW[title] })),
+      headers.map((title) => ({ title, ...OPTIONAL_COLUMNS[title] })),
       rows,
     );
     return;
   }
-  const longest = (texts: readonly string[], none: number) =>
-    texts.length === 0 ? none : Math.max(...texts.map(({ length }) => length));
+  const longest = (texts: readonly string[], fallback: number) =>
+    texts.length === 0 ? fallback : Math.max(...texts.map(({ length }) => length));
   const hostWidth = longest(
     nodes.map(({ host }) => host),
     WIDTH_WITHOUT_NODES,
@@ -119,27 +119,27 @@ async function listEndpoints({ admin, parsed, io }: SubcommandRun): Promise<void
     nodes.flatMap(({ rack }) => rack ?? []),
     WIDTH_WITHOUT_RACKS,
   );
-  const widths = [10, hostWidth, 10, rackWidth, ...(ofControllers ? [] : [10]), 15];
+  const widths = [10, hostWidth, 10, rackWidth, ...(usesControllers ? [] : [10]), 15];
   for (const row of [headers, ...rows]) {
     io.stdout.write(`${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join(' ')}\n`);
   }
 }
 
-async function apiVersions({ admin, parsed, io }: SubcommandRun): Promise<void> {
-  const nodes = await asExecution(describeApiVersions(admin));
+async function apiVersions({ admin, parsed, io }: SubcommandContext): Promise<void> {
+  const nodes = await withExecutionException(describeApiVersions(admin));
   if (parsed.output === 'json') printJson(io, nodes.map(nodeVersionsJson));
   else for (const node of nodes) io.stdout.write(nodeVersionsText(node));
 }
 
-const RUN: Readonly<Record<string, (run: SubcommandRun) => Promise<void>>> = {
+const HANDLERS: Readonly<Record<string, (context: SubcommandContext) => Promise<void>>> = {
   'cluster-id': clusterId,
-  unregister: (run) => unregister(run, 'broker'),
-  'unregister-controller': (run) => unregister(run, 'controller'),
+  unregister: (context) => unregister(context, 'broker'),
+  'unregister-controller': (context) => unregister(context, 'controller'),
   'list-endpoints': listEndpoints,
   'api-versions': apiVersions,
 };
 
-function checkOldConfig(parsed: ParsedArguments, io: CommandContext): void {
+function checkDeprecatedConfigOption(parsed: ParsedArguments, io: CommandContext): void {
   if (!parsed.has('config')) return;
   if (parsed.has('command-config')) {
     const text = '--config and --command-config cannot be specified together.';
@@ -150,8 +150,8 @@ function checkOldConfig(parsed: ParsedArguments, io: CommandContext): void {
 }
 
 export const tool = argparseTool(SPEC, async (parsed, io) => {
-  checkOldConfig(parsed, io);
+  checkDeprecatedConfigOption(parsed, io);
   await withAdmin(io, addressOf(parsed), async (admin) => {
-    await RUN[parsed.subcommand ?? '']?.({ admin, parsed, io });
+    await HANDLERS[parsed.subcommand ?? '']?.({ admin, parsed, io });
   });
 });

@@ -14,11 +14,11 @@ import { printLine } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { addressOf, asExecution, withAdmin } from '../admin/admin-session.ts';
+import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import { printJson } from '../runner/json-output.ts';
-import { type Entities, nounOf } from './entities.ts';
-import type { ConfigsLine } from './options.ts';
+import { type Entities, singularOf } from './entities.ts';
+import type { ConfigsCommandLine } from './options.ts';
 import { alterQuotas } from './quotas.ts';
 import { checkBrokerId, configsOf, isResourceType, type ResourceEntityType, resourceTypeOf } from './resources.ts';
 
@@ -46,7 +46,7 @@ function parseAddedConfigs(text: string): Map<string, string> {
   return configs;
 }
 
-function addedConfigs(line: ConfigsLine, io: CommandContext): Map<string, string> {
+function addedConfigs(line: ConfigsCommandLine, io: CommandContext): Map<string, string> {
   const file = line.valueOf('add-config-file');
   const text = line.valueOf('add-config');
   const fromFile = file === undefined ? new Map<string, string>() : readSettingsFile(file, io);
@@ -86,8 +86,10 @@ async function alterResource(
     ...[...added].map(([config, value]) => ({ name: config, op: AlterConfigOpType.SET, value })),
   ];
   const resource = { type: resourceTypeOf(type), name };
-  const [error] = await asExecution(incrementalAlterConfigs(admin, [{ resource, ops }], { timeoutMs: 30_000 }));
-  if (error !== undefined) await asExecution(Promise.reject(error));
+  const [error] = await withExecutionException(
+    incrementalAlterConfigs(admin, [{ resource, ops }], { timeoutMs: 30_000 }),
+  );
+  if (error !== undefined) await withExecutionException(Promise.reject(error));
 }
 
 function isScram(name: string): name is keyof typeof ScramMechanism {
@@ -102,8 +104,9 @@ function iterationsAndPassword(mechanism: string, text: string): { iterations: n
       `Invalid credential property ${mechanism}=[hidden]; the form is [iterations=N,password=TEXT]`,
     );
   }
-  const given = match[1];
-  const iterations = given === undefined || given === '-1' ? DEFAULT_ITERATIONS : Number(given);
+  const iterationsText = match[1];
+  const iterations =
+    iterationsText === undefined || iterationsText === '-1' ? DEFAULT_ITERATIONS : Number(iterationsText);
   if (iterations < MIN_ITERATIONS) {
     throw illegalArgument(
       `Iterations ${iterations} is less than the minimum ${MIN_ITERATIONS} required for ${mechanism}`,
@@ -121,14 +124,20 @@ async function alterCredentials(
     isScram(name) ? [{ user, mechanism: ScramMechanism[name], ...iterationsAndPassword(name, text) }] : [],
   );
   const deletions = deleted.flatMap((name) => (isScram(name) ? [{ user, mechanism: ScramMechanism[name] }] : []));
-  const results = await asExecution(alterUserScramCredentials(admin, upsertions, deletions, options));
-  for (const result of results.values()) if (result instanceof KafkaError) await asExecution(Promise.reject(result));
+  const results = await withExecutionException(alterUserScramCredentials(admin, upsertions, deletions, options));
+  for (const result of results.values())
+    if (result instanceof KafkaError) await withExecutionException(Promise.reject(result));
 }
 
-function refuseNames(names: readonly string[], what: string, verb: 'added' | 'deleted', type: string): void {
+function rejectConfigNames(
+  names: readonly string[],
+  allowedKind: string,
+  verb: 'added' | 'deleted',
+  type: string,
+): void {
   if (names.length === 0) return;
   throw illegalArgument(
-    `Only ${what} configs can be ${verb} for '${type}' using --bootstrap-server. ` +
+    `Only ${allowedKind} configs can be ${verb} for '${type}' using --bootstrap-server. ` +
       `Unexpected config names: ${names.join(',')}`,
   );
 }
@@ -139,17 +148,17 @@ async function alterUsersOrClients(admin: KafkaClient, entities: Entities, chang
   const addedNames = [...added.keys()];
   const isForClients = entities.types[0] === 'clients' || entities.types.length === 2;
   const allowed = (name: string) => isQuota(name) || (!isForClients && isScram(name));
-  const what = isForClients ? 'quota' : 'quota and SCRAM credential';
+  const allowedKind = isForClients ? 'quota' : 'quota and SCRAM credential';
   const type = isForClients ? 'clients' : 'users';
-  refuseNames(
+  rejectConfigNames(
     addedNames.filter((name) => !allowed(name)),
-    what,
+    allowedKind,
     'added',
     type,
   );
-  refuseNames(
+  rejectConfigNames(
     deleted.filter((name) => !allowed(name)),
-    what,
+    allowedKind,
     'deleted',
     type,
   );
@@ -177,7 +186,7 @@ async function alterEntities(admin: KafkaClient, entities: Entities, changes: Ch
     await alterResource(admin, type, entities.names[0] ?? '', changes);
   } else if (type === 'ips') {
     const names = [...changes.added.keys(), ...changes.deleted];
-    refuseNames(
+    rejectConfigNames(
       names.filter((name) => !IP_QUOTA_CONFIGS.some((quota) => quota.name === name)),
       'connection quota',
       'added',
@@ -191,10 +200,10 @@ async function alterEntities(admin: KafkaClient, entities: Entities, changes: Ch
 function splitByMechanism({ added, deleted }: Changes): Changes[] {
   // An invalid credential must fail before the first change.
   for (const [name, text] of added) if (isScram(name)) iterationsAndPassword(name, text);
-  const partOf = (name: string): string => (isScram(name) ? name : '');
-  return [...new Set([...added.keys(), ...deleted].map(partOf))].sort().map((part) => ({
-    added: new Map([...added].filter(([name]) => partOf(name) === part)),
-    deleted: deleted.filter((name) => partOf(name) === part),
+  const mechanismOf = (name: string): string => (isScram(name) ? name : '');
+  return [...new Set([...added.keys(), ...deleted].map(mechanismOf))].sort().map((part) => ({
+    added: new Map([...added].filter(([name]) => mechanismOf(name) === part)),
+    deleted: deleted.filter((name) => mechanismOf(name) === part),
     servedByControllers: true,
   }));
 }
@@ -205,14 +214,14 @@ const LOG_LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)$/i;
  * Prints a hint when a log level was set as a broker config. Brokers store configs of any name, so that is not an
  * error.
  */
-function pointToLoggers(io: CommandContext, brokerId: string, added: Changes['added']): void {
+function printLoggerHint(io: CommandContext, brokerId: string, added: Changes['added']): void {
   // metrics.recording.level is a real config with such values.
   const levels = [...added].filter(([name, value]) => LOG_LEVEL.test(value) && !name.endsWith('.level'));
   if (levels.length === 0) return;
-  const given = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
+  const levelsText = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
   io.stderr.write(
-    `${given} is now stored as a config, but it changes no log level. For that, run\n` +
-      `  ${suggestOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', given])}\n`,
+    `${levelsText} is now stored as a config, but it changes no log level. For that, run\n` +
+      `  ${suggestOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', levelsText])}\n`,
   );
 }
 
@@ -220,7 +229,7 @@ function pointToLoggers(io: CommandContext, brokerId: string, added: Changes['ad
  * After one SCRAM credential is changed or deleted, warns that the user can still authenticate with the other
  * mechanism.
  */
-async function pointToOtherMechanism(
+async function printOtherMechanismHint(
   admin: KafkaClient,
   user: string,
   { added, deleted }: Changes,
@@ -234,21 +243,21 @@ async function pointToOtherMechanism(
   const credentials = (await describeUserScramCredentials(admin, [user]).catch(() => undefined))?.get(user);
   const [name, id] = other;
   if (!Array.isArray(credentials) || credentials.every(({ mechanism }) => mechanism !== id)) return;
-  const news =
+  const message =
     added.size > 0
       ? `${user} can still authenticate with ${name} and the password that it had. To remove that`
       : `${user} keeps ${name}, and authenticates with that from now on. Only to lock ${user} out`;
   const removal = ['--alter', '--entity-type', 'users', '--entity-name', user, '--delete-config', name];
-  io.stderr.write(`${safeLine(news)}, run\n  ${suggestOnTarget(io, io.calledAs, removal)}\n`);
+  io.stderr.write(`${safeLine(message)}, run\n  ${suggestOnTarget(io, io.calledAs, removal)}\n`);
 }
 
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
-export async function alter(line: ConfigsLine, entities: Entities, io: CommandContext): Promise<void> {
+export async function alter(line: ConfigsCommandLine, entities: Entities, io: CommandContext): Promise<void> {
   await withAdmin(io, addressOf(line), async (admin) => {
     const added = addedConfigs(line, io);
     const deleted = line.valuesGiven('delete-config').map((name) => name.trim());
     const isSplit =
-      io.tool?.oldSpellings.has('--zookeeper') && entities.types.join() === 'users' && !entities.names.includes('');
+      io.tool?.legacyUsages.has('--zookeeper') && entities.types.join() === 'users' && !entities.names.includes('');
     for (const changes of isSplit ? splitByMechanism({ added, deleted }) : [{ added, deleted }])
       await alterEntities(admin, entities, changes);
     const [type] = entities.types;
@@ -262,10 +271,11 @@ export async function alter(line: ConfigsLine, entities: Entities, io: CommandCo
         deleted,
       });
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
-    else printLine(io, `Completed updating config for ${nounOf(type)} ${name}.`);
-    if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
+    else printLine(io, `Completed updating config for ${singularOf(type)} ${name}.`);
+    if (type === 'brokers' && io.terminal.stderr) printLoggerHint(io, name ?? '', added);
     const warning = type === 'users' && [...added.keys()].some(isScram) && scramNameWarning(name ?? '');
     if (warning && io.terminal.stderr) warn(io, warning);
-    if (type === 'users' && io.terminal.stderr) await pointToOtherMechanism(admin, name ?? '', { added, deleted }, io);
+    if (type === 'users' && io.terminal.stderr)
+      await printOtherMechanismHint(admin, name ?? '', { added, deleted }, io);
   });
 }

@@ -1,18 +1,18 @@
 import { addressOf } from '../admin/admin-session.ts';
-import { clusterNames } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/cluster-names.ts';
 import { withoutSecrets } from '../admin/without-secrets.ts';
 import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../java/errors.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { javaFailure } from '../runner/failures.ts';
-import { checkLine } from './entities.ts';
+import { checkArgs } from './entities.ts';
 import { CONFIGS_OPTIONS } from './options.ts';
 
 const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
   name: 'kafka-configs',
   summary: 'Describe and change the configs of topics, brokers, groups, users and clients',
   options: CONFIGS_OPTIONS,
-  helpSentence:
+  helpMessage:
     'This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip, client-metrics ' +
     'or group',
   parserErrors: 'message',
@@ -21,7 +21,7 @@ const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
     destroys: ['delete-config'],
     prefersController: altersOnlyCredentials,
   },
-  answersInJson: true,
+  supportsJsonOutput: true,
   examples: {
     '--bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=3600000':
       'Keep the records of a topic for an hour',
@@ -40,21 +40,22 @@ function altersOnlyCredentials(options: readonly OptionToken[]): boolean {
 }
 
 /** Errors for which Kafka's tool prints only the message. */
-const PLAIN = [
+const MESSAGE_ONLY_EXCEPTIONS = [
   'java.lang.IllegalArgumentException',
   'org.apache.kafka.common.errors.InvalidConfigurationException',
   'org.apache.kafka.common.errors.UnsupportedVersionException',
 ];
 
-function isPlain(error: unknown): boolean {
+function isMessageOnly(error: unknown): boolean {
   return (
-    error instanceof JavaException && (PLAIN.includes(error.className) || error.className.startsWith('joptsimple.'))
+    error instanceof JavaException &&
+    (MESSAGE_ONLY_EXCEPTIONS.includes(error.className) || error.className.startsWith('joptsimple.'))
   );
 }
 
 export const tool = joptTool(SPEC, async (line, io) => {
   try {
-    const entities = checkLine(line, clusterNames(io, addressOf(line)));
+    const entities = checkArgs(line, resourceNameLookup(io, addressOf(line)));
     if (line.has('alter')) {
       const { alter } = await import('./alter.ts');
       await alter(line, entities, io);
@@ -63,9 +64,9 @@ export const tool = joptTool(SPEC, async (line, io) => {
       await describe(line, entities, io);
     }
   } catch (error) {
-    if (isPlain(error))
+    if (isMessageOnly(error))
       throw javaFailure(error, { stderr: `${javaMessageOf(error)}\n` }, withoutClassNames(javaMessageOf(error)));
-    const [args, reason] = [line.words.map(withoutSecrets).join(' '), javaTrace(error)];
+    const [args, reason] = [line.args.map(withoutSecrets).join(' '), javaTrace(error)];
     throw javaFailure(error, {
       stderr: `Error while executing config command with args '${args}'\n${reason}\n`,
       reason,

@@ -16,14 +16,14 @@ import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printLine } from '../../framework/render.ts';
-import { isWatched, writeTable } from '../../terminal/terminal.ts';
-import { addressOf, asExecution, withAdmin } from '../admin/admin-session.ts';
-import { wrongBrokerText } from '../admin/wrong-names.ts';
+import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
+import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
+import { unavailableBrokerMessage } from '../admin/wrong-names.ts';
 import { javaClassOf, javaMessageOf } from '../java/errors.ts';
 import { printProblem } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
-import { type Entities, nounOf } from './entities.ts';
-import type { ConfigsLine } from './options.ts';
+import { type Entities, singularOf } from './entities.ts';
+import type { ConfigsCommandLine } from './options.ts';
 import { quotaFilter } from './quotas.ts';
 import { configsOf, isResourceType, type ResourceEntityType } from './resources.ts';
 
@@ -44,7 +44,7 @@ async function groupsWithConfigs(admin: KafkaClient): Promise<string[] | undefin
 }
 
 /** All existing entities of a type. For brokers, the cluster-wide default is missing, because it has no name. */
-async function existing(admin: KafkaClient, type: ResourceEntityType): Promise<string[]> {
+async function listEntityNames(admin: KafkaClient, type: ResourceEntityType): Promise<string[]> {
   switch (type) {
     case 'topics':
       return (await listTopics(admin, { listInternal: true })).map(({ name }) => name);
@@ -61,7 +61,7 @@ async function existing(admin: KafkaClient, type: ResourceEntityType): Promise<s
   }
 }
 
-const CONFIG_COLUMNS = ['Config', { title: 'Value', shorten: 'end' }, { title: 'Set by', leaveOut: 1 }] as const;
+const CONFIG_COLUMNS = ['Config', { title: 'Value', shorten: 'end' }, { title: 'Set by', dropOrder: 1 }] as const;
 
 function entryLine({ name, value, isSensitive, synonyms }: ConfigEntry): string {
   const texts = synonyms.map((item) => `${SOURCE_NAMES.get(item.source) ?? 'UNKNOWN'}:${item.name}=${item.value}`);
@@ -70,14 +70,14 @@ function entryLine({ name, value, isSensitive, synonyms }: ConfigEntry): string 
 
 function heading(type: ResourceEntityType, name: string, all: boolean): string {
   if (name === '') return `Default configs for ${type} in the cluster are:\n`;
-  return `${all ? 'All' : 'Dynamic'} configs for ${nounOf(type)} ${name} are:\n`;
+  return `${all ? 'All' : 'Dynamic'} configs for ${singularOf(type)} ${name} are:\n`;
 }
 
 async function printEntity(
   type: ResourceEntityType,
   name: string,
   entries: ConfigEntry[],
-  line: ConfigsLine,
+  line: ConfigsCommandLine,
   io: CommandContext,
 ) {
   io.stdout.write(heading(type, io.terminal.stdout ? safeLine(name) : name, line.has('all')));
@@ -101,25 +101,25 @@ async function describeResources(
   admin: KafkaClient,
   type: ResourceEntityType,
   name: string | undefined,
-  line: ConfigsLine,
+  line: ConfigsCommandLine,
   io: CommandContext,
 ): Promise<void> {
   const all = line.has('all');
   if (name !== undefined && name !== '' && !all) {
-    const known = await asExecution(existing(admin, type));
+    const known = await withExecutionException(listEntityNames(admin, type));
     if (!known.includes(name)) {
       const isBroker = type === 'brokers' || type === 'broker-loggers';
-      const reason = isBroker && isWatched(io) ? await wrongBrokerText(admin, name) : undefined;
+      const reason = isBroker && isTerminalOutput(io) ? await unavailableBrokerMessage(admin, name) : undefined;
       if (line.output === 'json') printJson(io, []);
       else if (reason !== undefined) printProblem(io, reason);
-      else printLine(io, `The ${nounOf(type)} '${name}' doesn't exist and doesn't have dynamic config.`);
+      else printLine(io, `The ${singularOf(type)} '${name}' doesn't exist and doesn't have dynamic config.`);
       return;
     }
   }
-  let names = name === undefined ? await asExecution(existing(admin, type)) : [name];
+  let names = name === undefined ? await withExecutionException(listEntityNames(admin, type)) : [name];
   if (name === undefined && (type === 'brokers' || type === 'broker-loggers')) names = [...names, ''];
   // Kafka's ConfigCommand goes through the HashMap of listTopics, which is filled in the order of the response.
-  if (type === 'topics' && line.output === 'text' && !isWatched(io))
+  if (type === 'topics' && line.output === 'text' && !isTerminalOutput(io))
     names = inHashMapOrder(name === undefined ? [...admin.metadata.topics.keys()] : names, (topic) => topic);
   const documents: unknown[] = [];
   for (const entity of names) {
@@ -141,17 +141,17 @@ function asJson({ name, value, source, isSensitive, isReadOnly, synonyms }: Conf
   };
 }
 
-const ENTITY_WORDS = [
+const ENTITY_LABELS = [
   ['user', 'user-principal'],
   ['client-id', 'client-id'],
   ['ip', 'ip'],
 ] as const;
 
 function entityText(entity: ReadonlyMap<string, string | null>): string {
-  return ENTITY_WORDS.filter(([type]) => entity.has(type))
-    .map(([type, word]) => {
+  return ENTITY_LABELS.filter(([type]) => entity.has(type))
+    .map(([type, label]) => {
       const name = entity.get(type);
-      return name === null || name === undefined ? `the default ${word}` : `${word} '${name}'`;
+      return name === null || name === undefined ? `the default ${label}` : `${label} '${name}'`;
     })
     .join(', ');
 }
@@ -159,10 +159,10 @@ function entityText(entity: ReadonlyMap<string, string | null>): string {
 async function describeQuotas(
   admin: KafkaClient,
   entities: Entities,
-  line: ConfigsLine,
+  line: ConfigsCommandLine,
   io: CommandContext,
 ): Promise<unknown[]> {
-  const quotas = await asExecution(describeClientQuotas(admin, quotaFilter(entities), { strict: true }));
+  const quotas = await withExecutionException(describeClientQuotas(admin, quotaFilter(entities), { strict: true }));
   if (line.output === 'json') {
     return quotas.map(({ entity, values }) => ({
       entity: Object.fromEntries(entity),
@@ -183,11 +183,11 @@ const MECHANISM_NAMES: ReadonlyMap<number, string> = new Map(
 async function describeCredentials(
   admin: KafkaClient,
   users: readonly string[],
-  line: ConfigsLine,
+  line: ConfigsCommandLine,
   io: CommandContext,
 ): Promise<unknown[]> {
   const documents: unknown[] = [];
-  for (const [user, infos] of await asExecution(describeUserScramCredentials(admin, users))) {
+  for (const [user, infos] of await withExecutionException(describeUserScramCredentials(admin, users))) {
     if (infos instanceof KafkaError) {
       // A user without credentials is skipped; other errors are printed.
       if (infos.errorName === 'RESOURCE_NOT_FOUND') continue;
@@ -208,7 +208,7 @@ async function describeCredentials(
 }
 
 /** Runs `--describe`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
-export async function describe(line: ConfigsLine, entities: Entities, io: CommandContext): Promise<void> {
+export async function describe(line: ConfigsCommandLine, entities: Entities, io: CommandContext): Promise<void> {
   await withAdmin(io, addressOf(line), async (admin) => {
     const [type] = entities.types;
     if (isResourceType(type)) {

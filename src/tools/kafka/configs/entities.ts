@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 import { illegalArgument } from '../java/errors.ts';
 import type { Choices } from '../parsers/command-line.ts';
-import { terse } from '../runner/failures.ts';
-import type { CONFIGS_OPTIONS, ConfigsLine } from './options.ts';
+import { terseError } from '../runner/failures.ts';
+import type { CONFIGS_OPTIONS, ConfigsCommandLine } from './options.ts';
 
 type ConfigsName = keyof typeof CONFIGS_OPTIONS;
 
@@ -49,15 +49,15 @@ const DEFAULT_FLAGS = {
 type NameFlag = keyof typeof NAME_FLAGS;
 type DefaultFlag = keyof typeof DEFAULT_FLAGS;
 
-function givenNameFlags(line: ConfigsLine): NameFlag[] {
+function givenNameFlags(line: ConfigsCommandLine): NameFlag[] {
   return (Object.keys(NAME_FLAGS) as NameFlag[]).filter((flag) => line.has(flag));
 }
 
-function givenDefaultFlags(line: ConfigsLine): DefaultFlag[] {
+function givenDefaultFlags(line: ConfigsCommandLine): DefaultFlag[] {
   return (Object.keys(DEFAULT_FLAGS) as DefaultFlag[]).filter((flag) => line.has(flag));
 }
 
-function typesOf(line: ConfigsLine): string[] {
+function typesOf(line: ConfigsCommandLine): string[] {
   return [
     ...line.valuesGiven('entity-type'),
     ...givenNameFlags(line).map((flag) => NAME_FLAGS[flag]),
@@ -65,7 +65,7 @@ function typesOf(line: ConfigsLine): string[] {
   ];
 }
 
-function namesOf(line: ConfigsLine): string[] {
+function namesOf(line: ConfigsCommandLine): string[] {
   const names = line.valuesGiven('entity-name');
   let next = 0;
   const inOrder = line.occurrences
@@ -83,20 +83,27 @@ function isEntityType(type: string): type is EntityType {
 }
 
 /** The options listed in the interactive prompt. Each selects one entity by name. */
-const ASKED_ENTITIES = ['topic', 'broker', 'group', 'client', 'user', 'ip', 'client-metrics'] as const;
+const PROMPTED_ENTITY_OPTIONS = ['topic', 'broker', 'group', 'client', 'user', 'ip', 'client-metrics'] as const;
 
 type ConfigsChoices = Choices<typeof CONFIGS_OPTIONS>;
 
 /** An error with only Kafka's message. At a terminal, the user is prompted for one of `names` instead. */
-function orAsk(line: ConfigsLine, message: string, names: readonly ConfigsName[], choices: ConfigsChoices = {}) {
-  return line.orAsk(terse(message, 'USAGE_ERROR'), names, choices);
+function errorOrPrompt(
+  line: ConfigsCommandLine,
+  message: string,
+  names: readonly ConfigsName[],
+  choices: ConfigsChoices = {},
+) {
+  return line.errorOrPrompt(terseError(message, 'USAGE_ERROR'), names, choices);
 }
 
-function checkTypes(line: ConfigsLine, types: readonly string[], choices: ConfigsChoices): EntityType[] {
+function checkTypes(line: ConfigsCommandLine, types: readonly string[], choices: ConfigsChoices): EntityType[] {
   const repeated = types.filter((type, i) => types.indexOf(type) !== i);
   if (repeated.length > 0) throw illegalArgument(`Duplicate entity type(s) specified: ${repeated.join(',')}`);
   if (!line.has('bootstrap-server') && !line.has('bootstrap-controller')) {
-    throw orAsk(line, 'Either --bootstrap-server or --bootstrap-controller must be specified.', ['bootstrap-server']);
+    throw errorOrPrompt(line, 'Either --bootstrap-server or --bootstrap-controller must be specified.', [
+      'bootstrap-server',
+    ]);
   }
   for (const type of types) {
     if (!isEntityType(type)) {
@@ -106,14 +113,15 @@ function checkTypes(line: ConfigsLine, types: readonly string[], choices: Config
       );
     }
   }
-  if (types.length === 0) throw orAsk(line, 'At least one entity type must be specified', ASKED_ENTITIES, choices);
+  if (types.length === 0)
+    throw errorOrPrompt(line, 'At least one entity type must be specified', PROMPTED_ENTITY_OPTIONS, choices);
   if (types.length > 1 && !types.every((type) => type === 'users' || type === 'clients')) {
     throw illegalArgument("Only 'users' and 'clients' entity types may be specified together");
   }
   return types.filter(isEntityType);
 }
 
-function checkNames(line: ConfigsLine, types: readonly EntityType[], names: readonly string[]): void {
+function checkNames(line: ConfigsCommandLine, types: readonly EntityType[], names: readonly string[]): void {
   if (!names.some((name) => name !== '')) return;
   const [first] = types;
   if (types.includes('brokers') || types.includes('broker-loggers')) {
@@ -135,10 +143,10 @@ function checkNames(line: ConfigsLine, types: readonly EntityType[], names: read
   }
 }
 
-const WITH_DEFAULTS: readonly EntityType[] = ['users', 'clients', 'brokers', 'ips'];
+const TYPES_WITH_DEFAULT_ENTITY: readonly EntityType[] = ['users', 'clients', 'brokers', 'ips'];
 
-function checkDescribe(line: ConfigsLine, types: readonly EntityType[], hasName: boolean): void {
-  if (!types.some((type) => WITH_DEFAULTS.includes(type)) && line.has('entity-default')) {
+function checkDescribe(line: ConfigsCommandLine, types: readonly EntityType[], hasName: boolean): void {
+  if (!types.some((type) => TYPES_WITH_DEFAULT_ENTITY.includes(type)) && line.has('entity-default')) {
     throw illegalArgument(`--entity-default must not be specified with --describe of ${types.join(',')}`);
   }
   if (types.includes('broker-loggers') && !hasName) {
@@ -147,13 +155,13 @@ function checkDescribe(line: ConfigsLine, types: readonly EntityType[], hasName:
 }
 
 function checkAlter(
-  line: ConfigsLine,
+  line: ConfigsCommandLine,
   types: readonly EntityType[],
   names: readonly string[],
   choices: ConfigsChoices,
 ): void {
   const hasName = names.some((name) => name !== '');
-  if (types.some((type) => WITH_DEFAULTS.includes(type))) {
+  if (types.some((type) => TYPES_WITH_DEFAULT_ENTITY.includes(type))) {
     if (names.length === 0) {
       throw illegalArgument(
         'An entity-name or default entity must be specified with --alter of users, clients, brokers or ips',
@@ -162,7 +170,12 @@ function checkAlter(
   } else if (!hasName) {
     const existingNames = types[0] === 'topics' ? choices.topic : types[0] === 'groups' ? choices.group : undefined;
     const message = `An entity name must be specified with --alter of ${types.join(',')}`;
-    throw orAsk(line, message, ['entity-name'], existingNames === undefined ? {} : { 'entity-name': existingNames });
+    throw errorOrPrompt(
+      line,
+      message,
+      ['entity-name'],
+      existingNames === undefined ? {} : { 'entity-name': existingNames },
+    );
   }
   if (line.has('add-config') && line.has('add-config-file')) {
     throw illegalArgument('Only one of --add-config or --add-config-file must be specified');
@@ -170,14 +183,14 @@ function checkAlter(
   if (line.count('add-config', 'add-config-file', 'delete-config') === 0) {
     const message =
       'At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter';
-    throw orAsk(line, message, ['add-config', 'delete-config', 'add-config-file']);
+    throw errorOrPrompt(line, message, ['add-config', 'delete-config', 'add-config-file']);
   }
   if (types.length !== names.length) throw illegalArgument('An entity name must be specified for every entity type');
 }
 
 /** Checks a command line like Kafka does. Throws JavaException, or CommandError with the usage table. */
-export function checkLine(line: ConfigsLine, choices: ConfigsChoices): Entities {
-  line.oneAction(['describe', 'alter'], '--describe, --alter');
+export function checkArgs(line: ConfigsCommandLine, choices: ConfigsChoices): Entities {
+  line.requireOneAction(['describe', 'alter'], '--describe, --alter');
   line.forbidWith('describe', 'add-config', 'delete-config');
   const types = checkTypes(line, typesOf(line), choices);
   const flags = [...givenNameFlags(line), ...givenDefaultFlags(line)];
@@ -200,6 +213,6 @@ export function checkLine(line: ConfigsLine, choices: ConfigsChoices): Entities 
 }
 
 /** The singular of an entity type: `topic`, `client-metric`, … */
-export function nounOf(type: EntityType): string {
+export function singularOf(type: EntityType): string {
   return type.slice(0, -1);
 }

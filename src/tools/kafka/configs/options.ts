@@ -52,4 +52,4 @@ export const CONFIGS_OPTIONS = {
   'client-metrics': text('', 'The client metrics config resource name.'),
 } satisfies OptionDeclarations;
 
-export type ConfigsLine = CommandLine<typeof CONFIGS_OPTIONS>;
+export type ConfigsCommandLine = CommandLine<typeof CONFIGS_OPTIONS>;

@@ -4,7 +4,7 @@ import {
   type QuotaFilterComponent,
 } from '../../../client/admin/security/quotas.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import type { Entities, EntityType } from './entities.ts';
 
@@ -40,7 +40,7 @@ export async function alterQuotas(
   added: ReadonlyMap<string, string>,
   deleted: readonly string[],
 ): Promise<void> {
-  const [current] = await asExecution(describeClientQuotas(admin, quotaFilter(entities), { strict: true }));
+  const [current] = await withExecutionException(describeClientQuotas(admin, quotaFilter(entities), { strict: true }));
   const unknown = deleted.filter((name) => current?.values.has(name) !== true);
   if (unknown.length > 0) {
     throw new JavaException(
@@ -57,6 +57,6 @@ export async function alterQuotas(
   const ops = new Map<string, number | null>();
   for (const [name, text] of added) ops.set(name, parseQuota(name, text));
   for (const name of deleted) ops.set(name, null);
-  const [error] = await asExecution(alterClientQuotas(admin, [{ entity, ops }]));
-  if (error !== undefined) await asExecution(Promise.reject(error));
+  const [error] = await withExecutionException(alterClientQuotas(admin, [{ entity, ops }]));
+  if (error !== undefined) await withExecutionException(Promise.reject(error));
 }

@@ -1,6 +1,6 @@
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { illegalArgument } from '../java/errors.ts';
 import type { EntityType } from './entities.ts';
 
@@ -15,7 +15,7 @@ const TYPES: Readonly<Record<ResourceEntityType, number>> = {
   groups: ConfigResourceType.GROUP,
 };
 
-const OWN_SOURCES: Readonly<Record<ResourceEntityType, number | undefined>> = {
+const DYNAMIC_SOURCES: Readonly<Record<ResourceEntityType, number | undefined>> = {
   topics: ConfigSource.DYNAMIC_TOPIC_CONFIG,
   brokers: ConfigSource.DYNAMIC_BROKER_CONFIG,
   'broker-loggers': undefined,
@@ -48,10 +48,11 @@ export async function configsOf(
   const isBroker = type === 'brokers' || type === 'broker-loggers';
   if (isBroker && name !== '') checkBrokerId(name, type);
   const resource = { type: TYPES[type], name };
-  const [described] = await asExecution(describeConfigs(admin, [resource], { includeSynonyms: true }));
-  if (described?.error !== undefined) await asExecution(Promise.reject(described.error));
-  const ownSource = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : OWN_SOURCES[type];
+  const [described] = await withExecutionException(describeConfigs(admin, [resource], { includeSynonyms: true }));
+  if (described?.error !== undefined) await withExecutionException(Promise.reject(described.error));
+  const dynamicSource =
+    type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : DYNAMIC_SOURCES[type];
   return [...(described?.entries ?? [])]
-    .filter(({ source }) => all || ownSource === undefined || source === ownSource)
+    .filter(({ source }) => all || dynamicSource === undefined || source === dynamicSource)
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }

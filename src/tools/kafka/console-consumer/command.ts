@@ -1,14 +1,14 @@
 import { BufferPool } from '../../../base/buffer-pool.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import { LoneConsumer } from '../../../client/consumer/lone-consumer.ts';
+import { StandaloneConsumer } from '../../../client/consumer/lone-consumer.ts';
 import type { KafkaClient, TopicPartition } from '../../../client/index.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { watchOpenTransactions } from '../../records/open-transactions.ts';
 import { watchAvailability } from '../../records/partition-availability.ts';
 import { rebalanceWarning } from '../../records/record-output.ts';
-import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../console/console-run.ts';
+import { EMPTY_TOPIC_MESSAGE, runConsole, warnIfTopicMissing } from '../console/console-run.ts';
 import type { RecordSource } from '../console/message-loop.ts';
 import { formatOfClass } from '../console/schema-formats.ts';
 import { formatterProperties } from '../console/settings.ts';
@@ -17,19 +17,19 @@ import { constructionFailure, illegalArgument, type JavaException } from '../jav
 import { javaRegex } from '../java/regex.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
-import { type ConsumerLine, type ConsumerSettings, readSettings } from './settings.ts';
+import { type ConsumerCommandLine, type ConsumerSettings, readSettings } from './settings.ts';
 
 export const SPEC: CommandLineSpec<typeof CONSOLE_CONSUMER_OPTIONS> = {
   name: 'kafka-console-consumer',
   summary: 'Print the records of topics',
   options: CONSOLE_CONSUMER_OPTIONS,
-  helpSentence: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
+  helpMessage: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
   parserErrors: 'message and usage',
   connects: {
-    uses: ['consumer', 'group'],
+    clientKinds: ['consumer', 'group'],
     writes: true,
-    oldConfig: 'consumer.config',
-    oldProperty: 'consumer-property',
+    deprecatedConfigOption: 'consumer.config',
+    deprecatedPropertyOption: 'consumer-property',
   },
   examples: {
     '--bootstrap-server localhost:9092 --topic my-topic --from-beginning': 'Print a whole topic',
@@ -45,7 +45,7 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
 const DEFAULT_PROTOCOL = 'classic';
 
 /** Opens the consumer. Throws the same errors as Kafka's tool. */
-async function openConstructed(settings: ConsumerSettings, io: CommandContext): Promise<RecordSource> {
+async function openConsumer(settings: ConsumerSettings, io: CommandContext): Promise<RecordSource> {
   try {
     return await openSource(settings, io);
   } catch (error) {
@@ -55,18 +55,21 @@ async function openConstructed(settings: ConsumerSettings, io: CommandContext): 
 
 async function openSource(settings: ConsumerSettings, io: CommandContext): Promise<RecordSource> {
   const { properties, topic, include, partition, offset } = settings;
-  const isForPerson = io.terminal.stderr;
-  const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
-  const fetching = { environment: { ...clientEnvironment(io), pool: new BufferPool() }, dropsFencedBrokers: true };
+  const isInteractive = io.terminal.stderr;
+  const reportsOpenTransactions = isInteractive && properties.get('isolation.level') === 'read_committed';
+  const fetcherOptions = {
+    environment: { ...clientEnvironment(io), pool: new BufferPool() },
+    dropsFencedBrokers: true,
+  };
   const warn = (text: string): void => io.stderr.write(`${io.calledAs}: ${text}\n`);
   const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[]): void => {
     void watchAvailability(client, { partitions, warn }, io);
-    if (explainsWaits) void watchOpenTransactions(client.apart, partitions, io);
+    if (reportsOpenTransactions) void watchOpenTransactions(client.auxiliary, partitions, io);
   };
-  const withoutGroup = (fetcher: Fetcher, reader: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
+  const withoutGroup = (fetcher: Fetcher, consumer: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
     watch(fetcher.client, () => fetcher.assignment);
     return {
-      poll: (timeoutMs, visit, maxRecords) => reader.poll(timeoutMs, visit, maxRecords),
+      poll: (timeoutMs, visit, maxRecords) => consumer.poll(timeoutMs, visit, maxRecords),
       close: async () => {
         fetcher.close();
         return 0;
@@ -74,7 +77,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     };
   };
   if (partition !== undefined && topic !== undefined) {
-    const fetcher = await Fetcher.create(properties, fetching);
+    const fetcher = await Fetcher.create(properties, fetcherOptions);
     if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');
     fetcher.assign([{ topic, partition, offset }]);
     return withoutGroup(fetcher);
@@ -83,20 +86,21 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   const protocol = properties.get('group.protocol') ?? DEFAULT_PROTOCOL;
   // The notice is only printed when stderr is not a terminal; it is noise for interactive use.
   const notice = protocol.toLowerCase() === DEFAULT_PROTOCOL && !io.terminal.stderr ? PROTOCOL_NOTICE : '';
-  const refuse = (error: JavaException): never => {
+  const fail = (error: JavaException): never => {
     io.stderr.write(notice);
     throw error;
   };
-  if (topic === '') refuse(illegalArgument(EMPTY_TOPIC));
-  if (include === '') refuse(illegalArgument('Topic pattern to subscribe to cannot be empty'));
-  if (isForPerson && topic !== undefined) await noteMissingTopic(topic, properties, io, true);
-  const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
+  if (topic === '') fail(illegalArgument(EMPTY_TOPIC_MESSAGE));
+  if (include === '') fail(illegalArgument('Topic pattern to subscribe to cannot be empty'));
+  if (isInteractive && topic !== undefined) await warnIfTopicMissing(topic, properties, io, true);
+  const subscription =
+    topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
   if (!properties.has('group.id')) {
-    const fetcher = await Fetcher.create(properties, fetching);
-    return withoutGroup(fetcher, new LoneConsumer(fetcher, request));
+    const fetcher = await Fetcher.create(properties, fetcherOptions);
+    return withoutGroup(fetcher, new StandaloneConsumer(fetcher, subscription));
   }
-  const source = await GroupConsumer.create(properties, request, {
-    ...fetching,
+  const source = await GroupConsumer.create(properties, subscription, {
+    ...fetcherOptions,
     onUncommitted: (recordCount) => warn(rebalanceWarning(recordCount)),
     needsConfirmation: true,
   });
@@ -113,21 +117,21 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   };
 }
 
-async function schemaFormatterOf(line: ConsumerLine, io: CommandContext) {
+async function schemaFormatterOf(line: ConsumerCommandLine, io: CommandContext) {
   if (formatOfClass(line.valueOf('formatter'), 'Formatter') === undefined) return undefined;
   const { SchemaMessageFormatter } = await import('./schema-formatter.ts');
   return new SchemaMessageFormatter(formatterProperties(line, io), line.output === 'json', io);
 }
 
 /** A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
-export function runConsumer(line: ConsumerLine, io: CommandContext): Promise<number> {
+export function runConsumer(line: ConsumerCommandLine, io: CommandContext): Promise<number> {
   return runConsole(line, io, LOGGER, async () => {
     const settings = readSettings(line, io);
-    const withSchemas = await schemaFormatterOf(line, io);
-    const formatter = withSchemas ?? (await formatterOf(line, io));
+    const schemaFormatter = await schemaFormatterOf(line, io);
+    const formatter = schemaFormatter ?? (await formatterOf(line, io));
     const { partition, properties, timeoutMs } = settings;
     return async () => ({
-      source: await openConstructed(settings, io).then((source) => withSchemas?.withLookups(source) ?? source),
+      source: await openConsumer(settings, io).then((source) => schemaFormatter?.withSchemaLookups(source) ?? source),
       formatter,
       timeoutMs,
       onError: line.has('skip-message-on-error') ? 'skipping' : undefined,

@@ -4,13 +4,13 @@ import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { clusterNames } from '../admin/cluster-names.ts';
-import { givenProperties, timeoutOf } from '../console/settings.ts';
+import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { timeoutOf, userConsumerProperties } from '../console/settings.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 
-export type ConsumerLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;
+export type ConsumerCommandLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;
 
 /** The checked values of the command line. */
 export interface ConsumerSettings {
@@ -26,17 +26,17 @@ export interface ConsumerSettings {
   readonly timeoutMs: number | undefined;
 }
 
-const RANDOM_GROUPS = 100_000;
+const RANDOM_GROUP_ID_BOUND = 100_000;
 
-function checkRequired(line: ConsumerLine, io: CommandContext): void {
+function checkRequired(line: ConsumerCommandLine, io: CommandContext): void {
   const sources = line.count('topic', 'include');
   if (sources !== 1) {
     const message = 'Exactly one of the following arguments is required: [topic], [include]';
     if (sources > 1) line.reject(message);
     // The list of topics to choose from comes from the broker, so its address is needed first.
-    if (!line.has('bootstrap-server')) line.rejectOrAsk(message, ['bootstrap-server']);
-    const names = clusterNames(io, addressOf(line));
-    line.rejectOrAsk(message, ['topic'], names, { acceptsOthers: true });
+    if (!line.has('bootstrap-server')) line.rejectOrPrompt(message, ['bootstrap-server']);
+    const names = resourceNameLookup(io, addressOf(line));
+    line.rejectOrPrompt(message, ['topic'], names, { allowsCustomValue: true });
   }
   if (line.integerOf('partition') !== undefined) {
     if (!line.has('topic')) line.reject('The topic is required when partition is specified.');
@@ -48,19 +48,19 @@ function checkRequired(line: ConsumerLine, io: CommandContext): void {
 }
 
 // An explicit property takes precedence, but --from-beginning does not allow a different one.
-function setOffsetReset(line: ConsumerLine, properties: Properties): void {
-  const given = properties.get('auto.offset.reset');
+function setOffsetReset(line: ConsumerCommandLine, properties: Properties): void {
+  const configured = properties.get('auto.offset.reset');
   const fromBeginning = line.has('from-beginning');
-  if (given === undefined) {
+  if (configured === undefined) {
     properties.set('auto.offset.reset', fromBeginning ? 'earliest' : 'latest');
-  } else if (fromBeginning && given !== 'earliest') {
-    const both = `--from-beginning and 'auto.offset.reset=${given}'`;
-    throw terse(`Can't simultaneously specify ${both}, please remove one option`, 'USAGE_ERROR');
+  } else if (fromBeginning && configured !== 'earliest') {
+    const both = `--from-beginning and 'auto.offset.reset=${configured}'`;
+    throw terseError(`Can't simultaneously specify ${both}, please remove one option`, 'USAGE_ERROR');
   }
 }
 
-function consumerProperties(line: ConsumerLine, io: CommandContext): Properties {
-  const properties = givenProperties(line, io, 'consumer.config');
+function consumerProperties(line: ConsumerCommandLine, io: CommandContext): Properties {
+  const properties = userConsumerProperties(line, io, 'consumer.config');
   if (properties.has(READ_ONLY_SETTING) && !line.has('group') && properties.delete('group.id'))
     warn(io, 'group.id has no effect, because a read-only profile joins no group');
   const groupId = properties.get('group.id');
@@ -80,10 +80,10 @@ function consumerProperties(line: ConsumerLine, io: CommandContext): Properties 
 }
 
 function randomGroup(random: Random): string {
-  return `console-consumer-${random.int(RANDOM_GROUPS)}`;
+  return `console-consumer-${random.int(RANDOM_GROUP_ID_BOUND)}`;
 }
 
-function offsetOf(line: ConsumerLine): number | 'earliest' | 'latest' {
+function offsetOf(line: ConsumerCommandLine): number | 'earliest' | 'latest' {
   if (!line.has('offset')) return line.has('from-beginning') ? 'earliest' : 'latest';
   const text = line.valueOf('offset') ?? '';
   const name = text.toLowerCase();
@@ -96,7 +96,7 @@ function offsetOf(line: ConsumerLine): number | 'earliest' | 'latest' {
 }
 
 /** Reads the command line with the same checks as Kafka's tool, in the same order. Throws CommandError, JoptError and file errors. */
-export function readSettings(line: ConsumerLine, io: CommandContext): ConsumerSettings {
+export function readSettings(line: ConsumerCommandLine, io: CommandContext): ConsumerSettings {
   checkRequired(line, io);
   const properties = consumerProperties(line, io);
   const offset = offsetOf(line);

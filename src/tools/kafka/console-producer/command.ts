@@ -3,7 +3,7 @@ import { Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { EndRequest } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/end-request.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../terminal/progress.ts';
 import { formatOfClass } from '../console/schema-formats.ts';
@@ -11,20 +11,25 @@ import { SerializationError } from '../formatters/deserializers.ts';
 import { constructionFailure, illegalArgument, JavaException, javaTrace } from '../java/errors.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure, terse, uncaught } from '../runner/failures.ts';
+import { javaFailure, terseError, uncaughtException } from '../runner/failures.ts';
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
 import { DeliveryReport, LineProducer, type LineSerializer } from './producing.ts';
-import { onePartitionText } from './remarks.ts';
-import { checkLine, hasBatchSize, type ProducerLine, producerProperties, readerProperties } from './settings.ts';
+import { singlePartitionHint } from './remarks.ts';
+import { checkArgs, hasBatchSize, type ProducerCommandLine, producerProperties, readerProperties } from './settings.ts';
 
 export const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
   name: 'kafka-console-producer',
   summary: 'Send each line of the input as a record',
   options: CONSOLE_PRODUCER_OPTIONS,
-  helpSentence: 'This tool helps to read data from standard input and publish it to Kafka.',
+  helpMessage: 'This tool helps to read data from standard input and publish it to Kafka.',
   parserErrors: 'message and usage',
-  connects: { uses: ['producer'], writes: true, oldConfig: 'producer.config', oldProperty: 'producer-property' },
+  connects: {
+    clientKinds: ['producer'],
+    writes: true,
+    deprecatedConfigOption: 'producer.config',
+    deprecatedPropertyOption: 'producer-property',
+  },
   failure,
   examples: {
     '--bootstrap-server localhost:9092 --topic my-topic': 'Send each line that you type',
@@ -40,7 +45,7 @@ interface Input {
   readonly serializer?: LineSerializer;
 }
 
-async function inputOf(line: ProducerLine, io: CommandContext): Promise<Input> {
+async function inputOf(line: ProducerCommandLine, io: CommandContext): Promise<Input> {
   const className = line.valueOf('line-reader') ?? '';
   if (/^java\./.test(className)) {
     throw illegalArgument('The reader must implement org.apache.kafka.tools.api.RecordReader interface');
@@ -52,9 +57,9 @@ async function inputOf(line: ProducerLine, io: CommandContext): Promise<Input> {
     const { openSerializer } = await import('./schema-serializer.ts');
     return { reader: new LineMessageReader(properties), serializer: await openSerializer(format, properties, io) };
   }
-  const why = className.endsWith('LineMessageReader') ? 'this one is the default' : 'ottla loads no Java classes';
-  const message = `there is no line reader ${JSON.stringify(className)}.\nLeave --line-reader out: ${why}.`;
-  throw terse(traceHead(new JavaException('java.lang.ClassNotFoundException', className)), 'USAGE_ERROR', message);
+  const reason = className.endsWith('LineMessageReader') ? 'this one is the default' : 'ottla loads no Java classes';
+  const message = `there is no line reader ${JSON.stringify(className)}.\nLeave --line-reader out: ${reason}.`;
+  throw terseError(traceHead(new JavaException('java.lang.ClassNotFoundException', className)), 'USAGE_ERROR', message);
 }
 
 /** The first line of the stack trace that Kafka's tool prints before it ends. */
@@ -70,11 +75,11 @@ function traceHead(error: unknown): string {
   return exception === 'java.lang.RuntimeException' ? javaTrace(error) : `${exception}: ${message}`;
 }
 
-export async function runProducer(line: ProducerLine, io: CommandContext): Promise<number> {
-  checkLine(line, io);
+export async function runProducer(line: ProducerCommandLine, io: CommandContext): Promise<number> {
+  checkArgs(line, io);
   const input = await inputOf(line, io);
   // No progress bar for interactive input.
-  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
+  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { label: 'Sent', unit: 'records' });
   try {
     return await produceWithProgress(progress, input, line, io);
   } finally {
@@ -86,7 +91,7 @@ export async function runProducer(line: ProducerLine, io: CommandContext): Promi
 async function produceWithProgress(
   progress: Progress,
   { reader, serializer }: Input,
-  line: ProducerLine,
+  line: ProducerCommandLine,
   io: CommandContext,
 ): Promise<number> {
   const report = new DeliveryReport(io, progress);
@@ -94,10 +99,10 @@ async function produceWithProgress(
   const producer = await Producer.create(producerProperties(line, io), {
     environment: clientEnvironment(io),
     // Records that are lost because of a signal are counted but not listed.
-    onBatch: (result) => report.batchDone(result, !sync && !producer.client.isClosed),
+    onBatch: (result) => report.onBatchComplete(result, !sync && !producer.client.isClosed),
   });
   // Buffered records are still sent after a signal, like in the shutdown hook of Kafka's tool.
-  const endRequest = new EndRequest(
+  const shutdown = new GracefulShutdown(
     io,
     () => io.stdin.destroy(),
     () => {
@@ -113,29 +118,29 @@ async function produceWithProgress(
       hasBatchSize: hasBatchSize(line, io),
     }).run();
   } catch (error) {
-    if (endRequest.exitCode === undefined) thrown = error;
+    if (shutdown.exitCode === undefined) thrown = error;
   }
   if (thrown !== undefined) {
-    progress.makeRoom();
+    progress.clearLine();
     io.stderr.write(`${traceHead(thrown)}\n`);
   }
   await producer.close();
-  endRequest.release();
+  shutdown.release();
   progress.stop();
   if (thrown !== undefined) return 1;
   const partitionCount = producer.client.metadata.topics.get(reader.topic)?.partitions.length ?? 1;
   const [partition, ...others] = report.partitions;
-  const isLopsided = partition !== undefined && others.length === 0 && partitionCount > 1 && report.accepted > 1;
-  if (isLopsided && reader.isPlain && io.terminal.stderr && !io.terminal.stdin)
-    io.stderr.write(onePartitionText(reader.topic, partition, io));
-  if (report.lost === 0) return endRequest.exitCode ?? 0;
+  const usedOnePartition = partition !== undefined && others.length === 0 && partitionCount > 1 && report.accepted > 1;
+  if (usedOnePartition && reader.isValueOnly && io.terminal.stderr && !io.terminal.stdin)
+    io.stderr.write(singlePartitionHint(reader.topic, partition, io));
+  if (report.lost === 0) return shutdown.exitCode ?? 0;
   // Kafka's tool ends with 0 here. But a script that sends data through a pipe must notice when records are lost.
   io.stderr.write(`${report.lost} of ${report.accepted} records were not delivered\n`);
-  return endRequest.exitCode ?? 1;
+  return shutdown.exitCode ?? 1;
 }
 
 function failure(error: unknown): CommandError {
-  if (error instanceof TypeError) return uncaught(error);
+  if (error instanceof TypeError) return uncaughtException(error);
   return javaFailure(error, { stderr: `${error instanceof JoptError ? error.message : traceHead(error)}\n` });
 }
 

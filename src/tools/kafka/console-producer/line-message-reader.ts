@@ -1,4 +1,4 @@
-import { LineCutter } from '../../../base/text/lines/line-cutter.ts';
+import { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
 import type { HeaderToWrite } from '../../../client/index.ts';
 
 /** An error for a line that is not a record, or for contradictory reader properties. Kafka throws a KafkaException here. */
@@ -26,9 +26,9 @@ export class LineMessageReader {
   /** The topic for the records, from the property `topic`. */
   readonly topic: string;
   /** True when a line contains only the value. */
-  readonly isPlain: boolean;
+  readonly isValueOnly: boolean;
   /** Finds key and value in the bytes of a line; undefined when only {@link read} can do that. */
-  readonly cutter: LineCutter | undefined;
+  readonly splitter: KeyValueSplitter | undefined;
   readonly #parseKey: boolean;
   readonly #keySeparator: string;
   readonly #parseHeaders: boolean;
@@ -51,10 +51,13 @@ export class LineMessageReader {
     this.#headersKeySeparator = properties.get('headers.key.separator') ?? ':';
     this.#ignoreError = isTrue(properties.get('ignore.error'));
     this.#nullMarker = properties.get('null.marker');
-    this.isPlain = !this.#parseKey && !this.#parseHeaders && this.#nullMarker === undefined;
+    this.isValueOnly = !this.#parseKey && !this.#parseHeaders && this.#nullMarker === undefined;
     const bytes = (text: string | undefined) => (text === undefined ? undefined : Buffer.from(text));
     if (!this.#parseHeaders && this.#keySeparator.isWellFormed() && this.#nullMarker?.isWellFormed() !== false)
-      this.cutter = new LineCutter(bytes(this.#parseKey ? this.#keySeparator : undefined), bytes(this.#nullMarker));
+      this.splitter = new KeyValueSplitter(
+        bytes(this.#parseKey ? this.#keySeparator : undefined),
+        bytes(this.#nullMarker),
+      );
     const separators = { keySeparator: this.#keySeparator, headersSeparator, marker: this.#nullMarker };
     rejectEqualSeparators(separators, this.#headersDelimiter, this.#headersKeySeparator);
   }
@@ -76,9 +79,9 @@ export class LineMessageReader {
   /** Reads the next line. Throws LineFormatError when the line does not have the configured format. */
   read(line: string): LineRecord {
     this.#lineNumber++;
-    const headers = this.#part(this.#parseHeaders, line, 0, this.#headersDelimiter, 'headers delimiter');
+    const headers = this.#parseField(this.#parseHeaders, line, 0, this.#headersDelimiter, 'headers delimiter');
     const keyAt = headers === undefined ? 0 : headers.length + this.#headersDelimiter.length;
-    const key = this.#part(this.#parseKey, line, keyAt, this.#keySeparator, 'key separator');
+    const key = this.#parseField(this.#parseKey, line, keyAt, this.#keySeparator, 'key separator');
     const value = line.slice(keyAt + (key === undefined ? 0 : key.length + this.#keySeparator.length));
     return {
       key: key === undefined ? null : this.#bytes(key),
@@ -91,12 +94,18 @@ export class LineMessageReader {
     return text === this.#nullMarker ? null : Buffer.from(text);
   }
 
-  #part(isConfigured: boolean, line: string, from: number, separator: string, what: string): string | undefined {
+  #parseField(
+    isConfigured: boolean,
+    line: string,
+    from: number,
+    separator: string,
+    separatorName: string,
+  ): string | undefined {
     if (!isConfigured) return undefined;
     const at = line.indexOf(separator, from);
     if (at >= 0) return line.slice(from, at);
     if (this.#ignoreError) return undefined;
-    throw new LineFormatError(`No ${what} found on line number ${this.#lineNumber}: '${line}'`);
+    throw new LineFormatError(`No ${separatorName} found on line number ${this.#lineNumber}: '${line}'`);
   }
 
   #splitHeaders(headers: string): HeaderToWrite[] {
@@ -139,17 +148,17 @@ function rejectEqualSeparators(
 // Splits like Java's Pattern.split: empty strings at the end are dropped, a text without separator stays whole, and groups in the
 // pattern do not appear in the result.
 function splitAsJava(text: string, separator: RegExp): string[] {
-  const pieces: string[] = [];
+  const parts: string[] = [];
   const pattern = new RegExp(separator.source, 'g');
   let from = 0;
   for (const match of text.matchAll(pattern)) {
     const end = match.index + match[0].length;
     if (end === 0) continue;
-    pieces.push(text.slice(from, match.index));
+    parts.push(text.slice(from, match.index));
     from = end;
   }
-  if (pieces.length === 0) return [text];
-  pieces.push(text.slice(from));
-  while (pieces.length > 0 && pieces[pieces.length - 1] === '') pieces.pop();
-  return pieces;
+  if (parts.length === 0) return [text];
+  parts.push(text.slice(from));
+  while (parts.length > 0 && parts[parts.length - 1] === '') parts.pop();
+  return parts;
 }

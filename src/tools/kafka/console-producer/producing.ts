@@ -1,17 +1,17 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { LineCutter } from '../../../base/text/lines/line-cutter.ts';
+import type { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
 import { LineError, LineScanner, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printAdvice } from '../../framework/warnings.ts';
-import { LargeBatches } from '../../records/large-batches.ts';
-import type { TypedLines } from '../../records/typed-lines.ts';
+import { printDeferredHints } from '../../framework/warnings.ts';
+import { BatchSizer } from '../../records/large-batches.ts';
+import type { InteractiveLines } from '../../records/typed-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
-import { connectAndWarning } from './remarks.ts';
+import { connectTopicWithWarning } from './remarks.ts';
 
 const CALLBACK_LOGGER = 'org.apache.kafka.clients.producer.internals.ErrorLoggingCallback';
 
@@ -42,16 +42,16 @@ export class LineProducer {
   readonly #io: CommandContext;
   readonly #sync: boolean;
   readonly #hasBatchSize: boolean;
-  readonly #isTyped: boolean;
-  #typed: TypedLines | undefined;
-  #isConnected = false;
-  #largeBatches: LargeBatches | undefined;
-  #hasNoted = false;
+  readonly #isInteractive: boolean;
+  #terminalInput: InteractiveLines | undefined;
+  #hasTopicMetadata = false;
+  #largeBatches: BatchSizer | undefined;
+  #hasLoggedInvalidTopic = false;
   #mustDrain = false;
   /** The arrival time of the chunk; it is the timestamp of its records. */
   #nowMs = -1;
   /** Lines that cannot be sent immediately. */
-  #held: Buffer[] = [];
+  #pendingLines: Buffer[] = [];
 
   /** @param options hasBatchSize: true when the user chose batch.size; it is then never changed */
   constructor(
@@ -72,7 +72,7 @@ export class LineProducer {
     this.#io = io;
     this.#sync = options.sync;
     this.#hasBatchSize = options.hasBatchSize;
-    this.#isTyped = io.terminal.stdin && io.terminal.stdout;
+    this.#isInteractive = io.terminal.stdin && io.terminal.stdout;
   }
 
   /**
@@ -80,11 +80,11 @@ export class LineProducer {
    * ExecutionException when a record is not delivered.
    */
   async run(): Promise<void> {
-    if (this.#isTyped) return this.#runTyped();
+    if (this.#isInteractive) return this.#runInteractive();
     if (this.#io.terminal.isStdinDirectory)
       throw new JavaException('org.apache.kafka.common.KafkaException', 'java.io.IOException: Is a directory');
     const scanner = new LineScanner(
-      (source, start, end) => this.#sendOrHold(source, start, end),
+      (source, start, end) => this.#sendOrQueue(source, start, end),
       false,
       maxLineBytes(this.#producer.config.maxRequestSize),
     );
@@ -95,50 +95,50 @@ export class LineProducer {
         scanner.push(bytes);
       } catch (error) {
         if (!(error instanceof LineError)) throw error;
-        await this.#sendHeld();
+        await this.#sendPending();
         throw new JavaException('org.apache.kafka.common.errors.RecordTooLargeException', error.message);
       }
-      await this.#sendHeld();
+      await this.#sendPending();
       await this.#largeBatches?.afterInput(bytes.length);
     }
     scanner.end();
-    await this.#sendHeld();
+    await this.#sendPending();
   }
 
   // Interactive lines are sent as soon as Enter is pressed, round-robin, so that the user can see records spread over
   // the partitions.
-  async #runTyped(): Promise<void> {
-    const { TypedLines } = await import('../../records/typed-lines.ts');
-    this.#producer.takesTurns = true;
-    this.#typed = new TypedLines(this.#io, '>');
-    for await (const lines of this.#typed.read()) {
-      this.#held.push(...lines.map((line) => Buffer.from(line)));
-      await this.#sendHeld();
+  async #runInteractive(): Promise<void> {
+    const { InteractiveLines } = await import('../../records/typed-lines.ts');
+    this.#producer.isRoundRobin = true;
+    this.#terminalInput = new InteractiveLines(this.#io, '>');
+    for await (const lines of this.#terminalInput.read()) {
+      this.#pendingLines.push(...lines.map((line) => Buffer.from(line)));
+      await this.#sendPending();
       void this.#producer.flush();
     }
   }
 
-  #sendOrHold(source: Buffer, start: number, end: number): void {
-    if (!this.#isConnected || this.#sync || this.#serializer !== undefined) {
-      this.#held.push(Buffer.from(source.subarray(start, end)));
+  #sendOrQueue(source: Buffer, start: number, end: number): void {
+    if (!this.#hasTopicMetadata || this.#sync || this.#serializer !== undefined) {
+      this.#pendingLines.push(Buffer.from(source.subarray(start, end)));
       return;
     }
-    const { cutter } = this.#reader;
-    if (cutter?.cut(source, start, end)) {
+    const { splitter } = this.#reader;
+    if (splitter?.split(source, start, end)) {
       this.#reader.skipLine();
-      this.#sendSlice(source, cutter);
+      this.#sendSlice(source, splitter);
     } else {
       this.#send(this.#reader.read(source.toString('utf8', start, end)));
     }
   }
 
-  async #sendHeld(): Promise<void> {
-    const lines = this.#held;
-    this.#held = [];
+  async #sendPending(): Promise<void> {
+    const lines = this.#pendingLines;
+    this.#pendingLines = [];
     for (const line of lines) {
       const text = line.toString();
-      const record = this.#serializer ? await this.#serialized(text, this.#serializer) : this.#reader.read(text);
-      if (record !== undefined && (await this.#connect(record))) {
+      const record = this.#serializer ? await this.#serializeLine(text, this.#serializer) : this.#reader.read(text);
+      if (record !== undefined && (await this.#waitOnMetadata(record))) {
         this.#send(record);
         if (this.#sync) await this.#waitForDelivery();
       }
@@ -150,14 +150,14 @@ export class LineProducer {
   }
 
   /** Undefined for a blank line, and for an invalid one in interactive mode, where it can be retyped. */
-  async #serialized(line: string, serializer: LineSerializer): Promise<LineRecord | undefined> {
+  async #serializeLine(line: string, serializer: LineSerializer): Promise<LineRecord | undefined> {
     const reader = this.#reader;
     if (reader.isBlank(line)) return void reader.skipLine();
     try {
       return await serializer.serialize(reader.read(line), reader.lineNumber);
     } catch (error) {
-      if (this.#typed === undefined || !(error instanceof LineFormatError)) throw error;
-      return void this.#typed.print(`not sent: ${error.message}`);
+      if (this.#terminalInput === undefined || !(error instanceof LineFormatError)) throw error;
+      return void this.#terminalInput.print(`not sent: ${error.message}`);
     }
   }
 
@@ -169,47 +169,48 @@ export class LineProducer {
   }
 
   // Kafka's send waits for the topic again with every record, and fails that record when the topic does not appear.
-  async #connect(record: LineRecord): Promise<boolean> {
-    if (this.#isConnected) return true;
+  async #waitOnMetadata(record: LineRecord): Promise<boolean> {
+    if (this.#hasTopicMetadata) return true;
     try {
       const { topic } = this.#reader;
-      if (this.#io.terminal.stderr) this.#remark(await connectAndWarning(this.#producer, topic));
+      if (this.#io.terminal.stderr) this.#printWarning(await connectTopicWithWarning(this.#producer, topic));
       else await this.#producer.connectTopic(topic);
-      this.#isConnected = true;
+      this.#hasTopicMetadata = true;
       if (!this.#hasBatchSize && !this.#sync) {
-        this.#largeBatches = new LargeBatches(this.#producer);
+        this.#largeBatches = new BatchSizer(this.#producer);
         this.#largeBatches.add(topic);
       }
       return true;
     } catch (error) {
-      this.#noteInvalidTopic(error);
-      this.#refused(error, record.key?.length ?? -1, record.value?.length ?? -1);
+      this.#logInvalidTopic(error);
+      this.#onSendError(error, record.key?.length ?? -1, record.value?.length ?? -1);
       return false;
     }
   }
 
-  #remark(text: string | undefined): void {
+  #printWarning(text: string | undefined): void {
     if (text === undefined) return;
-    if (this.#typed === undefined) this.#io.stderr.write(`${this.#io.calledAs}: ${text}\n`);
-    else this.#typed.print(text);
+    if (this.#terminalInput === undefined) this.#io.stderr.write(`${this.#io.calledAs}: ${text}\n`);
+    else this.#terminalInput.print(text);
   }
 
   // Java's client logs this once, when it receives the metadata.
-  #noteInvalidTopic(error: unknown): void {
-    if (!(error instanceof KafkaError) || error.errorName !== 'INVALID_TOPIC_EXCEPTION' || this.#hasNoted) return;
-    this.#hasNoted = true;
+  #logInvalidTopic(error: unknown): void {
+    if (!(error instanceof KafkaError) || error.errorName !== 'INVALID_TOPIC_EXCEPTION' || this.#hasLoggedInvalidTopic)
+      return;
+    this.#hasLoggedInvalidTopic = true;
     const { logPrefix } = this.#producer.client.config;
     const text = `Metadata response reported invalid topics [${this.#reader.topic}]`;
     logLine(this.#io, 'ERROR', `${logPrefix}${text}`, 'org.apache.kafka.clients.Metadata');
   }
 
-  #sendSlice(source: Buffer, { keyStart, keyLength, valueStart, valueLength }: LineCutter): void {
+  #sendSlice(source: Buffer, { keyStart, keyLength, valueStart, valueLength }: KeyValueSplitter): void {
     const { topic } = this.#reader;
     try {
       if (!this.#producer.sendSlice(topic, -1, this.#nowMs, source, keyStart, keyLength, valueStart, valueLength))
         this.#mustDrain = true;
     } catch (error) {
-      this.#refused(error, keyLength, valueLength);
+      this.#onSendError(error, keyLength, valueLength);
     }
   }
 
@@ -217,16 +218,16 @@ export class LineProducer {
     try {
       if (!this.#producer.send(this.#reader.topic, record)) this.#mustDrain = true;
     } catch (error) {
-      this.#refused(error, record.key?.length ?? -1, record.value?.length ?? -1);
+      this.#onSendError(error, record.key?.length ?? -1, record.value?.length ?? -1);
     }
   }
 
   // Handles a record that could not be added to a batch.
-  #refused(error: unknown, keyBytes: number, valueBytes: number): void {
+  #onSendError(error: unknown, keyBytes: number, valueBytes: number): void {
     if (!(error instanceof KafkaError)) throw error;
     if (this.#producer.client.isClosed) {
       // The producer was closed after a signal.
-      this.#report.notSent();
+      this.#report.recordUnsent();
       return;
     }
     if (this.#sync) throw futureException(error);
@@ -245,7 +246,7 @@ function logFailedRecord(
   const sizes = `key: ${sizeText(keyBytes)}, value: ${sizeText(valueBytes)}`;
   logLine(io, 'ERROR', `Error when sending message to topic ${topic} with ${sizes} with error:`, CALLBACK_LOGGER);
   io.stderr.write(`${exceptionName(error)}: ${error.message}\n`);
-  printAdvice(io);
+  printDeferredHints(io);
 }
 
 /** Counts the delivered and lost records, and logs the lost ones. */
@@ -273,7 +274,7 @@ export class DeliveryReport {
   }
 
   /** Counts a line that was not sent because the producer was already closed. */
-  notSent(): void {
+  recordUnsent(): void {
     this.#accepted++;
     this.#lost++;
   }
@@ -282,7 +283,7 @@ export class DeliveryReport {
     return this.#firstError;
   }
 
-  batchDone(result: BatchResult, isLogged: boolean): void {
+  onBatchComplete(result: BatchResult, isLogged: boolean): void {
     this.#accepted += result.recordCount;
     this.#progress.advanceTo(this.#accepted - this.#lost);
     const { error } = result;
@@ -290,7 +291,7 @@ export class DeliveryReport {
     this.#lost += result.recordCount;
     this.#firstError ??= error;
     if (!isLogged) return;
-    this.#progress.makeRoom();
+    this.#progress.clearLine();
     result.forEachRecord(({ keyLength, valueLength }) => {
       logFailedRecord(this.#io, result.topic, keyLength, valueLength, error);
     });

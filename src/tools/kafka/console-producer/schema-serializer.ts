@@ -2,12 +2,12 @@ import { messageOf } from '../../../base/errors.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { idName } from '../../../registry/serde/record-decoder.ts';
-import type { Part } from '../../../registry/serde/schema-marks.ts';
+import { idPrefix } from '../../../registry/serde/record-decoder.ts';
+import type { KeyOrValue } from '../../../registry/serde/schema-marks.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import type { Format } from '../console/schema-formats.ts';
-import { flagIn, registryError, registryOpener } from '../console/schema-registry.ts';
+import { booleanProperty, registryError, registryOpener } from '../console/schema-registry.ts';
 import { LineFormatError } from './line-message-reader.ts';
 import type { LineSerializer } from './producing.ts';
 import { autoRegisters, type WriterSchema, writerSchema } from './writer-schema.ts';
@@ -15,7 +15,7 @@ import { autoRegisters, type WriterSchema, writerSchema } from './writer-schema.
 const KEY_SERIALIZER = /^org\.apache\.kafka\.common\.serialization\.(String|Short|Integer|Long)Serializer$/;
 const INTEGER_BYTES: Readonly<Record<string, number>> = { Short: 2, Integer: 4, Long: 8 };
 
-interface PartEncoder {
+interface FieldEncoder {
   /** Throws when the text does not match the schema or type. */
   encode(text: Buffer): Buffer | null;
   /** The magic byte and schema id. As in Confluent's tools, the schema is registered only by the first valid line. */
@@ -23,9 +23,9 @@ interface PartEncoder {
 }
 
 /** Undefined when the keys have a schema. */
-function plainKeyEncoder(properties: Properties): PartEncoder | undefined {
+function plainKeyEncoder(properties: Properties): FieldEncoder | undefined {
   const className = properties.get('key.serializer')?.trim();
-  if (!flagIn(properties, 'parse.key')) return { encode: (text) => text };
+  if (!booleanProperty(properties, 'parse.key')) return { encode: (text) => text };
   if (className === undefined || className.startsWith('io.confluent.kafka.serializers.')) return undefined;
   const type = KEY_SERIALIZER.exec(className)?.[1];
   if (type === undefined)
@@ -44,8 +44,8 @@ function integerBytes(text: string, sizeBytes: number): Buffer {
   return bytes.subarray(-sizeBytes);
 }
 
-function schemaEncoder(part: Part, { parsed, message, id }: WriterSchema, properties: Properties): PartEncoder {
-  const options = { message, skipsValidation: !flagIn(properties, 'json.fail.invalid.schema', true) };
+function schemaEncoder(part: KeyOrValue, { parsed, message, id }: WriterSchema, properties: Properties): FieldEncoder {
+  const options = { message, skipsValidation: !booleanProperty(properties, 'json.fail.invalid.schema', true) };
   const { shapes } = parsed;
   const isTextKey = part === 'key' && shapes.size === 1 && shapes.has('string');
   let prefix: Promise<Buffer> | undefined;
@@ -58,13 +58,13 @@ function schemaEncoder(part: Part, { parsed, message, id }: WriterSchema, proper
       );
     },
     prefix: () =>
-      (prefix ??= id().then(idName, (error: unknown) => {
+      (prefix ??= id().then(idPrefix, (error: unknown) => {
         throw registryError(`${autoRegisters(properties) ? 'registering' : 'retrieving'} the ${part} schema`, error);
       })),
   };
 }
 
-function encoded(part: Part, encoder: PartEncoder, text: Buffer | null, lineNumber: number): Buffer | null {
+function encodeField(part: KeyOrValue, encoder: FieldEncoder, text: Buffer | null, lineNumber: number): Buffer | null {
   try {
     return text && encoder.encode(text);
   } catch (error) {
@@ -72,7 +72,7 @@ function encoded(part: Part, encoder: PartEncoder, text: Buffer | null, lineNumb
   }
 }
 
-async function withPrefix({ prefix }: PartEncoder, payload: Buffer | null): Promise<Buffer | null> {
+async function withPrefix({ prefix }: FieldEncoder, payload: Buffer | null): Promise<Buffer | null> {
   return payload && prefix ? Buffer.concat([await prefix(), payload]) : payload;
 }
 
@@ -82,11 +82,11 @@ export async function openSerializer(
   properties: Properties,
   io: CommandContext,
 ): Promise<LineSerializer> {
-  const plainKeys = plainKeyEncoder(properties);
+  const schemalessKeyEncoder = plainKeyEncoder(properties);
   const hasSchema = [...properties.keys()].some((name) => /^(?:key|value)\.schema(?:\.id|\.file)?$/.test(name));
   const registry = await registryOpener(properties, hasSchema && autoRegisters(properties) ? 'change' : 'read', io)();
   const close = (): void => registry.source.close();
-  const encoderOf = async (part: Part): Promise<PartEncoder> => {
+  const encoderOf = async (part: KeyOrValue): Promise<FieldEncoder> => {
     try {
       return schemaEncoder(part, await writerSchema(part, format, properties, registry, io.cwd), properties);
     } catch (error) {
@@ -96,14 +96,18 @@ export async function openSerializer(
         : registryError(`retrieving the ${part} schema`, error);
     }
   };
-  const values = await encoderOf('value');
-  const keys = plainKeys ?? (await encoderOf('key'));
+  const valueEncoder = await encoderOf('value');
+  const keyEncoder = schemalessKeyEncoder ?? (await encoderOf('key'));
   return {
     close,
     async serialize(record, lineNumber) {
-      const key = encoded('key', keys, record.key, lineNumber);
-      const value = encoded('value', values, record.value, lineNumber);
-      return { key: await withPrefix(keys, key), value: await withPrefix(values, value), headers: record.headers };
+      const key = encodeField('key', keyEncoder, record.key, lineNumber);
+      const value = encodeField('value', valueEncoder, record.value, lineNumber);
+      return {
+        key: await withPrefix(keyEncoder, key),
+        value: await withPrefix(valueEncoder, value),
+        headers: record.headers,
+      };
     },
   };
 }

@@ -4,14 +4,14 @@ import { parseObject } from '../../../base/json-object.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { referencesIn } from '../../../registry/rest/request-fields.ts';
-import type { Part } from '../../../registry/serde/schema-marks.ts';
+import type { KeyOrValue } from '../../../registry/serde/schema-marks.ts';
 import { readSchemaText } from '../../../registry/sources/schema-files.ts';
 import { parseWithReferences } from '../../../registry/subjects/check.ts';
 import type { SchemaRequest } from '../../../registry/subjects/subjects-client.ts';
 import { InvalidSchemaError, type ParsedSchema } from '../../../registry/types.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import type { Format } from '../console/schema-formats.ts';
-import { flagIn, type Registry } from '../console/schema-registry.ts';
+import { booleanProperty, type Registry } from '../console/schema-registry.ts';
 
 const STRATEGY = /^(?:io\.confluent\.kafka\.serializers\.subject\.)?(Topic|Record|TopicRecord)NameStrategy$/;
 
@@ -24,7 +24,7 @@ export interface WriterSchema {
 }
 
 export function autoRegisters(properties: Properties): boolean {
-  return flagIn(properties, 'auto.register', flagIn(properties, 'auto.register.schemas', true));
+  return booleanProperty(properties, 'auto.register', booleanProperty(properties, 'auto.register.schemas', true));
 }
 
 function idIn(properties: Properties, name: string): number | undefined {
@@ -34,8 +34,8 @@ function idIn(properties: Properties, name: string): number | undefined {
 }
 
 /** An id wins over a text, and that over a file. */
-function givenSchema(
-  part: Part,
+function configuredSchema(
+  part: KeyOrValue,
   { type }: Format,
   properties: Properties,
   cwd: string,
@@ -54,7 +54,7 @@ function givenSchema(
   return { type, text, references, metadata };
 }
 
-function subjectOf(part: Part, properties: Properties, recordName: string | undefined): string {
+function subjectOf(part: KeyOrValue, properties: Properties, recordName: string | undefined): string {
   const [name, topic] = [`${part}.subject.name.strategy`, properties.get('topic')];
   const strategy = STRATEGY.exec(properties.get(name)?.trim() ?? 'TopicNameStrategy')?.[1];
   if (strategy === undefined)
@@ -66,16 +66,16 @@ function subjectOf(part: Part, properties: Properties, recordName: string | unde
 }
 
 export async function writerSchema(
-  part: Part,
+  part: KeyOrValue,
   format: Format,
   properties: Properties,
   { source, subjects }: Registry,
   cwd: string,
 ): Promise<WriterSchema> {
   const topicSubject = `${properties.get('topic')}-${part}`;
-  const stored = async (id: number, subject: string) => {
-    const schema = source.known(id, subject) ?? (await source.find(id, subject));
-    if (typeof schema !== 'object') throw new Error(`schema ${id} was not found in ${source.place}`);
+  const loadById = async (id: number, subject: string) => {
+    const schema = source.getCached(id, subject) ?? (await source.find(id, subject));
+    if (typeof schema !== 'object') throw new Error(`schema ${id} was not found in ${source.displayName}`);
     if (schema.type !== format.type) throw new Error(`schema ${id} is ${schema.type}, not ${format.type}`);
     return { request: schema, parsed: source.parsed(schema) };
   };
@@ -90,36 +90,37 @@ export async function writerSchema(
     });
     return { request, parsed };
   };
-  const given = givenSchema(part, format, properties, cwd);
-  const own = typeof given === 'number' ? await stored(given, '') : given && (await parse(given));
+  const configured = configuredSchema(part, format, properties, cwd);
+  const userSchema =
+    typeof configured === 'number' ? await loadById(configured, '') : configured && (await parse(configured));
   const message = format.type === 'PROTOBUF' ? properties.get(`${part}.schema.full.name`)?.trim() : undefined;
-  const subject = subjectOf(part, properties, message ?? own?.parsed.recordName);
-  const registers = own !== undefined && autoRegisters(properties);
+  const subject = subjectOf(part, properties, message ?? userSchema?.parsed.recordName);
+  const registers = userSchema !== undefined && autoRegisters(properties);
   const fixedId = idIn(properties, 'use.schema.id');
-  if (!registers && (fixedId !== undefined || flagIn(properties, 'use.latest.version'))) {
+  if (!registers && (fixedId !== undefined || booleanProperty(properties, 'use.latest.version'))) {
     const id = fixedId ?? (await source.idsOf(subject)).at(-1);
     if (id === undefined) throw new Error(`there is no subject ${subject}`);
     return {
-      parsed: (await stored(id, subject)).parsed,
-      message: message ?? own?.parsed.recordName,
+      parsed: (await loadById(id, subject)).parsed,
+      message: message ?? userSchema?.parsed.recordName,
       id: async () => id,
     };
   }
-  if (own === undefined) {
-    const other =
+  if (userSchema === undefined) {
+    const alternative =
       part === 'key'
         ? 'key.serializer=org.apache.kafka.common.serialization.StringSerializer'
         : 'use.latest.version=true';
     throw usageError(
       `the ${part} schema is missing`,
-      `Add --property with ${part}.schema, ${part}.schema.file, ${part}.schema.id or ${other}`,
+      `Add --property with ${part}.schema, ${part}.schema.file, ${part}.schema.id or ${alternative}`,
     );
   }
-  const request = { ...own.request, normalize: flagIn(properties, 'normalize.schemas') };
+  const request = { ...userSchema.request, normalize: booleanProperty(properties, 'normalize.schemas') };
   const id = async (): Promise<number> => {
     const found = await (registers ? subjects.register(subject, request) : subjects.find(subject, request));
     if (found === undefined) throw new Error(`it is no version of ${subject}, and auto.register.schemas is false`);
     return found.id;
   };
-  return { parsed: own.parsed, message, id };
+  return { parsed: userSchema.parsed, message, id };
 }

@@ -1,12 +1,12 @@
 import type { Timer } from '../../../base/clock.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { wholeRanges } from '../../records/offset-ranges.ts';
+import { fetchLogRanges } from '../../records/offset-ranges.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
 import { partitionsText } from '../../records/partitions.ts';
@@ -15,18 +15,18 @@ import type { RecordOrigin } from '../formatters/formatter.ts';
 import { siblingTool } from '../group-tools/sibling-tools.ts';
 
 /** After this long without records, the reason is printed. */
-const PATIENCE_MS = 1500;
+const IDLE_TIMEOUT_MS = 1500;
 
 /**
  * Reports a share consumer's assignment, redeliveries and idle reasons on stderr. Without a terminal, only failed
  * acknowledgements.
  */
-export class ShareNotes {
+export class ShareStatusReporter {
   readonly #client: KafkaClient;
   readonly #group: string;
   readonly #topic: string;
   readonly #io: CommandContext;
-  readonly #said = new Set<string>();
+  readonly #printed = new Set<string>();
   #partitions: readonly TopicPartition[] = [];
   #assignmentText = '';
   #recordCount = 0;
@@ -38,89 +38,91 @@ export class ShareNotes {
   /** @param client the consumer's client; closing it cancels the lookups */
   constructor(client: KafkaClient, group: string, topic: string, io: CommandContext) {
     // The consumer's own connections are blocked by long-polling fetches.
-    this.#client = client.apart;
+    this.#client = client.auxiliary;
     this.#group = group;
     this.#topic = topic;
     this.#io = io;
   }
 
-  assigned(partitions: readonly TopicPartition[]): void {
+  onAssigned(partitions: readonly TopicPartition[]): void {
     const text = partitionsText(partitions);
     if (!this.#io.terminal.stderr) return;
-    this.#sayOnce('joined the share group; each record goes to one of its members; Ctrl-C ends');
+    this.#printOnce('joined the share group; each record goes to one of its members; Ctrl-C ends');
     if (text === this.#assignmentText) return;
-    this.#say(text === '' ? 'this member has no partitions now' : `this member reads ${text}`);
+    this.#print(text === '' ? 'this member has no partitions now' : `this member reads ${text}`);
     this.#assignmentText = text;
     this.#partitions = partitions;
-    this.#watchForSilence();
+    this.#scheduleIdleCheck();
   }
 
   /** Called before a record is printed. Consecutive records with the same delivery count share one message. */
-  delivered(offset: number, origin: RecordOrigin, output: OutputBuffer): void {
+  onDelivered(offset: number, origin: RecordOrigin, output: OutputBuffer): void {
     if (!this.#io.terminal.stderr) return;
     this.#recordCount++;
-    this.#watchForSilence();
-    const isNeighbour = origin === this.#lastOrigin && offset === this.#lastOffset + 1;
+    this.#scheduleIdleCheck();
+    const isConsecutive = origin === this.#lastOrigin && offset === this.#lastOffset + 1;
     this.#lastOrigin = origin;
     this.#lastOffset = offset;
     const { topic, partition, deliveryCount = 1 } = origin;
-    if (deliveryCount <= 1 || isNeighbour) return;
+    if (deliveryCount <= 1 || isConsecutive) return;
     output.flush();
-    this.#sayOnce(
+    this.#printOnce(
       'a record comes again when a member releases it or keeps it too long, up to share.delivery.count.limit times',
     );
-    this.#say(`delivery ${deliveryCount} of ${partitionName(topic, partition)} from offset ${offset}`);
+    this.#print(`delivery ${deliveryCount} of ${partitionName(topic, partition)} from offset ${offset}`);
   }
 
-  acknowledged({ topic, partition, error }: AcknowledgeResult): void {
+  onAcknowledged({ topic, partition, error }: AcknowledgeResult): void {
     if (error === undefined) return;
     const reason = error.errorName === 'INVALID_RECORD_STATE' ? 'their locks had run out' : error.message;
-    this.#sayOnce(`records of ${partitionName(topic, partition)} were not acknowledged and may come again: ${reason}`);
+    this.#printOnce(
+      `records of ${partitionName(topic, partition)} were not acknowledged and may come again: ${reason}`,
+    );
   }
 
   end(): void {
     this.#isEnded = true;
   }
 
-  #say(text: string): void {
+  #print(text: string): void {
     this.#io.stderr.write(`${safeLine(this.#group)}: ${text}\n`);
   }
 
-  #sayOnce(text: string): void {
-    if (!this.#said.has(text)) this.#say(text);
-    this.#said.add(text);
+  #printOnce(text: string): void {
+    if (!this.#printed.has(text)) this.#print(text);
+    this.#printed.add(text);
   }
 
-  #watchForSilence(): void {
+  #scheduleIdleCheck(): void {
     if (this.#timer !== undefined) return;
     const recordCount = this.#recordCount;
-    this.#timer = this.#client.schedule(PATIENCE_MS, () => {
+    this.#timer = this.#client.schedule(IDLE_TIMEOUT_MS, () => {
       this.#timer = undefined;
-      if (recordCount === this.#recordCount) void this.#explainSilence();
-      else this.#watchForSilence();
+      if (recordCount === this.#recordCount) void this.#explainIdle();
+      else this.#scheduleIdleCheck();
     });
   }
 
-  async #explainSilence(): Promise<void> {
+  async #explainIdle(): Promise<void> {
     const recordCount = this.#recordCount;
     // A failed lookup is ignored. A lost broker is reported elsewhere.
-    const reason = await this.#reasonToWait().catch(() => undefined);
-    if (reason !== undefined && recordCount === this.#recordCount && !this.#isEnded) this.#sayOnce(reason);
+    const reason = await this.#idleReason().catch(() => undefined);
+    if (reason !== undefined && recordCount === this.#recordCount && !this.#isEnded) this.#printOnce(reason);
   }
 
-  async #reasonToWait(): Promise<string | undefined> {
+  async #idleReason(): Promise<string | undefined> {
     const client = this.#client;
     const partitions = this.#partitions;
     if (partitions.length === 0) return undefined;
     const [offsets, [configs], ranges] = await Promise.all([
       listShareGroupOffsets(client, this.#group),
       describeConfigs(client, [{ type: ConfigResourceType.GROUP, name: this.#group }]),
-      wholeRanges(client, partitions, false),
+      fetchLogRanges(client, partitions, false),
     ]);
     const config = (name: string) => configs?.entries.find((entry) => entry.name === name)?.value;
-    const isOwn = ({ topic, partition }: TopicPartition) =>
-      topic === this.#topic && partitions.some((own) => own.partition === partition);
-    const lag = offsets.filter(isOwn).reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
+    const isAssigned = ({ topic, partition }: TopicPartition) =>
+      topic === this.#topic && partitions.some((assigned) => assigned.partition === partition);
+    const lag = offsets.filter(isAssigned).reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
     // The lag does not show an open transaction: a group that has read nothing yet has no lag.
     const isReadCommitted = config('share.isolation.level') === 'read_committed';
     const transactions = isReadCommitted ? await openTransactionsText(client, partitions, this.#io) : undefined;
@@ -128,7 +130,7 @@ export class ShareNotes {
     if (lag > 0) {
       const lockSeconds = Number(config('share.record.lock.duration.ms')) / 1000;
       const duration = lockSeconds > 0 ? `; a lock lasts ${lockSeconds} s` : '';
-      return `waiting: ${counted(lag, 'record', String)} unfinished, but other members hold the locks${duration}`;
+      return `waiting: ${pluralize(lag, 'record', String)} unfinished, but other members hold the locks${duration}`;
     }
     if (this.#recordCount > 0) return undefined;
     if (ranges.every(({ from, to }) => from === to)) return 'waiting for the first record';

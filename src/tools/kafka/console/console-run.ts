@@ -1,21 +1,21 @@
 import { silentLogger } from '../../../base/logger.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_MS, EndRequest } from '../../framework/end-request.ts';
-import { addAdvice } from '../../framework/warnings.ts';
+import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/end-request.ts';
+import { deferHint } from '../../framework/warnings.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
 import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';
-import type { ConsoleLine } from './settings.ts';
+import type { ConsoleCommandLine } from './settings.ts';
 
-export const EMPTY_TOPIC = 'Topic collection to subscribe to cannot contain null or empty topic';
+export const EMPTY_TOPIC_MESSAGE = 'Topic collection to subscribe to cannot contain null or empty topic';
 const UNKNOWN_ERROR = 'Unknown error when running consumer: ';
 
 /** An opened consumer, and the way to print its records. */
-export interface ConsoleRun extends Omit<ConsumeOptions, 'maxMessages' | 'logger'> {
+export interface ConsoleSession extends Omit<ConsumeOptions, 'maxMessages' | 'logger'> {
   readonly source: RecordSource;
   readonly formatter: MessageFormatter;
 }
@@ -30,13 +30,13 @@ function includeOption(topics: string): string {
     .trim()
     .replaceAll(/[,\s]+/g, '|')
     .replaceAll(/(?<!\.)\*/g, '.*');
-  return offeredCommand('--include', [pattern]);
+  return suggestedCommand('--include', [pattern]);
 }
 
 /**
  * Warns that a topic does not exist, and suggests a similar name. Await it before the consumer auto-creates the topic.
  */
-export async function noteMissingTopic(
+export async function warnIfTopicMissing(
   topic: string,
   properties: Properties,
   io: CommandContext,
@@ -44,12 +44,12 @@ export async function noteMissingTopic(
 ): Promise<void> {
   if (!TOPIC_NAME.test(topic)) {
     // The consumer ends at once. Only kafka-console-consumer has --include.
-    const several = canInclude && /[,*|\s]/.test(topic) ? `\nFor several topics use: ${includeOption(topic)}` : '';
-    addAdvice(io, `No topic can have the name ${JSON.stringify(topic)}.${several}`);
+    const includeHint = canInclude && /[,*|\s]/.test(topic) ? `\nFor several topics use: ${includeOption(topic)}` : '';
+    deferHint(io, `No topic can have the name ${JSON.stringify(topic)}.${includeHint}`);
     return;
   }
   const lookup = new Promise<void>((end) => void lookUpTopic(topic, properties, () => end(), io).then(end));
-  await within(io.clock, MAX_LOOKUP_MS, lookup);
+  await withTimeout(io.clock, MAX_LOOKUP_MS, lookup);
 }
 
 async function lookUpTopic(
@@ -58,9 +58,11 @@ async function lookUpTopic(
   onProblem: () => void,
   io: CommandContext,
 ): Promise<void> {
-  const creates =
+  const autoCreates =
     !properties.has(READ_ONLY_SETTING) && !/false/i.test(properties.get('allow.auto.create.topics') ?? '');
-  const next = creates ? 'The broker creates it now, unless auto-creation is off.' : 'Waiting until it is created.';
+  const consequence = autoCreates
+    ? 'The broker creates it now, unless auto-creation is off.'
+    : 'Waiting until it is created.';
   const { missingTopicText } = await import('../../records/topic-client.ts');
   let client: KafkaClient | undefined;
   try {
@@ -71,7 +73,7 @@ async function lookUpTopic(
       guard: io.target.resolved?.guard,
     });
     const text = await missingTopicText(client, topic);
-    if (text !== undefined) io.stderr.write(`${text}\n${next}\n`);
+    if (text !== undefined) io.stderr.write(`${text}\n${consequence}\n`);
   } catch {
     // The consumer itself reports problems with the cluster.
   } finally {
@@ -81,14 +83,14 @@ async function lookUpTopic(
 
 /** Runs an opened consumer to its end; resolves to the exit code. */
 async function consume(
-  line: ConsoleLine,
-  { source, formatter, ...options }: ConsoleRun,
+  line: ConsoleCommandLine,
+  { source, formatter, ...options }: ConsoleSession,
   logger: string,
   io: CommandContext,
 ) {
   let loop: MessageLoop | undefined;
   let failure: { readonly error: unknown } | undefined;
-  const endRequest = new EndRequest(
+  const shutdown = new GracefulShutdown(
     io,
     () => loop?.stop(),
     () => void source.close(0),
@@ -97,18 +99,18 @@ async function consume(
     const limit = line.integerOf('max-messages') ?? -1;
     const maxMessages = limit === -1 ? Number.POSITIVE_INFINITY : limit;
     loop = new MessageLoop(source, formatter, { ...options, maxMessages, logger }, io);
-    if (endRequest.exitCode === undefined) await loop.run();
+    if (shutdown.exitCode === undefined) await loop.run();
   } catch (error) {
     failure = { error };
   }
-  const uncommittedCount = await source.close(options.timeoutMs === undefined ? undefined : CLOSE_MS);
+  const uncommittedCount = await source.close(options.timeoutMs === undefined ? undefined : CLOSE_TIMEOUT_MS);
   const warning = loop?.output.warningAtEnd(uncommittedCount);
   if (warning !== undefined) io.stderr.write(`${io.calledAs}: ${warning}\n`);
   io.stderr.write(`Processed a total of ${loop?.count ?? 0} messages\n`);
   if (failure !== undefined) logError(io, UNKNOWN_ERROR, failure.error, logger);
   if (line.has('enable-systest-events')) io.stdout.write('shutdown_complete\n');
-  endRequest.release();
-  return endRequest.exitCode ?? (failure === undefined ? 0 : 1);
+  shutdown.release();
+  return shutdown.exitCode ?? (failure === undefined ? 0 : 1);
 }
 
 /**
@@ -117,10 +119,10 @@ async function consume(
  * these two steps differently.
  */
 export async function runConsole(
-  line: ConsoleLine,
+  line: ConsoleCommandLine,
   io: CommandContext,
   logger: string,
-  prepare: () => Promise<() => Promise<ConsoleRun>>,
+  prepare: () => Promise<() => Promise<ConsoleSession>>,
 ): Promise<number> {
   const open = await prepare();
   try {

@@ -99,16 +99,16 @@ export class MessageLoop {
     const { output } = this;
     const { stdout, stderr, terminal } = this.#io;
     const { maxMessages, timeoutMs = Number.POSITIVE_INFINITY, logger } = this.#options;
-    let leftMs = timeoutMs;
-    const poll = () => this.#source.poll(Math.min(POLL_MS, leftMs + 1), visit, maxMessages - output.count);
+    let remainingMs = timeoutMs;
+    const poll = () => this.#source.poll(Math.min(POLL_MS, remainingMs + 1), visit, maxMessages - output.count);
     while (output.count < maxMessages && !output.stop.isStopped && !stdout.closed) {
       const { count } = output;
       try {
         // At a terminal, `--timeout-ms` ends the tool without an exception.
-        if (leftMs < 0 && terminal.stderr) return;
-        if (leftMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
+        if (remainingMs < 0 && terminal.stderr) return;
+        if (remainingMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
         const pollMs = await output.pump(poll, () => this.#source.confirm?.());
-        leftMs = output.count > count ? timeoutMs : leftMs - pollMs;
+        remainingMs = output.count > count ? timeoutMs : remainingMs - pollMs;
       } catch (error) {
         output.buffer.flush();
         if (error instanceof SerializationError) throw error;
@@ -123,9 +123,9 @@ export class MessageLoop {
   #visit(cursor: PolledRecord, topic: string, partition: number, deliveryCount?: number): boolean {
     if (this.output.stop.isStopped) return false;
     const { timestampType } = cursor;
-    const known = this.#origin;
-    const isSamePartition = known.partition === partition && known.topic === topic;
-    if (!isSamePartition || known.timestampType !== timestampType || known.deliveryCount !== deliveryCount) {
+    const lastOrigin = this.#origin;
+    const isSamePartition = lastOrigin.partition === partition && lastOrigin.topic === topic;
+    if (!isSamePartition || lastOrigin.timestampType !== timestampType || lastOrigin.deliveryCount !== deliveryCount) {
       this.#origin = { topic, partition, timestampType, deliveryCount };
     }
     try {

@@ -3,12 +3,12 @@ import { messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { HttpSource } from '../../../registry/index.ts';
-import { Unreachable } from '../../../registry/sources/http-client.ts';
+import { RegistryUnreachableError } from '../../../registry/sources/http-client.ts';
 import type { SchemaSource } from '../../../registry/sources/source.ts';
 import type { SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import { errorSentences } from '../../framework/render.ts';
+import { messageWithHint } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { checkWritable, openBrokerRegistry } from '../../ottla/serde/broker-registry.ts';
 import { usableRegistry } from '../../ottla/serde/choice.ts';
@@ -25,8 +25,8 @@ export interface Registry {
   readonly subjects: SubjectsClient;
 }
 
-export function flagIn(properties: Properties, name: string, byDefault = false): boolean {
-  return (properties.get(name)?.trim().toLowerCase() ?? String(byDefault)) === 'true';
+export function booleanProperty(properties: Properties, name: string, defaultValue = false): boolean {
+  return (properties.get(name)?.trim().toLowerCase() ?? String(defaultValue)) === 'true';
 }
 
 /** Published command lines often leave out `http://`. A comma before the last `@` may be in a password. */
@@ -40,32 +40,33 @@ function withSchemes(urls: string): string {
  */
 export function registryOpener(
   properties: Properties,
-  use: 'read' | 'change',
+  accessMode: 'read' | 'change',
   io: CommandContext,
 ): () => Promise<Registry> {
   const unsupported = [...properties.keys()].find((name) => UNSUPPORTED.test(name));
   if (unsupported !== undefined) throw usageError(`the property ${safeLine(unsupported)} is not supported`);
   const [settings, target] = [clientSettings(io), io.target.resolved];
   if (target === undefined) throw usageError('--bootstrap-server is missing');
-  const open = { target, settings: settings.set('bootstrap.servers', target.bootstrapServers) };
+  const cluster = { target, settings: settings.set('bootstrap.servers', target.bootstrapServers) };
   const layer = { origin: '--property', properties: new Map(properties), isShared: false };
   const url = withSchemes(properties.get(REGISTRY_SETTING)?.trim() ?? '') || undefined;
   if (url !== undefined) {
     parseRegistryUrls(url, REGISTRY_SETTING);
     layer.properties.set(REGISTRY_SETTING, url);
   }
-  if (use === 'change') checkWritable(open, url, io);
-  const named = registryOf(undefined, { ...target, layers: [...target.layers, layer] }, io);
+  if (accessMode === 'change') checkWritable(cluster, url, io);
+  const configured = registryOf(undefined, { ...target, layers: [...target.layers, layer] }, io);
   return async () => {
     // Writes never fall back to another registry than the configured one.
-    const access = use === 'change' ? named : await usableRegistry(named, io, (text) => warn(io, text));
+    const access =
+      accessMode === 'change' ? configured : await usableRegistry(configured, io, (text) => warn(io, text));
     if (access !== undefined) {
       const source = new HttpSource(access, io.clock);
       return { source, subjects: source.subjects };
     }
     const { decoder, subjects } = await openBrokerRegistry(
-      open,
-      use,
+      cluster,
+      accessMode,
       io,
       `Name it with --property ${REGISTRY_SETTING}=URL`,
     );
@@ -74,7 +75,8 @@ export function registryOpener(
 }
 
 export function registryError(action: string, error: unknown): SerializationError {
-  const hint = error instanceof Unreachable ? `. To use the broker's own registry, remove ${REGISTRY_SETTING}.` : '';
-  const reason = error instanceof CommandError ? errorSentences(error) : messageOf(error);
+  const hint =
+    error instanceof RegistryUnreachableError ? `. To use the broker's own registry, remove ${REGISTRY_SETTING}.` : '';
+  const reason = error instanceof CommandError ? messageWithHint(error) : messageOf(error);
   return new SerializationError(safeLine(`Error ${action}: ${reason}${hint}`));
 }

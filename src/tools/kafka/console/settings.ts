@@ -6,29 +6,36 @@ import type { CommandLine } from '../parsers/command-line.ts';
 import type { OptionDeclarations } from '../parsers/option-types.ts';
 
 /** The command line of kafka-console-consumer or kafka-console-share-consumer. */
-export type ConsoleLine = CommandLine<OptionDeclarations>;
+export type ConsoleCommandLine = CommandLine<OptionDeclarations>;
 
-function deprecated(line: ConsoleLine, io: CommandContext, oldName: string, newName: string): string {
+function resolveDeprecatedOption(
+  line: ConsoleCommandLine,
+  io: CommandContext,
+  oldName: string,
+  newName: string,
+): string {
   if (!line.has(oldName)) return newName;
-  const notes = line.output === 'json' ? io.stderr : io.stdout;
-  notes.write(`Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.\n`);
+  const stream = line.output === 'json' ? io.stderr : io.stdout;
+  stream.write(
+    `Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.\n`,
+  );
   return oldName;
 }
 
-function rejectBoth(line: ConsoleLine, oldName: string, newName: string): void {
+function rejectBoth(line: ConsoleCommandLine, oldName: string, newName: string): void {
   if (line.has(oldName) && line.has(newName)) {
     line.reject(`Options --${oldName} and --${newName} cannot be specified together.`);
   }
 }
 
 function groupIdOf(
-  line: ConsoleLine,
+  line: ConsoleCommandLine,
   oldFileOption: string,
   fromFile: Properties,
-  given: Properties,
+  overrides: Properties,
 ): string | undefined {
   const ids = new Set(
-    [line.has('group') ? line.valueOf('group') : undefined, fromFile.get('group.id'), given.get('group.id')].filter(
+    [line.has('group') ? line.valueOf('group') : undefined, fromFile.get('group.id'), overrides.get('group.id')].filter(
       (id) => id !== undefined,
     ),
   );
@@ -46,15 +53,19 @@ function groupIdOf(
  * The settings from the file, the properties, `--group` and `--bootstrap-server`.
  * @param oldFileOption the deprecated name of `--command-config`
  */
-export function givenProperties(line: ConsoleLine, io: CommandContext, oldFileOption: string): Properties {
+export function userConsumerProperties(
+  line: ConsoleCommandLine,
+  io: CommandContext,
+  oldFileOption: string,
+): Properties {
   rejectBoth(line, 'consumer-property', 'command-property');
   rejectBoth(line, oldFileOption, 'command-config');
-  const propertyName = deprecated(line, io, 'consumer-property', 'command-property');
-  deprecated(line, io, oldFileOption, 'command-config');
+  const propertyName = resolveDeprecatedOption(line, io, 'consumer-property', 'command-property');
+  resolveDeprecatedOption(line, io, oldFileOption, 'command-config');
   const fromFile = clientSettings(io);
-  const given = parseKeyValues(line.valuesOf(propertyName));
-  const groupId = groupIdOf(line, oldFileOption, fromFile, given);
-  const properties: Properties = new Map([...fromFile, ...given]);
+  const overrides = parseKeyValues(line.valuesOf(propertyName));
+  const groupId = groupIdOf(line, oldFileOption, fromFile, overrides);
+  const properties: Properties = new Map([...fromFile, ...overrides]);
   if (groupId !== undefined) properties.set('group.id', groupId);
   return properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
 }
@@ -64,9 +75,9 @@ export function timeoutOf(timeoutMs: number | undefined): number | undefined {
   return timeoutMs === undefined || timeoutMs < 0 ? undefined : timeoutMs;
 }
 
-export function formatterProperties(line: ConsoleLine, io: CommandContext): Properties {
+export function formatterProperties(line: ConsoleCommandLine, io: CommandContext): Properties {
   rejectBoth(line, 'property', 'formatter-property');
-  const name = deprecated(line, io, 'property', 'formatter-property');
+  const name = resolveDeprecatedOption(line, io, 'property', 'formatter-property');
   let properties: Properties;
   try {
     const path = line.valueOf('formatter-config');

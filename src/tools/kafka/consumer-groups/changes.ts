@@ -10,6 +10,7 @@ import { requireConsumerGroup } from '../group-tools/describe.ts';
 import { committedOffsets } from '../group-tools/offsets.ts';
 import {
   checkPartitions,
+  confirmAndSetOffsets,
   currentOffsets,
   type GroupPlan,
   NO_SCENARIO,
@@ -17,7 +18,6 @@ import {
   planOffsets,
   printPlans,
   type ResetRequest,
-  setAfterAsking,
   setOffsets,
 } from '../group-tools/reset.ts';
 
@@ -33,7 +33,7 @@ export async function resetOffsets(context: GroupsContext, request: ResetRequest
   const { client, timeoutMs, io } = context;
   const described = await describeConsumerGroups(client, request.groups, { timeoutMs });
   const plans: GroupPlan[] = [];
-  await withProgress(io, { what: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
+  await withProgress(io, { label: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
     for (const [group, description] of described) {
       const before = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
       plans.push({ group, before, offsets: await planOf(context, request, group, description, progress) });
@@ -41,7 +41,7 @@ export async function resetOffsets(context: GroupsContext, request: ResetRequest
     }
   });
   await printPlans(context, request, plans);
-  if (request.asksBack) await setAfterAsking(context, plans);
+  if (request.promptsToExecute) await confirmAndSetOffsets(context, plans);
 }
 
 async function planOf(
@@ -58,16 +58,16 @@ async function planOf(
     requireConsumerGroup(description, (error) => runtimeException(futureException(error)));
   const state = description instanceof KafkaError ? 'Dead' : description.state;
   if (state === 'Empty' || state === 'Dead') return resetGroup(context, request, group);
-  const must = `Assignments can only be reset if the group '${group}' is inactive`;
-  progress.makeRoom();
-  printError(context.io, `${must}, but the current state is ${state}.`);
+  const requirement = `Assignments can only be reset if the group '${group}' is inactive`;
+  progress.clearLine();
+  printError(context.io, `${requirement}, but the current state is ${state}.`);
   return [];
 }
 
 async function resetGroup(context: GroupsContext, request: ResetRequest, group: string): Promise<PlannedOffset[]> {
   const partitions = await scopeOf(context, request, group);
   await checkPartitions(context, partitions);
-  const scenario = request.scenario ?? request.rejectOrAsk(NO_SCENARIO, 'scenario');
+  const scenario = request.scenario ?? request.rejectOrPrompt(NO_SCENARIO, 'scenario');
   const planned = await planOffsets(context, {
     scenario,
     group,
@@ -83,7 +83,7 @@ async function scopeOf(context: GroupsContext, request: ResetRequest, group: str
   if (request.allTopics) return [...(await committedOffsets(context, group)).values()];
   if (request.topics.length > 0) return partitionsOfTopics(context, request.topics);
   if (request.scenario?.kind !== 'from-file') {
-    request.rejectOrAsk('One of the reset scopes should be defined: --all-topics, --topic.', 'scope');
+    request.rejectOrPrompt('One of the reset scopes should be defined: --all-topics, --topic.', 'scope');
   }
   return [];
 }

@@ -1,7 +1,7 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { canAsk } from '../../terminal/terminal.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { clusterNames } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/cluster-names.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import { deleteOffsets } from '../group-tools/delete.ts';
 import {
@@ -13,8 +13,8 @@ import {
   SCENARIOS,
   scenarioOf,
 } from '../group-tools/group-command.ts';
-import { noGroupsSentence } from '../group-tools/list.ts';
-import { timeProblem } from '../group-tools/times.ts';
+import { noGroupsMessage } from '../group-tools/list.ts';
+import { timeFormatError } from '../group-tools/times.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { printJson } from '../runner/json-output.ts';
@@ -24,14 +24,14 @@ import { listGroupIds, printGroups } from './list.ts';
 import { describeMembers } from './members.ts';
 import { CONSUMER_GROUPS_OPTIONS } from './options.ts';
 
-type Line = CommandLine<typeof CONSUMER_GROUPS_OPTIONS>;
+type GroupsCommandLine = CommandLine<typeof CONSUMER_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
   name: 'kafka-consumer-groups',
   summary: 'List, describe and delete consumer groups, reset or delete their offsets',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: CONSUMER_GROUPS_OPTIONS,
-  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
+  helpMessage: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
   parserErrors: 'uncaught',
   connects: {
     writes: ['delete', 'delete-offsets', 'execute'],
@@ -55,8 +55,8 @@ const NO_EXECUTE_WARNING =
   'this command and want to keep the current default behavior without prompting.\n';
 
 /** The names that the user can choose from: the groups of the cluster, and the topics of the given group. */
-function namesFor(line: Line, io: CommandContext) {
-  const names = clusterNames(io, addressOf(line));
+function promptChoices(line: GroupsCommandLine, io: CommandContext) {
+  const names = resourceNameLookup(io, addressOf(line));
   const [group, ...more] = line.valuesGiven('group');
   const topicsOfGroup = async () => {
     const topics = group === undefined || more.length > 0 ? [] : await names.topicsOf(group);
@@ -66,54 +66,54 @@ function namesFor(line: Line, io: CommandContext) {
   return { group: () => names.group(['classic', 'consumer']), topic: topicsOfGroup };
 }
 
-function checkDelete(line: Line, io: CommandContext): void {
+function checkDelete(line: GroupsCommandLine, io: CommandContext): void {
   if (line.has('delete')) {
-    requireGroups(line, 'delete', namesFor(line, io), { deletes: 'group' });
+    requireGroups(line, 'delete', promptChoices(line, io), { deletes: 'group' });
     if (line.has('topic')) {
       line.reject('The consumer does not support topic-specific offset deletion from a consumer group.');
     }
   }
-  if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
+  if (line.has('delete-offsets')) checkDeleteOffsets(line, promptChoices(line, io));
 }
 
 /**
  * True when neither --dry-run nor --execute is given. The plan is then shown, with a prompt to execute it at a
  * terminal.
  */
-function isPlanOnly(line: Line): boolean {
+function isPlanOnly(line: GroupsCommandLine): boolean {
   return line.count('dry-run', 'execute') === 0;
 }
 
-function checkReset(line: Line, io: CommandContext): void {
+function checkReset(line: GroupsCommandLine, io: CommandContext): void {
   if (!line.has('reset-offsets')) return;
   if (line.count('dry-run', 'execute') > 1) {
     line.reject('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   }
-  if (isPlanOnly(line) && !canAsk(io)) io.stderr.write(NO_EXECUTE_WARNING);
-  requireGroups(line, 'reset-offsets', namesFor(line, io), { acceptsOthers: true });
+  if (isPlanOnly(line) && !canPrompt(io)) io.stderr.write(NO_EXECUTE_WARNING);
+  requireGroups(line, 'reset-offsets', promptChoices(line, io), { allowsCustomValue: true });
   checkOneScenario(line);
 }
 
 /** Makes the checks of Kafka's tool in the same order. Each failure prints the usage and ends with exit code 1. */
-function checkLine(line: Line, io: CommandContext): void {
+function checkArgs(line: GroupsCommandLine, io: CommandContext): void {
   if (!line.has('validate-regex')) line.require('bootstrap-server');
-  if (line.has('describe')) checkDescribe(line, namesFor(line, io));
+  if (line.has('describe')) checkDescribe(line, promptChoices(line, io));
   checkDelete(line, io);
   checkReset(line, io);
   line.forbidWith('group', 'all-groups');
   line.forbidWith('group', 'list');
   line.forbidWith('topic', 'list', 'describe');
-  line.oneAction(ACTIONS, ACTIONS.map((action) => `--${action}`).join(', '));
+  line.requireOneAction(ACTIONS, ACTIONS.map((action) => `--${action}`).join(', '));
 }
 
-async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
+async function groupIdsOf(context: GroupsContext, line: GroupsCommandLine): Promise<readonly string[]> {
   return line.has('all-groups') ? listGroupIds(context) : [...new Set(line.valuesOf('group'))];
 }
 
-async function describe(context: GroupsContext, line: Line): Promise<void> {
+async function describe(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   const groupIds = await groupIdsOf(context, line);
   if (groupIds.length === 0 && context.io.terminal.stdout) {
-    context.io.stdout.write(`${await noGroupsSentence(context, 'consumer')}\n`);
+    context.io.stdout.write(`${await noGroupsMessage(context, 'consumer')}\n`);
     return;
   }
   const verbose = line.has('verbose');
@@ -122,7 +122,7 @@ async function describe(context: GroupsContext, line: Line): Promise<void> {
   return describeOffsets(context, groupIds, verbose);
 }
 
-async function reset(context: GroupsContext, line: Line): Promise<void> {
+async function reset(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   return resetOffsets(context, {
     scenario: scenarioOf(line),
     groups: await groupIdsOf(context, line),
@@ -131,19 +131,19 @@ async function reset(context: GroupsContext, line: Line): Promise<void> {
     topics: line.valuesOf('topic'),
     execute: line.has('execute'),
     exportCsv: line.has('export'),
-    asksBack: isPlanOnly(line) && !line.has('export') && canAsk(context.io),
-    rejectOrAsk: (message, kind) =>
-      line.rejectOrAsk(
+    promptsToExecute: isPlanOnly(line) && !line.has('export') && canPrompt(context.io),
+    rejectOrPrompt: (message, kind) =>
+      line.rejectOrPrompt(
         message,
         kind === 'scope' ? ['topic', 'all-topics'] : SCENARIOS,
-        namesFor(line, context.io),
+        promptChoices(line, context.io),
         // The answer `topic:0,1` is valid too.
-        { acceptsOthers: true, problemOf: timeProblem },
+        { allowsCustomValue: true, validate: timeFormatError },
       ),
   });
 }
 
-async function runAction(context: GroupsContext, line: Line): Promise<void> {
+async function runAction(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   // Checks numbers before the first request, like Kafka's tool.
   scenarioOf(line);
   if (line.has('list')) {
@@ -158,13 +158,13 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 
 /** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
 export const tool = joptTool(SPEC, async (line, io) => {
-  checkLine(line, io);
+  checkArgs(line, io);
   const regex = line.valueOf('validate-regex');
   if (regex !== undefined) {
     const { validateRegex } = await import('./validate-regex.ts');
-    const verdict = validateRegex(regex);
-    if (line.output === 'json') printJson(io, { regex, verdict: verdict.trim() });
-    else io.stdout.write(verdict);
+    const result = validateRegex(regex);
+    if (line.output === 'json') printJson(io, { regex, verdict: result.trim() });
+    else io.stdout.write(result);
     return;
   }
   await runGroupsCommand('consumer', line, io, (context) => runAction(context, line));

@@ -1,6 +1,6 @@
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { ifAnswered } from '../../../client/results.ts';
+import { ignoreKafkaError } from '../../../client/results.ts';
 import { comparePartitions, nameOfPartition, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { printParagraph } from '../../framework/render.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
@@ -25,7 +25,7 @@ interface OffsetRow extends TopicPartition {
 const REBALANCING = ['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'];
 
 /** Prints a note about the state of a group. Returns false when the group does not exist and has no rows to print. */
-export function noteState({ io }: GroupsContext, { groupId, state }: GroupDescription): boolean {
+export function printStateNotice({ io }: GroupsContext, { groupId, state }: GroupDescription): boolean {
   if (state === 'Dead') {
     printError(io, `Consumer group '${groupId}' does not exist.`);
     return false;
@@ -41,22 +41,34 @@ async function offsetRows(context: GroupsContext, group: GroupDescription): Prom
     .filter((member) => member.assignment.length > 0)
     .sort((a, b) => b.assignment.length - a.assignment.length);
   const assigned = new Set(members.flatMap((member) => member.assignment.map(nameOfPartition)));
-  const unowned = [...committed].filter(([name]) => !assigned.has(name)).map(([, entry]) => entry);
-  const all = [...members.flatMap((member) => member.assignment), ...unowned];
+  const unassigned = [...committed].filter(([name]) => !assigned.has(name)).map(([, entry]) => entry);
+  const all = [...members.flatMap((member) => member.assignment), ...unassigned];
   const { withLeader } = partitionNames(await topicsOf(context, all));
   const reachable = all.filter(({ topic, partition }) => withLeader.has(partitionName(topic, partition)));
-  const ends = await logOffsets(context, reachable, OffsetSpec.LATEST);
+  const endOffsets = await logOffsets(context, reachable, OffsetSpec.LATEST);
   const rowOf = ({ topic, partition }: TopicPartition, owner: Pick<OffsetRow, 'consumerId' | 'host' | 'clientId'>) => {
     const name = partitionName(topic, partition);
     const found = committed.get(name)?.committed;
     const leaderEpoch = found === undefined || found.leaderEpoch < 0 ? undefined : found.leaderEpoch;
-    return { topic, partition, currentOffset: found?.offset, logEndOffset: ends.get(name), leaderEpoch, ...owner };
+    return {
+      topic,
+      partition,
+      currentOffset: found?.offset,
+      logEndOffset: endOffsets.get(name),
+      leaderEpoch,
+      ...owner,
+    };
   };
-  const owned = members.flatMap(({ memberId, host, clientId, assignment }) =>
-    assignment.toSorted(comparePartitions).map((at) => rowOf(at, { consumerId: memberId, host, clientId })),
+  const assignedRows = members.flatMap(({ memberId, host, clientId, assignment }) =>
+    assignment
+      .toSorted(comparePartitions)
+      .map((topicPartition) => rowOf(topicPartition, { consumerId: memberId, host, clientId })),
   );
-  const nobody = { consumerId: MISSING, host: MISSING, clientId: MISSING };
-  return [...owned, ...unowned.sort(comparePartitions).map((at) => rowOf(at, nobody))];
+  const noOwner = { consumerId: MISSING, host: MISSING, clientId: MISSING };
+  return [
+    ...assignedRows,
+    ...unassigned.sort(comparePartitions).map((topicPartition) => rowOf(topicPartition, noOwner)),
+  ];
 }
 
 function lagOf({ currentOffset, logEndOffset }: OffsetRow): number | undefined {
@@ -81,24 +93,24 @@ function asJson(row: OffsetRow): unknown {
 }
 
 const OFFSET_COLUMNS: readonly Column<OffsetRow>[] = [
-  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
-  { piped: ['PARTITION', 10], shown: 'Partition', cell: (row) => row.partition },
+  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
   {
     piped: ['LEADER-EPOCH', 15],
-    shown: { title: 'Epoch', leaveOut: 3 },
+    terminal: { title: 'Epoch', dropOrder: 3 },
     isVerbose: true,
     cell: (row) => row.leaderEpoch,
   },
-  { piped: ['CURRENT-OFFSET', 15, 'fixed'], shown: 'Committed', cell: (row) => row.currentOffset },
-  { piped: ['LOG-END-OFFSET', 15, 'fixed'], shown: 'Log end', cell: (row) => row.logEndOffset },
-  { piped: ['LAG', 15, 'fixed'], shown: 'Lag', cell: lagOf, isHighlighted: (row) => (lagOf(row) ?? 0) !== 0 },
+  { piped: ['CURRENT-OFFSET', 15, 'fixed'], terminal: 'Committed', cell: (row) => row.currentOffset },
+  { piped: ['LOG-END-OFFSET', 15, 'fixed'], terminal: 'Log end', cell: (row) => row.logEndOffset },
+  { piped: ['LAG', 15, 'fixed'], terminal: 'Lag', cell: lagOf, isHighlighted: (row) => (lagOf(row) ?? 0) !== 0 },
   {
     piped: ['CONSUMER-ID', 15],
-    shown: { title: 'Consumer', leaveOut: 4, shorten: 'middle' },
+    terminal: { title: 'Consumer', dropOrder: 4, shorten: 'middle' },
     cell: (row) => row.consumerId,
   },
-  { piped: ['HOST', 15], shown: { title: 'Host', leaveOut: 1 }, cell: (row) => row.host },
-  { piped: ['CLIENT-ID', 0], shown: { title: 'Client', leaveOut: 2 }, cell: (row) => row.clientId },
+  { piped: ['HOST', 15], terminal: { title: 'Host', dropOrder: 1 }, cell: (row) => row.host },
+  { piped: ['CLIENT-ID', 0], terminal: { title: 'Client', dropOrder: 2 }, cell: (row) => row.clientId },
 ];
 
 /** Runs `--describe` and `--describe --offsets`. */
@@ -111,7 +123,7 @@ export async function describeOffsets(
   const groups = await describeGroups(context, groupIds);
   await withProgress(
     context.io,
-    { what: 'Reading offsets', unit: 'groups', total: groups.length },
+    { label: 'Reading offsets', unit: 'groups', total: groups.length },
     async (progress) => {
       for (const group of groups) {
         described.push({ group, rows: await offsetRows(context, group) });
@@ -131,7 +143,7 @@ export async function describeOffsets(
     return;
   }
   for (const { group, rows } of described) {
-    if (!noteState(context, group) || rows.length === 0) continue;
+    if (!printStateNotice(context, group) || rows.length === 0) continue;
     const isTerminal = context.io.terminal.stdout;
     await printGroupTable(
       context.io,
@@ -140,25 +152,25 @@ export async function describeOffsets(
       isTerminal ? rows.toSorted(comparePartitions) : rows,
       verbose,
     );
-    if (isTerminal && described.length <= MAX_EXPLAINED) await explain(context, group.groupId);
+    if (isTerminal && described.length <= MAX_DIAGNOSED_GROUPS) await printTopFinding(context, group.groupId);
   }
 }
 
 /** Diagnosing a group takes extra requests, which would delay a long list. */
-const MAX_EXPLAINED = 10;
+const MAX_DIAGNOSED_GROUPS = 10;
 
 /**
  * Runs the checks of `ottla doctor` on a group and prints the most severe finding, such as why it makes no progress.
  */
-async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
+async function printTopFinding({ client, io }: GroupsContext, groupId: string): Promise<void> {
   const [
     { Doctor },
-    { sorted },
-    { INSIDE_RULES },
-    { insideFindings },
+    { sortBySeverity },
+    { BROKER_ONLY_RULES },
+    { fetchBrokerDiagnoses },
     { findingText },
     { GroupObserver },
-    { localAccounts },
+    { localDiagnostics },
   ] = await Promise.all([
     import('../../../doctor/diagnose.ts'),
     import('../../../doctor/diagnosis.ts'),
@@ -173,16 +185,16 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
   if (target !== undefined && (await isRemote(target, client, io)))
     (await import('../../../inspect/metadata-only.ts')).setMetadataOnly(client);
   const options = target === undefined ? [] : credentialOptionsOf(target);
-  const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(','), options };
-  const observer = new GroupObserver(localAccounts(client, io), terminal);
-  const [outside, inside] = await Promise.all([
-    ifAnswered(new Doctor(client, { prefix: terminal, observer }).examineGroup(groupId)),
-    ifAnswered(insideFindings(client, io, groupId)),
+  const commandPrefix = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(','), options };
+  const observer = new GroupObserver(localDiagnostics(client, io), commandPrefix);
+  const [clientFindings, brokerReport] = await Promise.all([
+    ignoreKafkaError(new Doctor(client, { prefix: commandPrefix, observer }).examineGroup(groupId)),
+    ignoreKafkaError(fetchBrokerDiagnoses(client, io, groupId)),
   ]);
-  const seenInside = (inside?.diagnoses ?? [])
+  const brokerFindings = (brokerReport?.diagnoses ?? [])
     .flatMap((it) => it?.findings ?? [])
-    .filter(({ rule }) => INSIDE_RULES.has(rule));
-  const [finding] = sorted([...seenInside, ...(outside ?? [])]);
+    .filter(({ rule }) => BROKER_ONLY_RULES.has(rule));
+  const [finding] = sortBySeverity([...brokerFindings, ...(clientFindings ?? [])]);
   if (finding !== undefined && finding.severity !== 'note') draw(io, `\n${await findingText(finding, io)}`);
 }
 
@@ -195,33 +207,34 @@ export async function describeStates(
   const groups = await describeGroups(context, groupIds);
   const { io } = context;
   if (context.json) return printJson(io, statesAsJson(groups));
-  const shown = groups.filter((group) => noteState(context, group));
-  if (!io.terminal.stdout) for (const group of shown) await printColumns(io, stateColumns('  '), [group], verbose);
-  else if (shown.length > 0) await printColumns(io, stateColumns(' '), shown, verbose);
+  const existingGroups = groups.filter((group) => printStateNotice(context, group));
+  if (!io.terminal.stdout)
+    for (const group of existingGroups) await printColumns(io, stateColumns('  '), [group], verbose);
+  else if (existingGroups.length > 0) await printColumns(io, stateColumns(' '), existingGroups, verbose);
 }
 
 /** @param gap the blanks between the coordinator's address and its id */
 function stateColumns(gap: string): Column<GroupDescription>[] {
   return [
-    { piped: ['GROUP', 15], shown: 'Group', cell: (group) => group.groupId },
+    { piped: ['GROUP', 15], terminal: 'Group', cell: (group) => group.groupId },
     {
       piped: ['COORDINATOR (ID)', 25],
-      shown: { title: 'Coordinator', leaveOut: 1 },
+      terminal: { title: 'Coordinator', dropOrder: 1 },
       cell: ({ coordinator: { host, port, id } }) => `${host}:${port}${gap}(${id})`,
     },
     {
       piped: ['ASSIGNMENT-STRATEGY', 20, 'fixed'],
-      shown: { title: 'Assignor', leaveOut: 2 },
+      terminal: { title: 'Assignor', dropOrder: 2 },
       cell: (group) => group.partitionAssignor || MISSING,
     },
-    { piped: ['STATE', 20], shown: 'State', cell: (group) => group.state },
-    { piped: ['GROUP-EPOCH', 15], shown: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+    { piped: ['STATE', 20], terminal: 'State', cell: (group) => group.state },
+    { piped: ['GROUP-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
     {
       piped: ['TARGET-ASSIGNMENT-EPOCH', 25],
-      shown: { title: 'Target epoch', leaveOut: 3 },
+      terminal: { title: 'Target epoch', dropOrder: 3 },
       isVerbose: true,
       cell: (group) => group.targetAssignmentEpoch,
     },
-    { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
+    { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
   ];
 }

@@ -1,7 +1,7 @@
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from '../group-tools/context.ts';
-import { listedGroups, noGroupsSentence, parseNames, parseStates } from '../group-tools/list.ts';
+import { listGroupsOrThrow, noGroupsMessage, parseNames, parseStates } from '../group-tools/list.ts';
 import { illegalArgument } from '../java/errors.ts';
 import { printJson } from '../runner/json-output.ts';
 
@@ -32,7 +32,7 @@ async function consumerGroups(
 ): Promise<readonly GroupListing[]> {
   const types = filters.types === undefined || filters.types.length === 0 ? CONSUMER_GROUPS.types : filters.types;
   const states = filters.states ?? [];
-  return listedGroups(context, { ...CONSUMER_GROUPS, types, states }).catch((error: unknown) => {
+  return listGroupsOrThrow(context, { ...CONSUMER_GROUPS, types, states }).catch((error: unknown) => {
     throw futureException(error);
   });
 }
@@ -68,11 +68,16 @@ export async function printGroups(context: GroupsContext, stateFilter?: string, 
     const sorted = groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
     const rows = sorted.map((group) => [group.groupId, typeName(group), stateName(group)]);
     const isFiltered = stateFilter !== undefined || typeFilter !== undefined;
-    const none =
+    const emptyMessage =
       isFiltered || rows.length > 0
         ? 'No consumer group matches the filter.'
-        : await noGroupsSentence(context, 'consumer');
-    await writeTable(io, ['Group', { title: 'Type', leaveOut: 1 }, { title: 'State', leaveOut: 2 }], rows, none);
+        : await noGroupsMessage(context, 'consumer');
+    await writeTable(
+      io,
+      ['Group', { title: 'Type', dropOrder: 1 }, { title: 'State', dropOrder: 2 }],
+      rows,
+      emptyMessage,
+    );
     return;
   }
   const idWidth = columnWidth(15, groups, (group) => group.groupId);

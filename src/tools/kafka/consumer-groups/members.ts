@@ -4,7 +4,7 @@ import { draw, terminalTable } from '../../terminal/terminal.ts';
 import { columnWidth, type GroupsContext, MISSING } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson } from '../group-tools/describe.ts';
 import { printJson } from '../runner/json-output.ts';
-import { noteState } from './describe.ts';
+import { printStateNotice } from './describe.ts';
 
 function currentEpoch(member: GroupMember): string {
   return member.memberEpoch < 0 ? MISSING : String(member.memberEpoch);
@@ -19,21 +19,21 @@ export async function describeMembers(
   const groups = await describeGroups(context, groupIds);
   if (context.json) return printJson(context.io, membersAsJson(groups));
   for (const group of groups) {
-    noteState(context, group);
+    printStateNotice(context, group);
     await printMembers(context, group, verbose);
   }
 }
 
 /** The ways to save space in each column when the terminal is too narrow. */
-const NARROW: Readonly<Record<string, Omit<TableColumn, 'title'>>> = {
-  GROUP: { leaveOut: 1 },
-  HOST: { leaveOut: 2 },
-  'CLIENT-ID': { leaveOut: 3 },
-  'CURRENT-EPOCH': { leaveOut: 4 },
-  'TARGET-EPOCH': { leaveOut: 5 },
+const NARROW_LAYOUT: Readonly<Record<string, Omit<TableColumn, 'title'>>> = {
+  GROUP: { dropOrder: 1 },
+  HOST: { dropOrder: 2 },
+  'CLIENT-ID': { dropOrder: 3 },
+  'CURRENT-EPOCH': { dropOrder: 4 },
+  'TARGET-EPOCH': { dropOrder: 5 },
   'CONSUMER-ID': { shorten: 'middle' },
   'CURRENT-ASSIGNMENT': { shorten: 'end' },
-  'TARGET-ASSIGNMENT': { leaveOut: 6, shorten: 'end' },
+  'TARGET-ASSIGNMENT': { dropOrder: 6, shorten: 'end' },
 };
 
 // The header is printed even when there are no members.
@@ -63,8 +63,8 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
   }
   if (io.terminal.stdout) {
     const rows = members.map((member) => columns.map(({ text }) => text(member)));
-    const heads = columns.map(({ header }) => ({ title: header, ...NARROW[header] }));
-    if (rows.length > 0) draw(io, `\n${await terminalTable(heads, rows, io.columns)}`);
+    const tableColumns = columns.map(({ header }) => ({ title: header, ...NARROW_LAYOUT[header] }));
+    if (rows.length > 0) draw(io, `\n${await terminalTable(tableColumns, rows, io.columns)}`);
     return;
   }
   const line = (texts: readonly string[]) => texts.map((text, i) => text.padEnd(columns[i]?.width ?? 0)).join(' ');

@@ -3,7 +3,7 @@ import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_MS } from '../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS } from '../../framework/end-request.ts';
 import { javaRegex } from '../java/regex.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -15,19 +15,19 @@ import {
   commonProperties,
   type Limits,
   limitsOf,
-  NOTHING,
   POLL_MS,
   perSecond,
   printTotalsAsMetrics,
   showProgress,
   type Totals,
   warnIfIncomplete,
+  ZERO_TOTALS,
 } from '../perf-test/measuring.ts';
 import { messageAndTrace } from '../runner/failures.ts';
 import { CONSUMER_PERF_OPTIONS } from './options.ts';
 
 type Options = Omit<typeof CONSUMER_PERF_OPTIONS, 'group'> & { readonly group: OptionDeclaration };
-type Line = CommandLine<Options>;
+type PerfCommandLine = CommandLine<Options>;
 
 const NEW_FIELDS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
 const OLD_FIELDS = 'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec';
@@ -42,9 +42,9 @@ const SPEC: CommandLineSpec<Options> = {
   name: 'kafka-consumer-perf-test',
   summary: 'Measure how fast records can be consumed',
   options: CONSUMER_PERF_OPTIONS,
-  helpSentence: 'This tool is used to verify the consumer performance.',
+  helpMessage: 'This tool is used to verify the consumer performance.',
   parserErrors: 'message and usage',
-  connects: { uses: ['consumer', 'group'], writes: true, oldConfig: 'consumer.config' },
+  connects: { clientKinds: ['consumer', 'group'], writes: true, deprecatedConfigOption: 'consumer.config' },
   failure: messageAndTrace,
   optionsFor,
   examples: {
@@ -57,14 +57,14 @@ function optionsFor(io: CommandContext): Options {
   return { ...CONSUMER_PERF_OPTIONS, group: { ...CONSUMER_PERF_OPTIONS.group, defaults: [`perf-consumer-${number}`] } };
 }
 
-function checkLine(line: Line, io: CommandContext): void {
+function checkArgs(line: PerfCommandLine, io: CommandContext): void {
   line.require('bootstrap-server');
   if (line.count('topic', 'include') !== 1)
     line.reject('Exactly one of the following arguments is required: [include], [topic]');
   checkCommonOptions(line, io);
 }
 
-function propertiesOf(line: Line, io: CommandContext): Properties {
+function propertiesOf(line: PerfCommandLine, io: CommandContext): Properties {
   const properties = commonProperties(line, io);
   properties.set('max.partition.fetch.bytes', String(line.integerOf('fetch-size')));
   properties.set('auto.offset.reset', line.has('from-latest') ? 'latest' : 'earliest');
@@ -101,7 +101,7 @@ class JoinTimes {
 }
 
 /** Formats the columns from `data.consumed.in.MB` on, for the records between two reports. */
-function figures(total: Totals, before: Totals, elapsedMs: number, joinMs: number): string {
+function formatStats(total: Totals, before: Totals, elapsedMs: number, joinMs: number): string {
   const mb = (total.bytes - before.bytes) / BYTES_PER_MB;
   const records = total.records - before.records;
   const fetchMs = elapsedMs - joinMs;
@@ -110,7 +110,7 @@ function figures(total: Totals, before: Totals, elapsedMs: number, joinMs: numbe
 }
 
 class PerfRun {
-  readonly #line: Line;
+  readonly #line: PerfCommandLine;
   readonly #io: CommandContext;
   readonly #joins: JoinTimes;
   readonly #format: (timeMs: number) => string;
@@ -119,7 +119,7 @@ class PerfRun {
   #reported: Totals = { records: 0, bytes: 0 };
   #reportedAtMs: number;
 
-  constructor(line: Line, io: CommandContext) {
+  constructor(line: PerfCommandLine, io: CommandContext) {
     this.#line = line;
     this.#io = io;
     this.#joins = new JoinTimes(io);
@@ -131,12 +131,12 @@ class PerfRun {
   async run(): Promise<void> {
     const { clock, stdout } = this.#io;
     const topic = this.#line.valueOf('topic');
-    const request =
+    const subscription =
       topic === undefined
         ? { pattern: javaRegex(this.#line.valueOf('include') ?? ''), excludeInternal: true }
         : { topics: [topic] };
     const startMs = clock.nowMs();
-    const consumer = await GroupConsumer.create(propertiesOf(this.#line, this.#io), request, {
+    const consumer = await GroupConsumer.create(propertiesOf(this.#line, this.#io), subscription, {
       environment: clientEnvironment(this.#io),
       listener: {
         partitionsAssigned: (added) => this.#joins.assigned(added),
@@ -147,12 +147,12 @@ class PerfRun {
       await this.#consume(consumer);
       const endMs = clock.nowMs();
       if (!this.#line.has('show-detailed-stats')) {
-        const columns = figures(this.#total, NOTHING, endMs - startMs, this.#joins.totalMs);
+        const columns = formatStats(this.#total, ZERO_TOTALS, endMs - startMs, this.#joins.totalMs);
         stdout.write(`${this.#format(startMs)}, ${this.#format(endMs)}, ${columns}\n`);
       }
       if (this.#line.has('print-metrics')) this.#printMetrics();
     } finally {
-      await consumer.close(CLOSE_MS);
+      await consumer.close(CLOSE_TIMEOUT_MS);
     }
   }
 
@@ -182,7 +182,7 @@ class PerfRun {
 
   #report(nowMs: number): void {
     if (this.#line.has('show-detailed-stats')) {
-      const columns = figures(this.#total, this.#reported, nowMs - this.#reportedAtMs, this.#joins.roundMs);
+      const columns = formatStats(this.#total, this.#reported, nowMs - this.#reportedAtMs, this.#joins.roundMs);
       this.#io.stdout.write(`${this.#format(nowMs)}, 0, ${columns}\n`);
     }
     this.#joins.roundMs = 0;
@@ -197,7 +197,7 @@ class PerfRun {
 }
 
 export const tool = joptTool(SPEC, async (line, io) => {
-  checkLine(line, io);
+  checkArgs(line, io);
   const run = new PerfRun(line, io);
   if (!line.has('hide-header')) {
     const first = line.has('show-detailed-stats') ? 'time, threadId' : 'start.time, end.time';

@@ -3,30 +3,30 @@ import { clientSettings } from '../../targeting/command-config.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { messageAndTrace } from '../runner/failures.ts';
-import { DELEGATION_TOKENS_OPTIONS, type TokensLine } from './options.ts';
+import { DELEGATION_TOKENS_OPTIONS, type TokensCommandLine } from './options.ts';
 
-const LOGIN = '--bootstrap-server localhost:9092 --command-config client.properties';
+const CONNECTION_ARGS = '--bootstrap-server localhost:9092 --command-config client.properties';
 
 const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
   name: 'kafka-delegation-tokens',
   summary: 'Create, renew and expire delegation tokens',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: DELEGATION_TOKENS_OPTIONS,
-  helpSentence: 'This tool helps to create, renew, expire, or describe delegation tokens.',
+  helpMessage: 'This tool helps to create, renew, expire, or describe delegation tokens.',
   parserErrors: 'message and trace',
   connects: { writes: ['create', 'renew', 'expire'], destroys: ['expire'] },
   failure: messageAndTrace,
   examples: {
-    [`${LOGIN} --create --max-life-time-period -1 --renewer-principal User:bob`]:
+    [`${CONNECTION_ARGS} --create --max-life-time-period -1 --renewer-principal User:bob`]:
       'Create a token that another user can renew',
-    [`${LOGIN} --describe`]: 'List your tokens',
-    [`${LOGIN} --renew --hmac HMAC --renew-time-period -1`]: 'Renew a token',
-    [`${LOGIN} --expire --hmac HMAC --expiry-time-period -1`]: 'Expire a token now',
+    [`${CONNECTION_ARGS} --describe`]: 'List your tokens',
+    [`${CONNECTION_ARGS} --renew --hmac HMAC --renew-time-period -1`]: 'Renew a token',
+    [`${CONNECTION_ARGS} --expire --hmac HMAC --expiry-time-period -1`]: 'Expire a token now',
   },
 };
 
-function check(line: TokensLine, io: CommandContext): void {
-  line.oneAction(['describe', 'create', 'renew', 'expire'], '--create, --renew, --expire or --describe');
+function check(line: TokensCommandLine, io: CommandContext): void {
+  line.requireOneAction(['describe', 'create', 'renew', 'expire'], '--create, --renew, --expire or --describe');
   line.require('bootstrap-server');
   // The credentials may also come from a variable, from a profile or from -X.
   if (!line.has('command-config') && clientSettings(io).size === 0) line.require('command-config');

@@ -45,4 +45,4 @@ export const DELEGATION_TOKENS_OPTIONS = {
   hmac: { takes: 'optional argument', type: 'String', description: 'HMAC of the delegation token' },
 } satisfies OptionDeclarations;
 
-export type TokensLine = CommandLine<typeof DELEGATION_TOKENS_OPTIONS>;
+export type TokensCommandLine = CommandLine<typeof DELEGATION_TOKENS_OPTIONS>;

@@ -10,13 +10,13 @@ const KAFKA_WIDTHS = [15, 30, 15, 15, 25, 15, 15, 15];
 const LAST_DATE_MS = 8.64e15;
 
 /** The local time to the minute: `2025-03-01 14:05`. */
-export function dateForPeople(timeMs: number): string {
+export function formatLocalDate(timeMs: number): string {
   return timeMs > LAST_DATE_MS ? 'never' : logDate(timeMs).slice(0, -':00,000'.length);
 }
 
 /** The same in Kafka's form: `2025-03-01T14:05`. Java shows the largest long as a date; this is that date in UTC. */
 export function kafkaDate(timeMs: number): string {
-  return timeMs > LAST_DATE_MS ? '292278994-08-17T07:12' : dateForPeople(timeMs).replace(' ', 'T');
+  return timeMs > LAST_DATE_MS ? '292278994-08-17T07:12' : formatLocalDate(timeMs).replace(' ', 'T');
 }
 
 export function javaList(texts: readonly string[]): string {
@@ -42,7 +42,7 @@ export function tokenJson(token: DelegationToken): object {
 }
 
 /** The client's truststore properties, with a placeholder for the password. */
-function trustLines({ values }: ClientConfig): string[] {
+function truststoreLines({ values }: ClientConfig): string[] {
   const names = ['type', 'location', 'certificates', 'password'].map((name) => `ssl.truststore.${name}`);
   return [...names, 'ssl.endpoint.identification.algorithm']
     .filter((name) => values.isSet(name))
@@ -55,17 +55,17 @@ function trustLines({ values }: ClientConfig): string[] {
 /** Prints a new token, and the client settings that authenticate with it. */
 export function printNewToken(token: DelegationToken, config: ClientConfig, io: CommandContext): void {
   const usesTls = config.securityProtocol.endsWith('SSL');
-  const login = `username="${token.tokenId}" password="${token.hmac.toString('base64')}" tokenauth="true"`;
+  const jaasOptions = `username="${token.tokenId}" password="${token.hmac.toString('base64')}" tokenauth="true"`;
   const lines = [
     `Created the token ${token.tokenId} for ${token.owner}.`,
-    `It expires: ${dateForPeople(token.expiryTimestamp)}. With renewals: ${dateForPeople(token.maxTimestamp)}.`,
+    `It expires: ${formatLocalDate(token.expiryTimestamp)}. With renewals: ${formatLocalDate(token.maxTimestamp)}.`,
     '',
     'A client authenticates with these settings, on a listener with SCRAM. The password is the HMAC of the token.',
     '',
     `security.protocol=${usesTls ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`,
     'sasl.mechanism=SCRAM-SHA-256',
-    `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`,
-    ...(usesTls ? trustLines(config) : []),
+    `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ${jaasOptions};`,
+    ...(usesTls ? truststoreLines(config) : []),
   ];
   io.stdout.write(`${lines.join('\n')}\n`);
 }
@@ -73,11 +73,11 @@ export function printNewToken(token: DelegationToken, config: ClientConfig, io: 
 const COLUMNS = [
   'Token',
   'Owner',
-  { title: 'Requester', leaveOut: 2 },
-  { title: 'Renewers', leaveOut: 4, shorten: 'end' },
-  { title: 'Issued', leaveOut: 1 },
+  { title: 'Requester', dropOrder: 2 },
+  { title: 'Renewers', dropOrder: 4, shorten: 'end' },
+  { title: 'Issued', dropOrder: 1 },
   'Expires',
-  { title: 'Renewable until', leaveOut: 3 },
+  { title: 'Renewable until', dropOrder: 3 },
 ] as const;
 
 /** Prints the terminal table. It omits the HMAC, which is a password and has 88 characters. */
@@ -89,7 +89,7 @@ export async function printTokens(tokens: readonly DelegationToken[], io: Comman
       token.owner,
       token.requester,
       token.renewers.join(', ') || '-',
-      ...[token.issueTimestamp, token.expiryTimestamp, token.maxTimestamp].map(dateForPeople),
+      ...[token.issueTimestamp, token.expiryTimestamp, token.maxTimestamp].map(formatLocalDate),
     ]);
   await writeTable(io, COLUMNS, rows, 'There are no such tokens, or you may not see them.');
   if (rows.length > 0) io.stdout.write('\n--output json shows the HMACs, too.\n');

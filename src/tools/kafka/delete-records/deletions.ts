@@ -1,7 +1,7 @@
 import {
   arrayIn,
   checkVersion,
-  type FileReader,
+  type FileReadContext,
   fieldOf,
   longOf,
   objectOf,
@@ -19,7 +19,7 @@ export interface Deletion {
 }
 
 /** Reads an offset file. Throws JavaException with Kafka's texts. */
-export function readOffsetFile(path: string, io: FileReader): Deletion[] {
+export function readOffsetFile(path: string, io: FileReadContext): Deletion[] {
   const document = readJsonFile(path, io, 'The input string is not a valid JSON');
   checkVersion(document);
   if (!document.has('partitions')) throw operationFailed('Missing partitions field');

@@ -27,7 +27,7 @@ export function openForReading(path: string, cwd: string): FileHandle {
 }
 
 /** Reads a whole file, with the same error as {@link openForReading}. */
-export function readWhole(path: string, cwd: string): Buffer {
+export function readEntireFile(path: string, cwd: string): Buffer {
   try {
     return readFileSync(resolve(cwd, path));
   } catch (error) {

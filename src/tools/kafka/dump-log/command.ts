@@ -5,7 +5,7 @@ const SPEC: CommandLineSpec<typeof DUMP_LOG_OPTIONS> = {
   name: 'kafka-dump-log',
   summary: 'Show the records and indexes in data files',
   options: DUMP_LOG_OPTIONS,
-  helpSentence:
+  helpMessage:
     'This tool helps to parse a log file and dump its contents to the console, useful for debugging a seemingly ' +
     'corrupt log segment.',
   parserErrors: 'uncaught',

@@ -25,8 +25,8 @@ const KRAFT_RECORDS: ReadonlyMap<number, readonly [title: string, schema: Readab
 export function controlText(cursor: RecordCursor): string {
   const type = controlRecordType(cursor);
   if (type === CONTROL_RECORD_TYPES.abort || type === CONTROL_RECORD_TYPES.commit) {
-    const what = type === CONTROL_RECORD_TYPES.commit ? 'COMMIT' : 'ABORT';
-    return ` endTxnMarker: ${what} coordinatorEpoch: ${markerCoordinatorEpoch(cursor)}`;
+    const markerType = type === CONTROL_RECORD_TYPES.commit ? 'COMMIT' : 'ABORT';
+    return ` endTxnMarker: ${markerType} coordinatorEpoch: ${markerCoordinatorEpoch(cursor)}`;
   }
   const known = KRAFT_RECORDS.get(type);
   const value = cursor.value();

@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import type { CommandContext } from '../../framework/context.ts';
-import { Findings } from './findings.ts';
+import { DumpErrors } from './findings.ts';
 import { dumpOffsetIndex, dumpTimeIndex } from './indexes.ts';
 import { dumpLog } from './log-file.ts';
-import type { DumpLine, DumpOptions } from './options.ts';
+import type { DumpCommandLine, DumpOptions } from './options.ts';
 import { messageParser } from './parsers.ts';
 import { dumpProducerSnapshot, dumpTransactionIndex } from './state-files.ts';
 
@@ -18,7 +18,7 @@ const CONTENT_OPTIONS = [
   'share-group-state-decoder',
 ] as const;
 
-function optionsOf(line: DumpLine): DumpOptions {
+function optionsOf(line: DumpCommandLine): DumpOptions {
   const printsContents = CONTENT_OPTIONS.some((option) => line.has(option));
   return {
     printsContents,
@@ -32,8 +32,8 @@ function optionsOf(line: DumpLine): DumpOptions {
 }
 
 /** Dumps every file of `--files`, then prints the problems that were found. Throws JavaException where Kafka's tool stops. */
-export async function dumpFiles(line: DumpLine, io: CommandContext): Promise<number> {
-  const findings = new Findings();
+export async function dumpFiles(line: DumpCommandLine, io: CommandContext): Promise<number> {
+  const errors = new DumpErrors();
   for (const file of (line.valueOf('files') ?? '').split(',')) {
     io.stdout.write(`Dumping ${file}\n`);
     // The options are read here, because Kafka's tool only checks the numbers when it reads a file.
@@ -43,13 +43,13 @@ export async function dumpFiles(line: DumpLine, io: CommandContext): Promise<num
     switch (suffix) {
       case '.log':
       case '.checkpoint':
-        await dumpLog(file, options, messageParser(line), findings, io);
+        await dumpLog(file, options, messageParser(line), errors, io);
         break;
       case '.index':
-        dumpOffsetIndex(file, options, findings, io);
+        dumpOffsetIndex(file, options, errors, io);
         break;
       case '.timeindex':
-        dumpTimeIndex(file, options, findings, io);
+        dumpTimeIndex(file, options, errors, io);
         break;
       case '.snapshot':
         dumpProducerSnapshot(file, io);
@@ -61,6 +61,6 @@ export async function dumpFiles(line: DumpLine, io: CommandContext): Promise<num
         io.stderr.write(`Ignoring unknown file ${file}\n`);
     }
   }
-  findings.print(io);
+  errors.print(io);
   return 0;
 }

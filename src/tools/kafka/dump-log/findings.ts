@@ -25,7 +25,7 @@ class PairsByFile {
 }
 
 /** The problems in the dumped files, printed at the end. Files are identified by their absolute paths. */
-export class Findings {
+export class DumpErrors {
   readonly indexMismatches = new PairsByFile();
   readonly timestampMismatches = new PairsByFile();
   readonly timestampsOutOfOrder = new PairsByFile();

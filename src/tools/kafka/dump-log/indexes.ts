@@ -4,8 +4,8 @@ import * as batch from '../../../records/record-batch.ts';
 import { RecordCursor } from '../../../records/record-cursor.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../java/errors.ts';
-import { batchesOf, openForReading, readWhole } from './batch-reader.ts';
-import type { Findings } from './findings.ts';
+import { batchesOf, openForReading, readEntireFile } from './batch-reader.ts';
+import type { DumpErrors } from './findings.ts';
 import { noSuchElement, startOffsetOf } from './log-file.ts';
 import type { DumpOptions } from './options.ts';
 
@@ -22,17 +22,17 @@ interface TimeEntry {
   readonly offset: number;
 }
 
-function beside(file: string, suffix: string): string {
+function siblingFile(file: string, suffix: string): string {
   return join(dirname(file), `${basename(file).split('.')[0]}${suffix}`);
 }
 
-function corrupt(message: string): JavaException {
+function corruptIndex(message: string): JavaException {
   return new JavaException('org.apache.kafka.storage.internals.log.CorruptIndexException', message);
 }
 
 function checkLength(path: string, bytes: Buffer, entryBytes: number, kind: string): void {
   if (bytes.length % entryBytes === 0) return;
-  throw corrupt(
+  throw corruptIndex(
     `${kind} file ${path} is corrupt, found ${bytes.length} bytes which is neither positive nor a multiple of ${entryBytes}`,
   );
 }
@@ -59,12 +59,12 @@ function timeEntries(bytes: Buffer, baseOffset: number): TimeEntry[] {
 }
 
 /** Dumps an `.index` file; the `.log` file must be in the same directory. */
-export function dumpOffsetIndex(file: string, options: DumpOptions, findings: Findings, io: CommandContext): void {
+export function dumpOffsetIndex(file: string, options: DumpOptions, errors: DumpErrors, io: CommandContext): void {
   const baseOffset = startOffsetOf(file);
-  const log = openForReading(beside(file, '.log'), io.cwd);
+  const log = openForReading(siblingFile(file, '.log'), io.cwd);
   try {
     const path = resolve(io.cwd, file);
-    const bytes = readWhole(file, io.cwd);
+    const bytes = readEntireFile(file, io.cwd);
     if (bytes.length < OFFSET_ENTRY_BYTES) {
       io.stdout.write(`${file} is empty.\n`);
       return;
@@ -80,7 +80,7 @@ export function dumpOffsetIndex(file: string, options: DumpOptions, findings: Fi
       const first = batchesOf(log, position, end).next().value;
       if (first === undefined) throw noSuchElement();
       const lastOffset = batch.lastOffset(first.bytes, 0);
-      if (lastOffset !== offset) findings.indexMismatches.add(path, [offset, lastOffset]);
+      if (lastOffset !== offset) errors.indexMismatches.add(path, [offset, lastOffset]);
       if (!options.verifyOnly) io.stdout.write(`offset: ${offset} position: ${position}\n`);
     }
   } finally {
@@ -95,14 +95,14 @@ function checkTimeIndex(path: string, bytes: Buffer, baseOffset: number): void {
     const lastTimestamp = bytes.readBigInt64BE(lastAt);
     const firstTimestamp = bytes.readBigInt64BE(0);
     if (lastTimestamp < firstTimestamp) {
-      throw corrupt(
+      throw corruptIndex(
         `Corrupt time index found, time index file (${path}) has non-zero size but the last timestamp is ` +
           `${lastTimestamp} which is less than the first timestamp ${firstTimestamp}`,
       );
     }
     const lastOffset = baseOffset + bytes.readUInt32BE(lastAt + 8);
     if (lastOffset < baseOffset) {
-      throw corrupt(
+      throw corruptIndex(
         `Corrupt time index found, time index file (${path}) has non-zero size but the last offset is ${lastOffset} ` +
           `which is less than the first offset ${baseOffset}`,
       );
@@ -123,13 +123,13 @@ function maxTimestampOf(bytes: Buffer, cursor: RecordCursor): number {
 }
 
 /** Dumps a `.timeindex` file; the `.log` and `.index` files must be in the same directory. */
-export function dumpTimeIndex(file: string, options: DumpOptions, findings: Findings, io: CommandContext): void {
+export function dumpTimeIndex(file: string, options: DumpOptions, errors: DumpErrors, io: CommandContext): void {
   const baseOffset = startOffsetOf(file);
   const path = resolve(io.cwd, file);
-  const log = openForReading(beside(file, '.log'), io.cwd);
+  const log = openForReading(siblingFile(file, '.log'), io.cwd);
   try {
-    const positions = offsetEntries(readWhole(beside(file, '.index'), io.cwd), baseOffset);
-    const bytes = readWhole(file, io.cwd);
+    const positions = offsetEntries(readEntireFile(siblingFile(file, '.index'), io.cwd), baseOffset);
+    const bytes = readEntireFile(file, io.cwd);
     if (options.sanityOnly) {
       checkTimeIndex(path, bytes, baseOffset);
       io.stdout.write(`${file} passed sanity check.\n`);
@@ -137,7 +137,7 @@ export function dumpTimeIndex(file: string, options: DumpOptions, findings: Find
     }
     let previous = batch.NO_TIMESTAMP;
     for (const entry of timeEntries(bytes, baseOffset)) {
-      verifyTimeEntry(path, entry, previous, positionFor(positions, entry.offset), log, findings);
+      verifyTimeEntry(path, entry, previous, positionFor(positions, entry.offset), log, errors);
       if (!options.verifyOnly) io.stdout.write(`timestamp: ${entry.timestamp} offset: ${entry.offset}\n`);
       previous = entry.timestamp;
     }
@@ -152,21 +152,21 @@ function verifyTimeEntry(
   previousTimestamp: number,
   position: number,
   log: FileHandle,
-  findings: Findings,
+  errors: DumpErrors,
 ): void {
   for (const { bytes } of batchesOf(log, position, log.sizeBytes())) {
     const lastOffset = batch.lastOffset(bytes, 0);
     if (lastOffset < entry.offset) continue;
     if (lastOffset !== entry.offset) {
-      findings.offsetsNotFound.add(path, [entry.offset, lastOffset]);
+      errors.offsetsNotFound.add(path, [entry.offset, lastOffset]);
       return;
     }
     const timestamp = maxTimestampOf(bytes, new RecordCursor());
-    if (timestamp !== entry.timestamp) findings.timestampMismatches.add(path, [entry.timestamp, timestamp]);
+    if (timestamp !== entry.timestamp) errors.timestampMismatches.add(path, [entry.timestamp, timestamp]);
     if (previousTimestamp >= entry.timestamp) {
-      findings.timestampsOutOfOrder.add(path, [entry.timestamp, previousTimestamp]);
+      errors.timestampsOutOfOrder.add(path, [entry.timestamp, previousTimestamp]);
     }
     return;
   }
-  findings.offsetsNotFound.add(path, [entry.offset, -1]);
+  errors.offsetsNotFound.add(path, [entry.offset, -1]);
 }

@@ -7,15 +7,15 @@ import type { CommandContext } from '../../framework/context.ts';
 import { printLine } from '../../framework/render.ts';
 import { NO_PROGRESS, startProgress } from '../../terminal/progress.ts';
 import type { MessageParser } from '../formatters/coordinator-parser.ts';
-import { JavaException, numberFormat, parseInteger } from '../java/errors.ts';
+import { JavaException, numberFormatException, parseInteger } from '../java/errors.ts';
 import { batchesOf, openForReading } from './batch-reader.ts';
 import { controlText } from './control-text.ts';
-import type { Findings } from './findings.ts';
+import type { DumpErrors } from './findings.ts';
 import type { DumpOptions } from './options.ts';
 
 const INT_MAX = 0x7fffffff;
 const BYTES_PER_KIB = 1024;
-const BYTES_PER_TURN = 1024 * BYTES_PER_KIB;
+const YIELD_INTERVAL_BYTES = 1024 * BYTES_PER_KIB;
 
 /** The first offset of a segment, from its file name. Throws like Java's Long.parseLong. */
 export function startOffsetOf(file: string): number {
@@ -27,7 +27,7 @@ function title(file: string): string {
   if (name.endsWith('.log')) return `Log starting offset: ${startOffsetOf(file)}\n`;
   if (name === 'bootstrap.checkpoint') return 'KRaft bootstrap snapshot\n';
   const match = /^(\d{20})-(\d{10})/.exec(name);
-  if (match === null) throw numberFormat(name.slice(0, 20));
+  if (match === null) throw numberFormatException(name.slice(0, 20));
   return `Snapshot end offset: ${Number(match[1])}, epoch: ${Number(match[2])}\n`;
 }
 
@@ -81,17 +81,17 @@ export async function dumpLog(
   file: string,
   options: DumpOptions,
   parser: MessageParser,
-  findings: Findings,
+  errors: DumpErrors,
   io: CommandContext,
 ): Promise<void> {
   io.stdout.write(title(file));
   const handle = openForReading(file, io.cwd);
   const end = Math.min(handle.sizeBytes(), options.maxBytes);
-  const show = { what: 'Dumping', unit: 'KiB', total: Math.ceil(end / BYTES_PER_KIB) };
-  const progress = io.terminal.isStdoutFile === true ? startProgress(io, show) : NO_PROGRESS;
+  const progressOptions = { label: 'Dumping', unit: 'KiB', total: Math.ceil(end / BYTES_PER_KIB) };
+  const progress = io.terminal.isStdoutFile === true ? startProgress(io, progressOptions) : NO_PROGRESS;
   try {
     let validBytes = 0;
-    let shownBytes = 0;
+    let reportedBytes = 0;
     let lastOffset = -1;
     const cursor = new RecordCursor();
     for (const { bytes, position } of batchesOf(handle, 0, end)) {
@@ -99,8 +99,8 @@ export async function dumpLog(
       validBytes += bytes.length;
       if (io.stdout.closed) return;
       if (io.stdout.needsDrain) await io.stdout.drained();
-      if (progress !== NO_PROGRESS && validBytes - shownBytes >= BYTES_PER_TURN) {
-        shownBytes = validBytes;
+      if (progress !== NO_PROGRESS && validBytes - reportedBytes >= YIELD_INTERVAL_BYTES) {
+        reportedBytes = validBytes;
         progress.advanceTo(Math.floor(validBytes / BYTES_PER_KIB));
         // File writes are synchronous, so yield to the event loop to draw the progress bar.
         await sleep(io.clock, 0);
@@ -108,7 +108,7 @@ export async function dumpLog(
       if (!options.printsRecords) continue;
       for (cursor.open(bytes, 0); cursor.next(); lastOffset = cursor.offset) {
         if (cursor.offset !== lastOffset + 1) {
-          findings.offsetGaps.add(resolve(io.cwd, file), [lastOffset, cursor.offset]);
+          errors.offsetGaps.add(resolve(io.cwd, file), [lastOffset, cursor.offset]);
         }
         printLine(io, recordLine(bytes, cursor, options, parser));
       }

@@ -48,7 +48,7 @@ export const DUMP_LOG_OPTIONS = {
   'skip-record-metadata': flag('Skip metadata when printing records. This flag also skips control records.'),
 } satisfies OptionDeclarations;
 
-export type DumpLine = CommandLine<typeof DUMP_LOG_OPTIONS>;
+export type DumpCommandLine = CommandLine<typeof DUMP_LOG_OPTIONS>;
 
 /** The options for dumping; they are the same for every file. */
 export interface DumpOptions {

@@ -5,19 +5,19 @@ import type { RecordCursor } from '../../../records/record-cursor.ts';
 import { coordinatorParser, type MessageParser, type ParsedRecord } from '../formatters/coordinator-parser.ts';
 import { schemaJson } from '../formatters/schema-json.ts';
 import { JavaException } from '../java/errors.ts';
-import type { DumpLine } from './options.ts';
+import type { DumpCommandLine } from './options.ts';
 
 type Decoder = (bytes: Buffer) => string;
 
 const DECODERS: Readonly<Record<string, Decoder>> = {
   'org.apache.kafka.tools.api.StringDecoder': (bytes) => bytes.toString('utf8'),
-  'org.apache.kafka.tools.api.IntegerDecoder': (bytes) => String(atLeast(4, bytes).readInt32BE(0)),
-  'org.apache.kafka.tools.api.LongDecoder': (bytes) => String(atLeast(8, bytes).readBigInt64BE(0)),
+  'org.apache.kafka.tools.api.IntegerDecoder': (bytes) => String(requireSize(4, bytes).readInt32BE(0)),
+  'org.apache.kafka.tools.api.LongDecoder': (bytes) => String(requireSize(8, bytes).readBigInt64BE(0)),
   // Java prints the identity of the array, which is useless. The bytes themselves are printed instead.
   'org.apache.kafka.tools.api.DefaultDecoder': (bytes) => bytes.toString('hex'),
 };
 
-function atLeast(size: number, bytes: Buffer): Buffer {
+function requireSize(size: number, bytes: Buffer): Buffer {
   if (bytes.length >= size) return bytes;
   throw new JavaException('java.nio.BufferUnderflowException', '');
 }
@@ -43,7 +43,7 @@ function remoteMetadataParser(cursor: RecordCursor): ParsedRecord {
   return { value: `Error at offset ${cursor.offset}, skipping. Remote log metadata cannot be read by this tool.` };
 }
 
-function plainParser(line: DumpLine): MessageParser {
+function plainParser(line: DumpCommandLine): MessageParser {
   const decodeValue = decoderOf(line.valueOf('value-decoder-class'));
   const decodeKey = decoderOf(line.valueOf('key-decoder-class'));
   return (cursor) => {
@@ -57,7 +57,7 @@ function plainParser(line: DumpLine): MessageParser {
 }
 
 /** The parser for the given options. Throws JavaException for an unknown decoder class. */
-export function messageParser(line: DumpLine): MessageParser {
+export function messageParser(line: DumpCommandLine): MessageParser {
   if (line.has('offsets-decoder')) return coordinatorParser('group');
   if (line.has('transaction-log-decoder')) return coordinatorParser('transaction');
   if (line.has('cluster-metadata-decoder')) return metadataParser;

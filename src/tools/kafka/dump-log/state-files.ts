@@ -2,7 +2,7 @@ import { readExactInt64 } from '../../../base/bytes.ts';
 import { decodeProducerSnapshot } from '../../../log/producers/producer-snapshot.ts';
 import { crc32c, readInt64 } from '../../../records/record-batch.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { readWhole } from './batch-reader.ts';
+import { readEntireFile } from './batch-reader.ts';
 import { startOffsetOf } from './log-file.ts';
 
 const TRANSACTION_ENTRY_BYTES = 34;
@@ -14,18 +14,18 @@ const SNAPSHOT_HEADER_BYTES = 10;
 
 /** Dumps a `.snapshot` file: the state of the producers in a log. Problems with the file are reported on stderr. */
 export function dumpProducerSnapshot(file: string, io: CommandContext): void {
-  const bytes = readWhole(file, io.cwd);
+  const bytes = readEntireFile(file, io.cwd);
   const entries = decodeProducerSnapshot(bytes);
   if (entries === undefined) {
     io.stderr.write(`${snapshotProblem(bytes)}\n`);
     return;
   }
   for (const entry of entries) {
-    const open = entry.transactionFirstOffset;
+    const txnFirstOffset = entry.transactionFirstOffset;
     let text =
       `producerId: ${entry.producerId} producerEpoch: ${entry.producerEpoch} ` +
       `coordinatorEpoch: ${entry.coordinatorEpoch} ` +
-      `currentTxnFirstOffset: ${open === undefined ? 'OptionalLong.empty' : `OptionalLong[${open}]`} ` +
+      `currentTxnFirstOffset: ${txnFirstOffset === undefined ? 'OptionalLong.empty' : `OptionalLong[${txnFirstOffset}]`} ` +
       `lastTimestamp: ${entry.lastTimestamp}`;
     const [batch] = entry.batches;
     if (batch !== undefined) {
@@ -39,15 +39,17 @@ export function dumpProducerSnapshot(file: string, io: CommandContext): void {
 
 /** Kafka's message for a broken snapshot: first about the schema, then about the CRC. Missing bytes have no message in Java. */
 function snapshotProblem(bytes: Buffer): string {
-  const schema = (why: string) => `Snapshot failed schema validation: ${why}`;
+  const schema = (reason: string) => `Snapshot failed schema validation: ${reason}`;
   if (bytes.length < VERSION_BYTES) return schema('null');
   const version = bytes.readInt16BE(0);
   if (version !== SNAPSHOT_VERSION) return schema(`Snapshot contained an unknown file version ${version}`);
   if (bytes.length < SNAPSHOT_HEADER_BYTES) return schema('null');
   const count = bytes.readInt32BE(SNAPSHOT_COUNT_AT);
-  const left = bytes.length - SNAPSHOT_HEADER_BYTES;
-  if (count > left) {
-    return schema(`Tried to allocate a collection of size ${count}, but there are only ${left} bytes remaining.`);
+  const remainingBytes = bytes.length - SNAPSHOT_HEADER_BYTES;
+  if (count > remainingBytes) {
+    return schema(
+      `Tried to allocate a collection of size ${count}, but there are only ${remainingBytes} bytes remaining.`,
+    );
   }
   const stored = bytes.readUInt32BE(VERSION_BYTES);
   const computed = crc32c(bytes.subarray(SNAPSHOT_COUNT_AT));
@@ -58,7 +60,7 @@ function snapshotProblem(bytes: Buffer): string {
 /** Dumps a `.txnindex` file: the aborted transactions of a segment. */
 export function dumpTransactionIndex(file: string, io: CommandContext): void {
   startOffsetOf(file);
-  const bytes = readWhole(file, io.cwd);
+  const bytes = readEntireFile(file, io.cwd);
   for (let at = 0; at + TRANSACTION_ENTRY_BYTES <= bytes.length; at += TRANSACTION_ENTRY_BYTES) {
     io.stdout.write(
       `version: ${bytes.readInt16BE(at)} producerId: ${readExactInt64(bytes, at + 2)} ` +

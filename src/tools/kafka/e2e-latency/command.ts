@@ -1,24 +1,24 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import type { TokenizedLine } from '../parsers/jopt-tokens.ts';
+import type { TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace, terse } from '../runner/failures.ts';
+import { messageAndTrace, terseError } from '../runner/failures.ts';
 import { LatencyRun, type LatencySettings } from './latency.ts';
 import { E2E_LATENCY_OPTIONS } from './options.ts';
 
-type Line = CommandLine<typeof E2E_LATENCY_OPTIONS>;
+type LatencyCommandLine = CommandLine<typeof E2E_LATENCY_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof E2E_LATENCY_OPTIONS> = {
   name: 'kafka-e2e-latency',
   summary: 'Measure how long a record takes from producer to consumer',
   options: E2E_LATENCY_OPTIONS,
-  helpSentence: 'This tool measures end-to-end latency in Kafka by sending messages and timing their reception.',
+  helpMessage: 'This tool measures end-to-end latency in Kafka by sending messages and timing their reception.',
   parserErrors: 'message and usage',
-  connects: { uses: ['producer', 'consumer'], writes: true },
+  connects: { clientKinds: ['producer', 'consumer'], writes: true },
   failure: messageAndTrace,
-  respell: fromPositions,
-  beforeChecks: checkPositions,
+  rewriteArgs: convertPositionalArgs,
+  beforeChecks: checkPositionalArgs,
   examples: {
     '--bootstrap-server localhost:9092 --topic t --num-records 1000 --producer-acks 1 --record-size 100':
       'Measure with 1,000 small records',
@@ -27,48 +27,48 @@ const SPEC: CommandLineSpec<typeof E2E_LATENCY_OPTIONS> = {
 
 const REQUIRED = ['bootstrap-server', 'topic', 'num-records', 'producer-acks', 'record-size'] as const;
 /** The order of the positional arguments, the syntax before Kafka 4.2. */
-const PLACES = [...REQUIRED, 'command-config'];
-const PLACES_WARNING =
+const POSITIONAL_OPTIONS = [...REQUIRED, 'command-config'];
+const POSITIONAL_WARNING =
   'WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. Please use named arguments ' +
   'instead: --bootstrap-server, --topic, --num-records, --producer-acks, --record-size, --command-config\n';
 
 /** Kafka's tool treats all arguments as positional, unless one is a required option. */
-function isPositional(words: readonly string[]): boolean {
-  return words.length > 0 && !REQUIRED.some((name) => words.includes(`--${name}`));
+function isPositional(args: readonly string[]): boolean {
+  return args.length > 0 && !REQUIRED.some((name) => args.includes(`--${name}`));
 }
 
-function fromPositions(line: TokenizedLine, io: CommandContext): TokenizedLine | undefined {
-  const { words } = line;
+function convertPositionalArgs(line: TokenizedCommandLine, io: CommandContext): TokenizedCommandLine | undefined {
+  const { args } = line;
   if (
-    !isPositional(words) ||
-    words[0]?.startsWith('-') ||
-    words.length < REQUIRED.length ||
-    words.length > PLACES.length
+    !isPositional(args) ||
+    args[0]?.startsWith('-') ||
+    args.length < REQUIRED.length ||
+    args.length > POSITIONAL_OPTIONS.length
   )
     return undefined;
-  io.stdout.write(PLACES_WARNING);
-  const options = words.map((value, i) => ({ name: PLACES[i] ?? '', value }));
+  io.stdout.write(POSITIONAL_WARNING);
+  const options = args.map((value, i) => ({ name: POSITIONAL_OPTIONS[i] ?? '', value }));
   return {
     ...line,
     options,
-    words: options.flatMap(({ name, value }) => [`--${name}`, value]),
-    leftOver: [],
+    args: options.flatMap(({ name, value }) => [`--${name}`, value]),
+    unconsumed: [],
     error: undefined,
   };
 }
 
-function checkPositions(words: readonly string[], io: CommandContext): void {
+function checkPositionalArgs(args: readonly string[], io: CommandContext): void {
   // Kafka's tool takes --help as a positional argument, too. A terminal gets the help.
-  if (!isPositional(words) || (io.terminal.stdout && words.includes('--help'))) return;
-  if (words[0]?.startsWith('--') && words.length >= REQUIRED.length) return;
+  if (!isPositional(args) || (io.terminal.stdout && args.includes('--help'))) return;
+  if (args[0]?.startsWith('--') && args.length >= REQUIRED.length) return;
   const usage = 'Usage: bootstrap-server topic num-records producer-acks record-size [optional] command-config';
-  throw terse(
-    `Invalid number of arguments. Expected 5 or 6 positional arguments, but got ${words.length}. ${usage}`,
+  throw terseError(
+    `Invalid number of arguments. Expected 5 or 6 positional arguments, but got ${args.length}. ${usage}`,
     'USAGE_ERROR',
   );
 }
 
-function settingsOf(line: Line, io: CommandContext): LatencySettings {
+function settingsOf(line: LatencyCommandLine, io: CommandContext): LatencySettings {
   line.require(...REQUIRED);
   const acks = line.valueOf('producer-acks') ?? '';
   if (acks !== '1' && acks !== 'all') {
@@ -76,12 +76,9 @@ function settingsOf(line: Line, io: CommandContext): LatencySettings {
       "Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use '1' or 'all'.",
     );
   }
-  const atLeast = (
-    name: 'record-size' | 'record-key-size' | 'record-header-key-size' | 'num-headers',
-    least: number,
-  ) => {
+  const atLeast = (name: 'record-size' | 'record-key-size' | 'record-header-key-size' | 'num-headers', min: number) => {
     const value = line.integerOf(name) ?? 0;
-    if (value < least) line.reject(`Value for --${name} must be a non-negative integer.`);
+    if (value < min) line.reject(`Value for --${name} must be a non-negative integer.`);
     return value;
   };
   const numRecords = line.integerOf('num-records') ?? 0;

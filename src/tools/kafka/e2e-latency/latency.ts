@@ -11,7 +11,7 @@ const POLL_TIMEOUT_MS = 60_000;
 const PROGRESS_RECORDS = 1000;
 const LETTERS = 26;
 const FIRST_LETTER = 65;
-const FOR_EVER = String(Number.MAX_SAFE_INTEGER);
+const NO_TIMEOUT = String(Number.MAX_SAFE_INTEGER);
 
 export interface LatencySettings {
   readonly topic: string;
@@ -52,7 +52,7 @@ export class LatencyRun {
       const producerProperties = new Map([
         ...properties,
         ['linger.ms', '0'],
-        ['max.block.ms', FOR_EVER],
+        ['max.block.ms', NO_TIMEOUT],
         ['acks', acks],
       ]);
       const producer = await Producer.create(producerProperties, {
@@ -83,8 +83,8 @@ export class LatencyRun {
     };
     let count = await countOf();
     if (count === 0) {
-      const how = 'Will create topic with 1 partition(s) and replication factor = 1';
-      this.#io.stdout.write(`Topic "${topic}" does not exist. ${how}\n`);
+      const creationNotice = 'Will create topic with 1 partition(s) and replication factor = 1';
+      this.#io.stdout.write(`Topic "${topic}" does not exist. ${creationNotice}\n`);
       const [result] = (await createTopics(client, [{ name: topic, numPartitions: 1, replicationFactor: 1 }])).values();
       if (result instanceof KafkaError) {
         this.#io.stdout.write(`Creation of topic ${topic} failed\n`);
@@ -96,8 +96,11 @@ export class LatencyRun {
       }
     }
     const partitions = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
-    fetcher.assign(partitions.map((at) => ({ ...at, offset: 'latest' as const })));
-    const isReady = () => partitions.every((at) => fetcher.position(at.topic, at.partition) !== undefined);
+    fetcher.assign(partitions.map((topicPartition) => ({ ...topicPartition, offset: 'latest' as const })));
+    const isReady = () =>
+      partitions.every(
+        (topicPartition) => fetcher.position(topicPartition.topic, topicPartition.partition) !== undefined,
+      );
     while (!isReady()) await fetcher.poll(1, () => false, 1);
   }
 
@@ -125,24 +128,24 @@ export class LatencyRun {
       latencies.push(Math.floor(elapsedMs));
     }
     latencies.sort((a, b) => a - b);
-    const percentile = (share: number) => latencies[Math.floor(latencies.length * share)] ?? 0;
+    const percentile = (quantile: number) => latencies[Math.floor(latencies.length * quantile)] ?? 0;
     stdout.write(`Avg latency: ${(totalMs / numRecords).toFixed(4)} ms\n`);
     const [p50, p99, p999] = [percentile(0.5), percentile(0.99), percentile(0.999)];
     stdout.write(`Percentiles: 50th = ${p50}, 99th = ${p99}, 99.9th = ${p999}\n`);
   }
 
   async #expect(fetcher: Fetcher, key: Buffer | null, value: Buffer): Promise<void> {
-    let read: { key: string | undefined; value: string } | undefined;
+    let received: { key: string | undefined; value: string } | undefined;
     const count = await fetcher.poll(POLL_TIMEOUT_MS, (cursor) => {
-      read ??= { key: cursor.key()?.toString(), value: cursor.value()?.toString() ?? '' };
+      received ??= { key: cursor.key()?.toString(), value: cursor.value()?.toString() ?? '' };
     });
-    if (read === undefined)
+    if (received === undefined)
       throw new Error(`poll() timed out before finding a result (timeout:[${POLL_TIMEOUT_MS}ms])`);
-    if (read.value !== value.toString()) {
-      throw new Error(`The message value read [${read.value}] did not match the message value sent [${value}]`);
+    if (received.value !== value.toString()) {
+      throw new Error(`The message value read [${received.value}] did not match the message value sent [${value}]`);
     }
-    if (read.key !== key?.toString()) {
-      throw new Error(`The message key read [${read.key}] did not match the message key sent [${key}]`);
+    if (received.key !== key?.toString()) {
+      throw new Error(`The message key read [${received.key}] did not match the message key sent [${key}]`);
     }
     if (count !== 1) throw new Error(`Only one result was expected during this test. We found [${count}]`);
   }

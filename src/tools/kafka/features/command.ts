@@ -10,11 +10,11 @@ import { METADATA_VERSION, metadataVersionName } from '../../../configs/features
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { addressOf, asExecution, type SubcommandRun, withAdmin } from '../admin/admin-session.ts';
+import { addressOf, type SubcommandContext, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { javaFailure, terse } from '../runner/failures.ts';
+import { javaFailure, terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { printFeatureDependencies, printVersionMapping } from '../versions/feature-commands.ts';
 import { FEATURES_PARSER } from './options.ts';
@@ -25,7 +25,7 @@ const errorText = (message: string): string => `Command line error: ${message}. 
 const SPEC: ArgparseSpec = {
   name: 'kafka-features',
   summary: 'Show and change the feature levels of a cluster',
-  answersInJson: true,
+  supportsJsonOutput: true,
   parser: FEATURES_PARSER,
   helpExitCode: 0,
   errorText,
@@ -46,10 +46,10 @@ function levelText(feature: string, level: number): string {
   return metadataVersionName(level) ?? `UNKNOWN ${level}`;
 }
 
-async function describe({ admin, parsed, io }: SubcommandRun): Promise<void> {
+async function describe({ admin, parsed, io }: SubcommandContext): Promise<void> {
   const nodeId = parsed.numberOf('node-id');
-  if (nodeId !== undefined && nodeId < 0) throw terse(`Invalid node id ${nodeId}: must be non-negative.`);
-  const metadata = await asExecution(describeFeatures(admin, { nodeId }));
+  if (nodeId !== undefined && nodeId < 0) throw terseError(`Invalid node id ${nodeId}: must be non-negative.`);
+  const metadata = await withExecutionException(describeFeatures(admin, { nodeId }));
   const epoch = metadata.finalizedFeaturesEpoch === undefined ? '-' : String(metadata.finalizedFeaturesEpoch);
   const features = [...metadata.supportedFeatures]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -79,11 +79,11 @@ async function describe({ admin, parsed, io }: SubcommandRun): Promise<void> {
 
 type Operation = 'upgrade' | 'downgrade' | 'disable';
 
-async function update(operation: Operation, { admin, parsed, io }: SubcommandRun): Promise<void> {
+async function update(operation: Operation, { admin, parsed, io }: SubcommandContext): Promise<void> {
   const downgrade = parsed.has('unsafe') ? FeatureUpgradeType.UNSAFE_DOWNGRADE : FeatureUpgradeType.SAFE_DOWNGRADE;
   const upgradeType = operation === 'upgrade' ? FeatureUpgradeType.UPGRADE : downgrade;
   const updates = requestedUpdates(operation, parsed, upgradeType, io);
-  if (updates.size === 0) throw terse(`You must specify at least one feature to ${operation}`);
+  if (updates.size === 0) throw terseError(`You must specify at least one feature to ${operation}`);
   const validateOnly = parsed.has('dry-run');
   const results = await resultsFor([...updates.keys()], updateFeatures(admin, updates, { validateOnly }));
   const sorted = [...results].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -94,7 +94,7 @@ async function update(operation: Operation, { admin, parsed, io }: SubcommandRun
   } else {
     for (const [name, result] of sorted) io.stdout.write(resultLine(operation, name, updates, result, validateOnly));
   }
-  if (failures > 0) throw terse(`${failures} out of ${updates.size} operation(s) failed.`);
+  if (failures > 0) throw terseError(`${failures} out of ${updates.size} operation(s) failed.`);
 }
 
 function resultLine(
@@ -118,11 +118,11 @@ async function runWithAdmin(parsed: ParsedArguments, io: CommandContext): Promis
     throw new CommandError('USAGE_ERROR', message, { kafka: { stderr: errorText(message) } });
   }
   await withAdmin(io, address, async (admin) => {
-    const run = { admin, parsed, io };
+    const context = { admin, parsed, io };
     const { subcommand } = parsed;
     if (subcommand === 'upgrade' || subcommand === 'downgrade' || subcommand === 'disable') {
-      await update(subcommand, run);
-    } else await describe(run);
+      await update(subcommand, context);
+    } else await describe(context);
   });
 }
 

@@ -2,7 +2,7 @@ import { type FeatureUpdate, FeatureUpgradeType } from '../../../client/admin/cl
 import { defaultLevel, FEATURES, METADATA_VERSION } from '../../../configs/features.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { parseLevel, releaseLevel } from '../versions/feature-commands.ts';
 
 /** Reads the requested level of each feature from the command line. Throws CommandError with Kafka's texts. */
@@ -14,7 +14,7 @@ export function requestedUpdates(
 ): Map<string, FeatureUpdate> {
   const updates = new Map<string, FeatureUpdate>();
   const add = (name: string, maxVersionLevel: number) => {
-    if (updates.has(name)) throw terse(`Feature ${name} was specified more than once.`);
+    if (updates.has(name)) throw terseError(`Feature ${name} was specified more than once.`);
     updates.set(name, { maxVersionLevel, upgradeType });
   };
   const features = parsed.valuesOf('feature');
@@ -26,7 +26,7 @@ export function requestedUpdates(
   const metadata = parsed.valueOf('metadata');
   if (release !== undefined) {
     if (metadata !== undefined || features.length > 0) {
-      throw terse('Can not specify `release-version` with other feature flags.');
+      throw terseError('Can not specify `release-version` with other feature flags.');
     }
     const metadataVersion = releaseLevel(release);
     add(METADATA_VERSION, metadataVersion);
@@ -41,6 +41,6 @@ export function requestedUpdates(
     io.stdout.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
     add(METADATA_VERSION, releaseLevel(metadata));
   }
-  for (const text of features) add(...parseLevel(text, terse));
+  for (const text of features) add(...parseLevel(text, terseError));
   return updates;
 }

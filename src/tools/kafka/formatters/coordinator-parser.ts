@@ -53,8 +53,8 @@ function decodedJson(schema: ReadableSchema, base64: string): string {
   try {
     const bytes = Buffer.from(base64, 'base64');
     const version = bytes.readInt16BE(0);
-    const known = Math.min(version, schema.versions.max);
-    return schemaJson(schema, known, schema.decode(new WideReader(bytes.subarray(2)), known));
+    const supportedVersion = Math.min(version, schema.versions.max);
+    return schemaJson(schema, supportedVersion, schema.decode(new WideReader(bytes.subarray(2)), supportedVersion));
   } catch {
     return JSON.stringify(base64);
   }
@@ -75,9 +75,9 @@ function withConsumerProtocol(json: string): string {
 
 /** Replaces the number of a transaction's status by its name, like Kafka's tool. */
 function withStatusName(json: string): string {
-  return json.replace(/"transactionStatus":(\d+)/, (whole, status: string) => {
+  return json.replace(/"transactionStatus":(\d+)/, (match, status: string) => {
     const name = TRANSACTION_STATES[Number(status)];
-    return name === undefined ? whole : `"transactionStatus":"${name}"`;
+    return name === undefined ? match : `"transactionStatus":"${name}"`;
   });
 }
 

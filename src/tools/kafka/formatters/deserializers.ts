@@ -8,7 +8,7 @@ export class SerializationError extends Error {}
 
 const PACKAGE = 'org.apache.kafka.common.serialization.';
 
-function sized(name: string, size: number, read: (bytes: Buffer) => string): Deserializer {
+function fixedSize(name: string, size: number, read: (bytes: Buffer) => string): Deserializer {
   return (bytes) => {
     if (bytes.length !== size) throw new SerializationError(sizeMessage(name, size));
     return read(asBuffer(bytes));
@@ -53,11 +53,11 @@ function readBoolean(bytes: Uint8Array): string {
 
 const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
   StringDeserializer: (bytes) => asBuffer(bytes).toString('utf8'),
-  LongDeserializer: sized('LongDeserializer', 8, (bytes) => String(bytes.readBigInt64BE(0))),
-  IntegerDeserializer: sized('IntegerDeserializer', 4, (bytes) => String(bytes.readInt32BE(0))),
-  ShortDeserializer: sized('ShortDeserializer', 2, (bytes) => String(bytes.readInt16BE(0))),
-  DoubleDeserializer: sized('DoubleDeserializer', 8, (bytes) => javaDouble(bytes.readDoubleBE(0))),
-  FloatDeserializer: sized('FloatDeserializer', 4, (bytes) => javaFloat(bytes.readFloatBE(0))),
+  LongDeserializer: fixedSize('LongDeserializer', 8, (bytes) => String(bytes.readBigInt64BE(0))),
+  IntegerDeserializer: fixedSize('IntegerDeserializer', 4, (bytes) => String(bytes.readInt32BE(0))),
+  ShortDeserializer: fixedSize('ShortDeserializer', 2, (bytes) => String(bytes.readInt16BE(0))),
+  DoubleDeserializer: fixedSize('DoubleDeserializer', 8, (bytes) => javaDouble(bytes.readDoubleBE(0))),
+  FloatDeserializer: fixedSize('FloatDeserializer', 4, (bytes) => javaFloat(bytes.readFloatBE(0))),
   UUIDDeserializer: readUuid,
   BooleanDeserializer: readBoolean,
   // Java prints the identity of the array, which is useless. The bytes themselves are printed instead.
@@ -143,7 +143,7 @@ function list(settings: Settings, innerSetting: string): Deserializer {
     const flag = take(1).readInt8();
     if (flag !== 0 && flag !== 1) throw new SerializationError('Invalid serialization strategy flag value');
     const nulls = new Set<number>();
-    for (let left = flag === 0 ? int() : 0; left > 0; left--) nulls.add(int());
+    for (let remaining = flag === 0 ? int() : 0; remaining > 0; remaining--) nulls.add(int());
     const items: string[] = [];
     for (const count = int(); items.length < count; ) {
       const size = flag === 1 ? int() : nulls.has(items.length) ? -1 : (ITEM_SIZES[type] ?? -2);

@@ -51,10 +51,10 @@ export class DefaultMessageFormatter implements MessageFormatter {
   readonly #fields: readonly { readonly write: WriteField; readonly separator: Buffer }[];
   readonly #headersSeparator: Buffer;
   readonly #nullLiteral: Buffer;
-  readonly #isPlain: boolean;
+  readonly #isValueOnly: boolean;
 
   constructor(properties: ReadonlyMap<string, string>, reportError: ReportError) {
-    const bytes = (name: string, byDefault: string) => Buffer.from(properties.get(name) ?? byDefault);
+    const bytes = (name: string, defaultValue: string) => Buffer.from(properties.get(name) ?? defaultValue);
     const keySeparator = bytes('key.separator', '\t');
     const lineSeparator = bytes('line.separator', '\n');
     this.#headersSeparator = bytes('headers.separator', ',');
@@ -82,12 +82,12 @@ export class DefaultMessageFormatter implements MessageFormatter {
       separator: i === printed.length - 1 ? lineSeparator : keySeparator,
     }));
     const isValueAlone = printed[0]?.[0] === 'value';
-    this.#isPlain = isValueAlone && valueDeserializer === undefined && lineSeparator.toString() === '\n';
+    this.#isValueOnly = isValueAlone && valueDeserializer === undefined && lineSeparator.toString() === '\n';
   }
 
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
     // The most frequent case: only the value is printed.
-    if (this.#isPlain && record.valueLength >= 0) {
+    if (this.#isValueOnly && record.valueLength >= 0) {
       output.sliceAndByte(record.buffer, record.valueStart, record.valueStart + record.valueLength, LINE_FEED);
       return;
     }
@@ -109,8 +109,8 @@ export class DefaultMessageFormatter implements MessageFormatter {
 
   // The null literal also goes through the deserializer, which may reject it. Kafka does the same.
   #writeBytes(bytes: Buffer | null, deserializer: Deserializer | undefined, output: OutputBuffer): void {
-    const present = bytes ?? this.#nullLiteral;
-    const printed = deserializer === undefined ? present : deserializer(present);
+    const nonNullBytes = bytes ?? this.#nullLiteral;
+    const printed = deserializer === undefined ? nonNullBytes : deserializer(nonNullBytes);
     if (typeof printed === 'string') output.text(printed);
     else output.write(printed);
   }

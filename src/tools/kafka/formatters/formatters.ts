@@ -1,17 +1,17 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { type ConsoleLine, formatterProperties } from '../console/settings.ts';
+import { type ConsoleCommandLine, formatterProperties } from '../console/settings.ts';
 import { logLine } from '../java/log-line.ts';
-import { OLD_CLASSES } from '../old-spellings/table.ts';
-import { oldClassOf } from '../old-spellings/translate.ts';
+import { LEGACY_CLASSES } from '../old-spellings/table.ts';
+import { legacyClassOf } from '../old-spellings/translate.ts';
 import { DefaultMessageFormatter, type MessageFormatter, NoOpMessageFormatter, type ReportError } from './formatter.ts';
 import { JsonMessageFormatter } from './json-formatter.ts';
 
 const PACKAGE = 'org.apache.kafka.tools.consumer.';
 
-type MakeFormatter = (properties: ReadonlyMap<string, string>, reportError: ReportError) => MessageFormatter;
+type FormatterFactory = (properties: ReadonlyMap<string, string>, reportError: ReportError) => MessageFormatter;
 
 /** Finds a formatter by its name below {@link PACKAGE}. Formatters of internal topics are only loaded when needed. */
-async function formatterNamed(name: string): Promise<MakeFormatter | undefined> {
+async function formatterNamed(name: string): Promise<FormatterFactory | undefined> {
   switch (name) {
     case 'DefaultMessageFormatter':
     // LoggingMessageFormatter adds only lines of level INFO, which Kafka's scripts do not print.
@@ -27,9 +27,9 @@ async function formatterNamed(name: string): Promise<MakeFormatter | undefined> 
   }
 }
 
-async function formatterOfClass(className: string): Promise<MakeFormatter | undefined> {
+async function formatterOfClass(className: string): Promise<FormatterFactory | undefined> {
   if (className.startsWith(PACKAGE)) return formatterNamed(className.slice(PACKAGE.length));
-  const output = oldClassOf({ name: 'formatter', value: className })?.oldOutput;
+  const output = legacyClassOf({ name: 'formatter', value: className })?.legacyOutput;
   if (output === undefined) return undefined;
   const { OLD_FORMATTERS } = await import('./coordinator-old-formatters.ts');
   return () => OLD_FORMATTERS[output];
@@ -38,16 +38,16 @@ async function formatterOfClass(className: string): Promise<MakeFormatter | unde
 /** The message for an unknown formatter class, with a suggested replacement. */
 async function missingFormatterText(className: string): Promise<string> {
   // A shell drops the `$Name` of an inner class that is not quoted.
-  const inner = OLD_CLASSES.find(({ names }) => names.some((old) => old.startsWith(`${className}$`)));
-  const name = (inner?.today ?? className).replace(/^.*[.$]/s, '');
-  const wrong = `there is no formatter ${JSON.stringify(className)}.`;
-  if (name === 'DefaultMessageFormatter') return `${wrong}\nLeave --formatter out: this one is the default.`;
-  if ((await formatterNamed(name)) !== undefined) return `${wrong}\nToday it is: --formatter ${PACKAGE}${name}`;
-  return `${wrong}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter\nout, or use ottla consume, which also decodes records with a schema.`;
+  const inner = LEGACY_CLASSES.find(({ names }) => names.some((old) => old.startsWith(`${className}$`)));
+  const name = (inner?.replacement ?? className).replace(/^.*[.$]/s, '');
+  const problem = `there is no formatter ${JSON.stringify(className)}.`;
+  if (name === 'DefaultMessageFormatter') return `${problem}\nLeave --formatter out: this one is the default.`;
+  if ((await formatterNamed(name)) !== undefined) return `${problem}\nToday it is: --formatter ${PACKAGE}${name}`;
+  return `${problem}\nottla has Kafka's own formatters, and loads no Java classes. Leave --formatter\nout, or use ottla consume, which also decodes records with a schema.`;
 }
 
 /** Creates the formatter that a command line asks for. */
-export async function formatterOf(line: ConsoleLine, io: CommandContext): Promise<MessageFormatter> {
+export async function formatterOf(line: ConsoleCommandLine, io: CommandContext): Promise<MessageFormatter> {
   const reportError = (message: string, loggerClass: string, exception: string) => {
     logLine(io, 'ERROR', message, loggerClass);
     io.stderr.write(`${exception}\n`);

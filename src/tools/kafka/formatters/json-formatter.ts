@@ -29,7 +29,7 @@ export class JsonMessageFormatter implements MessageFormatter {
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
     const { topic, partition, timestampType, deliveryCount } = origin;
     const hasTimestamp = record.timestamp >= 0 && timestampType !== 'NoTimestampType';
-    const read = {
+    const decoded = {
       topic,
       partition,
       offset: record.offset,
@@ -39,7 +39,7 @@ export class JsonMessageFormatter implements MessageFormatter {
       key: readBytes(record.key(), this.#key),
       value: readBytes(record.value(), this.#value),
     };
-    this.#writer.begin(read, output);
+    this.#writer.begin(decoded, output);
     if (deliveryCount !== undefined) output.text(`,"deliveryCount":${deliveryCount}`);
     this.#writer.end(output);
   }

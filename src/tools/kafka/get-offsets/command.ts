@@ -7,7 +7,7 @@ import { comparePartitions } from '../../../client/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { addressOf, asExecution, withAdmin } from '../admin/admin-session.ts';
+import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
 import { executionException, javaMessageOf, javaToString, javaTrace } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
@@ -17,14 +17,14 @@ import { printJson } from '../runner/json-output.ts';
 import { parseTime, partitionFilterOf, TerseError } from './filters.ts';
 import { GET_OFFSETS_OPTIONS } from './options.ts';
 
-type GetOffsetsLine = CommandLine<typeof GET_OFFSETS_OPTIONS>;
+type GetOffsetsCommandLine = CommandLine<typeof GET_OFFSETS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof GET_OFFSETS_OPTIONS> = {
   name: 'kafka-get-offsets',
   summary: 'Print the offsets of partitions',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: GET_OFFSETS_OPTIONS,
-  helpSentence: 'An interactive shell for getting topic-partition offsets.',
+  helpMessage: 'An interactive shell for getting topic-partition offsets.',
   parserErrors: 'error occurred',
   connects: {},
   failure,
@@ -35,14 +35,14 @@ const SPEC: CommandLineSpec<typeof GET_OFFSETS_OPTIONS> = {
   },
 };
 
-async function matchingPartitions(admin: KafkaClient, line: GetOffsetsLine): Promise<TopicPartition[]> {
+async function matchingPartitions(admin: KafkaClient, line: GetOffsetsCommandLine): Promise<TopicPartition[]> {
   const filter = partitionFilterOf(line.valueOf('topic-partitions'), line.valueOf('topic'), line.valueOf('partitions'));
   const excludeInternal = line.has('exclude-internal-topics');
-  const listed = await asExecution(listTopics(admin, { listInternal: !excludeInternal }));
-  const names = listed.map(({ name }) => name).filter((name) => filter.allowsTopic(name));
+  const listings = await withExecutionException(listTopics(admin, { listInternal: !excludeInternal }));
+  const names = listings.map(({ name }) => name).filter((name) => filter.allowsTopic(name));
   const partitions: TopicPartition[] = [];
   if (names.length === 0) return partitions;
-  for (const [topic, description] of await asExecution(describeTopics(admin, names))) {
+  for (const [topic, description] of await withExecutionException(describeTopics(admin, names))) {
     if (description instanceof KafkaError) throw executionException(description);
     for (const { partition } of description.partitions) {
       if (filter.allowsPartition(topic, partition)) partitions.push({ topic, partition });
@@ -55,7 +55,7 @@ interface PartitionOffset extends TopicPartition {
   readonly offset: number;
 }
 
-async function fetchOffsets(line: GetOffsetsLine, io: CommandContext): Promise<PartitionOffset[]> {
+async function fetchOffsets(line: GetOffsetsCommandLine, io: CommandContext): Promise<PartitionOffset[]> {
   if (line.has('topic-partitions') && line.count('topic', 'partitions') > 0) {
     throw new TerseError('--topic-partitions cannot be used with --topic or --partitions');
   }
@@ -68,7 +68,7 @@ async function fetchOffsets(line: GetOffsetsLine, io: CommandContext): Promise<P
     if (partitions.length === 0) {
       throw new TerseError('Could not match any topic-partitions with the specified filters');
     }
-    const results = await asExecution(listOffsetsAt(admin, partitions, timestamp));
+    const results = await withExecutionException(listOffsetsAt(admin, partitions, timestamp));
     const sorted = partitions.sort((a, b) =>
       partitionName(a.topic, a.partition) < partitionName(b.topic, b.partition) ? -1 : 1,
     );
@@ -84,7 +84,11 @@ async function fetchOffsets(line: GetOffsetsLine, io: CommandContext): Promise<P
   });
 }
 
-async function print(offsets: readonly PartitionOffset[], line: GetOffsetsLine, io: CommandContext): Promise<void> {
+async function print(
+  offsets: readonly PartitionOffset[],
+  line: GetOffsetsCommandLine,
+  io: CommandContext,
+): Promise<void> {
   if (line.output === 'json') printJson(io, offsets);
   else if (io.terminal.stdout) {
     const sorted = offsets.toSorted(comparePartitions);

@@ -10,7 +10,7 @@ export interface Column<T> {
   /** Kafka's header, and the least width that Kafka gives the column. A fixed column does not grow with its cells. */
   readonly piped: readonly [header: string, width: number, growth?: 'fixed'];
   /** The header at a terminal; undefined hides the column there. */
-  readonly shown?: string | TableColumn;
+  readonly terminal?: string | TableColumn;
   readonly isVerbose?: true;
   readonly cell: (row: T) => string | number | undefined;
   readonly isHighlighted?: (row: T) => boolean;
@@ -22,21 +22,21 @@ export async function printColumns<T>(
   allColumns: readonly Column<T>[],
   rows: readonly T[],
   verbose = false,
-  lead = '\n',
+  prefix = '\n',
 ): Promise<void> {
   const columns = allColumns.filter(
-    ({ isVerbose, shown }) => (verbose || isVerbose !== true) && (shown !== undefined || !io.terminal.stdout),
+    ({ isVerbose, terminal }) => (verbose || isVerbose !== true) && (terminal !== undefined || !io.terminal.stdout),
   );
   const textOf = ({ cell }: Column<T>, row: T) => String(cell(row) ?? MISSING);
   if (io.terminal.stdout) {
-    const head = columns.map(({ shown }) => shown ?? '');
+    const headers = columns.map(({ terminal }) => terminal ?? '');
     const cells = rows.map((row) =>
       columns.map(
         (column): Cell =>
           column.isHighlighted?.(row) ? { text: textOf(column, row), colour: 'yellow' } : textOf(column, row),
       ),
     );
-    await writeTable(io, head, cells);
+    await writeTable(io, headers, cells);
     return;
   }
   const lines = rows.map((row) => columns.map((column) => textOf(column, row)));
@@ -46,7 +46,7 @@ export async function printColumns<T>(
     .map(({ piped: [, width, growth] }, i) =>
       growth === 'fixed' ? width : columnWidth(width, lines, (cells) => cells[i] ?? ''),
     );
-  io.stdout.write(lead);
+  io.stdout.write(prefix);
   for (const cells of [columns.map(({ piped: [header] }) => header), ...lines]) {
     io.stdout.write(`${cells.map((text, i) => text.padEnd(widths[i] ?? 0)).join(' ')}\n`);
   }

@@ -1,7 +1,7 @@
 import type { KafkaClient } from '../../../client/client.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { JavaException, javaMessageOf, javaTrace, reasonOf, withoutClassNames } from '../java/errors.ts';
+import { JavaException, javaMessageOf, javaTrace, rootCauseMessage, withoutClassNames } from '../java/errors.ts';
 import { javaFailure, oneLine, printFailure } from '../runner/failures.ts';
 import type { PlannedOffset } from './csv.ts';
 
@@ -42,7 +42,7 @@ export function futureException(error: unknown): JavaException {
  */
 export function printError(io: CommandContext, reason: string, error?: unknown): void {
   const stderr = error === undefined ? '' : `${javaTrace(error, throwableText(error))}\n`;
-  const message = oneLine(error === undefined ? withoutClassNames(reason) : reasonOf(error));
+  const message = oneLine(error === undefined ? withoutClassNames(reason) : rootCauseMessage(error));
   printFailure(io, javaFailure(error, { stdout: `\nError: ${reason}\n`, stderr, reason }, message));
 }
 

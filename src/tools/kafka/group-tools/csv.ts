@@ -19,22 +19,22 @@ const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@\uff1d\uff0b\uff0d\uff20])/;
 /** Many spreadsheets split an unquoted text at its semicolons. */
 const FORMULA_AFTER_SEMICOLON = /;[=\-@]/;
 
-/** Writes a name as one cell that is text to a spreadsheet. {@link nameIn} reverses it. */
-function field(name: string): string {
+/** Writes a name as one cell that is text to a spreadsheet. {@link unescapeCell} reverses it. */
+function escapeCell(name: string): string {
   const text = FORMULA.test(name) ? `'${name}` : name;
   const needsQuotes =
     text.length > MAX_UNQUOTED_LENGTH || [...text].some((char) => char < '-') || FORMULA_AFTER_SEMICOLON.test(text);
   return needsQuotes ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-function nameIn(cell: string): string {
+function unescapeCell(cell: string): string {
   return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
 }
 
 /** Formats one line of a plan, with its line end. The group is omitted in a plan for a single group. */
 export function csvLine(planned: PlannedOffset, withGroup: boolean): string {
   const { group, topic, partition, offset } = planned;
-  return `${withGroup ? `${field(group)},` : ''}${field(topic)},${partition},${offset}\n`;
+  return `${withGroup ? `${escapeCell(group)},` : ''}${escapeCell(topic)},${partition},${offset}\n`;
 }
 
 /**
@@ -44,19 +44,20 @@ export function csvLine(planned: PlannedOffset, withGroup: boolean): string {
 export function parsePlan(text: string, groups: readonly string[], warn?: (problem: string) => void): PlannedOffset[] {
   const lines = splitLines(text);
   const [group] = groups;
-  const isShort = groups.length === 1 && group !== undefined && (lines.length === 0 || isReadable(lines[0] ?? ''));
-  const offsetColumn = (isShort ? SHORT_RECORD : LONG_RECORD).columns - 1;
+  const omitsGroup =
+    groups.length === 1 && group !== undefined && (lines.length === 0 || parsesWithoutGroup(lines[0] ?? ''));
+  const offsetColumn = (omitsGroup ? RECORD_NO_GROUP : RECORD_WITH_GROUP).columns - 1;
   const incomplete = lines.find((line) => line.includes(',') && !splitCells(line)[offsetColumn]?.text.trim());
   if (incomplete !== undefined) {
-    const form = `${isShort ? '' : 'group,'}topic,partition,offset`;
+    const form = `${omitsGroup ? '' : 'group,'}topic,partition,offset`;
     warn?.(
       `has no offset in the line ${JSON.stringify(incomplete.slice(0, 200))}, read as ${form}; a missing number counts as 0`,
     );
   }
-  if (isShort) return lines.map((line) => ({ group, ...readLine(line, SHORT_RECORD).fields }));
+  if (omitsGroup) return lines.map((line) => ({ group, ...readLine(line, RECORD_NO_GROUP).fields }));
   return lines.map((line) => {
-    const { first, fields } = readLine(line, LONG_RECORD);
-    return { group: nameIn(first), ...fields };
+    const { first, fields } = readLine(line, RECORD_WITH_GROUP);
+    return { group: unescapeCell(first), ...fields };
   });
 }
 
@@ -80,13 +81,13 @@ function splitLines(text: string): string[] {
 }
 
 const CLASSES = 'org.apache.kafka.tools.consumer.group.CsvUtils$CsvRecord';
-const SHORT_RECORD = { columns: 3, className: `${CLASSES}NoGroup` };
-const LONG_RECORD = { columns: 4, className: `${CLASSES}WithGroup` };
-type RecordKind = typeof SHORT_RECORD;
+const RECORD_NO_GROUP = { columns: 3, className: `${CLASSES}NoGroup` };
+const RECORD_WITH_GROUP = { columns: 4, className: `${CLASSES}WithGroup` };
+type RecordKind = typeof RECORD_NO_GROUP;
 
-function isReadable(line: string): boolean {
+function parsesWithoutGroup(line: string): boolean {
   try {
-    readLine(line, SHORT_RECORD);
+    readLine(line, RECORD_NO_GROUP);
     return true;
   } catch (error) {
     if (error instanceof JavaException) return false;
@@ -108,19 +109,19 @@ function readLine(line: string, kind: RecordKind) {
     const value = `(value #${kind.columns} (${extra.text.length} chars) "${extra.text}")`;
     throw new JavaException(
       'com.fasterxml.jackson.dataformat.csv.CsvReadException',
-      `Too many entries: expected at most ${kind.columns} ${value}${source(extra.column)}`,
+      `Too many entries: expected at most ${kind.columns} ${value}${sourceLocation(extra.column)}`,
     );
   }
   const at = kind.columns - 3;
   const fields = {
-    topic: nameIn(cells[at]?.text.trim() ?? ''),
+    topic: unescapeCell(cells[at]?.text.trim() ?? ''),
     partition: integer(cells[at + 1], 'partition', 'int', kind),
     offset: integer(cells[at + 2], 'offset', 'long', kind),
   };
   return { first: cells[0]?.text ?? '', fields };
 }
 
-function source(column: number): string {
+function sourceLocation(column: number): string {
   return `\n at [Source: (StringReader); line: 1, column: ${column}]`;
 }
 
@@ -131,7 +132,7 @@ function integer(cell: Cell | undefined, name: string, type: 'int' | 'long', kin
   if (type === 'int' ? (value | 0) === value : Number.isSafeInteger(value)) return value + 0;
   if (type === 'long' && Math.abs(value) <= 2 ** 63)
     throw illegalArgument(`The offset ${text} is beyond the limit of ${Number.MAX_SAFE_INTEGER}`);
-  const where = `${source(cell?.column ?? 1)} (through reference chain: ${kind.className}["${name}"])`;
+  const where = `${sourceLocation(cell?.column ?? 1)} (through reference chain: ${kind.className}["${name}"])`;
   throw new JavaException(
     'com.fasterxml.jackson.databind.exc.InvalidFormatException',
     `Cannot deserialize value of type \`${type}\` from String "${text}": not a valid \`${type}\` value${where}`,
@@ -166,7 +167,7 @@ function quotedCell(line: string, start: number): { text: string; end: number } 
   }
   throw new JavaException(
     'com.fasterxml.jackson.core.JsonParseException',
-    `Missing closing quote for value${source(line.length + 1)}`,
+    `Missing closing quote for value${sourceLocation(line.length + 1)}`,
   );
 }
 
@@ -178,6 +179,6 @@ function endOfCell(line: string, start: number): number {
   const expected = "Expected column separator character (',' (code 44)) or end-of-line";
   throw new JavaException(
     'com.fasterxml.jackson.core.JsonParseException',
-    `Unexpected character ('${line[end]}' (code ${line.charCodeAt(end)})): ${expected}${source(end + 2)}`,
+    `Unexpected character ('${line[end]}' (code ${line.charCodeAt(end)})): ${expected}${sourceLocation(end + 2)}`,
   );
 }

@@ -6,9 +6,9 @@ import { resultOf } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { printLine } from '../../framework/render.ts';
-import { isWatched } from '../../terminal/terminal.ts';
+import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroupText } from '../admin/wrong-names.ts';
-import { JavaException, reasonOf } from '../java/errors.ts';
+import { JavaException, rootCauseMessage } from '../java/errors.ts';
 import { printProblem } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
@@ -16,7 +16,7 @@ import { groupsOfKind } from './list.ts';
 import { parseTopicPartitions } from './reset.ts';
 import type { GroupKind } from './sibling-tools.ts';
 
-export const quoted = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
+export const quoteGroupIds = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
 
 /** The named groups of a kind, or all, in Kafka's order. DeleteGroups deletes groups of any type, so only `empty` may be sent. */
 export async function deletionPlan(
@@ -30,14 +30,19 @@ export async function deletionPlan(
 }
 
 /** The terminal message for a group that was not deleted. */
-async function refusalText({ client }: GroupsContext, kind: GroupKind, group: string, error: Error): Promise<string> {
+async function deletionErrorText(
+  { client }: GroupsContext,
+  kind: GroupKind,
+  group: string,
+  error: Error,
+): Promise<string> {
   const errorName = error instanceof KafkaError ? error.errorName : undefined;
   if (errorName === 'NON_EMPTY_GROUP') return `the ${kind} group ${group} has members; stop them before it is deleted`;
   // Kafka's tool for streams groups reports a missing group with a Java exception.
   if (errorName === 'GROUP_ID_NOT_FOUND' || error instanceof JavaException) {
     return (await missingGroupText(client, group, kind)) ?? `${group} is not a ${kind} group, so it was not deleted`;
   }
-  return `the group ${group} was not deleted: ${reasonOf(error)}`;
+  return `the group ${group} was not deleted: ${rootCauseMessage(error)}`;
 }
 
 /** Prints which groups were deleted, and why the others were not. */
@@ -58,33 +63,35 @@ export async function printDeletions(
     return;
   }
   if (failed.length === 0) {
-    printLine(io, `Deletion of requested ${kind} groups (${quoted(deleted)}) was successful.`);
+    printLine(io, `Deletion of requested ${kind} groups (${quoteGroupIds(deleted)}) was successful.`);
     return;
   }
-  if (!isWatched(io)) printError(io, `Deletion of some ${kind} groups failed:`);
+  if (!isTerminalOutput(io)) printError(io, `Deletion of some ${kind} groups failed:`);
   for (const { group, error } of failed) {
-    if (isWatched(io)) printProblem(io, await refusalText(context, kind, group, error));
+    if (isTerminalOutput(io)) printProblem(io, await deletionErrorText(context, kind, group, error));
     else printLine(io, `* Group '${group}' could not be deleted due to: ${throwableText(error)}`);
   }
   if (deleted.length > 0) {
     io.stdout.write(
-      `\nThese ${kind} groups were deleted successfully: ${quoted(deleted)}${kind === 'streams' ? '.' : ''}\n`,
+      `\nThese ${kind} groups were deleted successfully: ${quoteGroupIds(deleted)}${kind === 'streams' ? '.' : ''}\n`,
     );
   }
 }
 
 // The result for one partition. Partition -1 means that the topic could not be looked up.
-type Outcome = TopicPartition & { readonly error: KafkaError | undefined };
+type PartitionResult = TopicPartition & { readonly error: KafkaError | undefined };
 
 /** Runs `--delete-offsets`. */
 export async function deleteOffsets(context: GroupsContext, group: string, topics: readonly string[]): Promise<void> {
-  const outcomes: Outcome[] = [];
+  const outcomes: PartitionResult[] = [];
   const partitions = new Map<string, TopicPartition>();
-  const add = (at: TopicPartition) => partitions.set(partitionName(at.topic, at.partition), at);
-  for (const text of topics) if (text.includes(':')) for (const at of parseTopicPartitions(text)) add(at);
+  const add = (topicPartition: TopicPartition) =>
+    partitions.set(partitionName(topicPartition.topic, topicPartition.partition), topicPartition);
+  for (const text of topics)
+    if (text.includes(':')) for (const topicPartition of parseTopicPartitions(text)) add(topicPartition);
   const { client, timeoutMs } = context;
-  const whole = topics.filter((text) => !text.includes(':'));
-  for (const [topic, result] of await describeTopics(client, whole, { timeoutMs })) {
+  const topicsWithoutPartitions = topics.filter((text) => !text.includes(':'));
+  for (const [topic, result] of await describeTopics(client, topicsWithoutPartitions, { timeoutMs })) {
     if (result instanceof KafkaError) outcomes.push({ topic, partition: -1, error: result });
     else for (const { partition } of result.partitions) add({ topic, partition });
   }
@@ -104,7 +111,12 @@ export const GROUP_ERRORS = [
 ] as const;
 const PARTITION_ERRORS = ['GROUP_SUBSCRIBED_TO_TOPIC', 'TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'];
 
-function report({ io, json }: GroupsContext, group: string, error: KafkaError | undefined, outcomes: Outcome[]): void {
+function report(
+  { io, json }: GroupsContext,
+  group: string,
+  error: KafkaError | undefined,
+  outcomes: PartitionResult[],
+): void {
   outcomes.sort((a, b) => (a.topic + a.partition < b.topic + b.partition ? -1 : 1));
   const statusOf = (failure: KafkaError | undefined) =>
     failure === undefined ? 'Successful' : `Error: ${futureException(failure).message}`;

@@ -8,33 +8,33 @@ import { openAdminWith } from '../admin/admin-session.ts';
 import { JavaException, javaClassOf, javaMessageOf } from '../java/errors.ts';
 import type { Choices, CommandLine } from '../parsers/command-line.ts';
 import type { OptionDeclaration } from '../parsers/option-types.ts';
-import type { HowToAsk } from '../runner/missing-option.ts';
+import type { PromptOptions } from '../runner/missing-option.ts';
 import { type GroupsContext, printError, runtimeException } from './context.ts';
 import type { ResetScenario } from './reset.ts';
-import { type GroupKind, pointToTools } from './sibling-tools.ts';
+import { type GroupKind, printGroupToolHints } from './sibling-tools.ts';
 
-type Names = Choices<Record<'group' | 'topic', OptionDeclaration>>;
-type ClientLine = LineWith<'bootstrap-server' | 'timeout' | 'group'>;
+type PromptChoices = Choices<Record<'group' | 'topic', OptionDeclaration>>;
+type ClientCommandLine = CommandLineWith<'bootstrap-server' | 'timeout' | 'group'>;
 
 /** A hint is not worth a longer wait. */
 const HINT_TIMEOUT_MS = 500;
 
 /** Rejects a command line without a group for `action`, or prompts for one at a terminal. */
 export function requireGroups(
-  line: LineWith<'group' | 'all-groups'>,
+  line: CommandLineWith<'group' | 'all-groups'>,
   action: string,
-  names: Names,
-  how: HowToAsk = {},
+  names: PromptChoices,
+  promptOptions: PromptOptions = {},
 ): void {
   if (line.count('group', 'all-groups') > 0) return;
   const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
-  line.rejectOrAsk(message, ['group', 'all-groups'], names, how);
+  line.rejectOrPrompt(message, ['group', 'all-groups'], names, promptOptions);
 }
 
 /** Checks the options of `--describe`. `views` are the options that choose what is shown. */
 export function checkDescribe(
-  line: LineWith<string>,
-  names: Names,
+  line: CommandLineWith<string>,
+  names: PromptChoices,
   views: readonly string[] = ['members', 'offsets', 'state'],
 ): void {
   requireGroups(line, 'describe', names);
@@ -45,12 +45,12 @@ export function checkDescribe(
 }
 
 /** Checks the options of `--delete-offsets`. */
-export function checkDeleteOffsets(line: LineWith<'group' | 'topic'>, names: Names): void {
+export function checkDeleteOffsets(line: CommandLineWith<'group' | 'topic'>, names: PromptChoices): void {
   if (line.has('group') && line.has('topic')) return;
   const missing = line.has('group') ? 'topic' : 'group';
   const message = 'Option [delete-offsets] takes the following options: [group], [topic]';
   const isLast = missing === 'topic' || line.has('topic');
-  line.rejectOrAsk(message, [missing], names, {
+  line.rejectOrPrompt(message, [missing], names, {
     deletes: isLast ? `the offsets for ${missing}` : undefined,
   });
 }
@@ -66,23 +66,23 @@ export const SCENARIOS = [
   'from-file',
 ] as const;
 type ScenarioName = (typeof SCENARIOS)[number];
-type LineWith<Name extends string> = CommandLine<Record<Name, OptionDeclaration>>;
+type CommandLineWith<Name extends string> = CommandLine<Record<Name, OptionDeclaration>>;
 
 /** Rejects a command line that has two scenarios of `--reset-offsets`. */
-export function checkOneScenario(line: LineWith<ScenarioName>): void {
+export function checkOneScenario(line: CommandLineWith<ScenarioName>): void {
   const order = ['to-offset', 'to-datetime', 'by-duration', 'to-earliest', 'to-latest', 'to-current'] as const;
   for (const scenario of [...order, 'shift-by', 'from-file'] as const) {
     line.forbidWith(scenario, ...SCENARIOS.filter((other) => other !== scenario));
   }
 }
 
-export function scenarioOf(line: LineWith<ScenarioName>): ResetScenario | undefined {
+export function scenarioOf(line: CommandLineWith<ScenarioName>): ResetScenario | undefined {
   const kind = SCENARIOS.find((name) => line.has(name));
   return kind && readScenario(line, kind);
 }
 
 /** Reads the value of a scenario's option. */
-export function readScenario(line: LineWith<string>, kind: ScenarioName): ResetScenario {
+export function readScenario(line: CommandLineWith<string>, kind: ScenarioName): ResetScenario {
   switch (kind) {
     case 'to-offset':
       return { kind, offset: line.longOf(kind) ?? 0 };
@@ -97,7 +97,7 @@ export function readScenario(line: LineWith<string>, kind: ScenarioName): ResetS
   }
 }
 
-function clientProperties(line: ClientLine, io: CommandContext): Properties {
+function clientProperties(line: ClientCommandLine, io: CommandContext): Properties {
   try {
     return clientSettings(io).set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
   } catch (error) {
@@ -105,7 +105,7 @@ function clientProperties(line: ClientLine, io: CommandContext): Properties {
   }
 }
 
-async function openContext(line: ClientLine, io: CommandContext): Promise<GroupsContext> {
+async function openContext(line: ClientCommandLine, io: CommandContext): Promise<GroupsContext> {
   const properties = clientProperties(line, io);
   const limitMs = line.longOf('timeout') ?? Number.POSITIVE_INFINITY;
   const client = await openAdminWith(io, properties);
@@ -115,17 +115,17 @@ async function openContext(line: ClientLine, io: CommandContext): Promise<Groups
 }
 
 /** Suggests the right tool for those of the given groups (by default all) that are of another kind. */
-async function pointToOtherKinds(
+async function printOtherGroupKindHints(
   { client, io }: GroupsContext,
   kind: GroupKind,
-  named: readonly string[],
+  groupIds: readonly string[],
 ): Promise<void> {
   // The action has finished, so closing the client cancels only this request.
   client.schedule(HINT_TIMEOUT_MS, () => client.close());
   const { groups = [] } = (await listGroups(client).catch(() => undefined)) ?? {};
-  pointToTools(
+  printGroupToolHints(
     io,
-    groups.filter(({ groupId }) => named.length === 0 || named.includes(groupId)),
+    groups.filter(({ groupId }) => groupIds.length === 0 || groupIds.includes(groupId)),
     kind,
   );
 }
@@ -133,7 +133,7 @@ async function pointToOtherKinds(
 /** Runs an action with an admin client. Its failure is printed and not passed on, like in Kafka. */
 export async function runGroupsCommand(
   kind: GroupKind,
-  line: ClientLine,
+  line: ClientCommandLine,
   io: CommandContext,
   action: (context: GroupsContext) => Promise<void>,
 ): Promise<void> {
@@ -148,7 +148,7 @@ export async function runGroupsCommand(
   if (context === undefined) return;
   try {
     await action(context).catch(report);
-    if (io.terminal.stdout && io.terminal.stderr) await pointToOtherKinds(context, kind, line.valuesOf('group'));
+    if (io.terminal.stdout && io.terminal.stderr) await printOtherGroupKindHints(context, kind, line.valuesOf('group'));
   } finally {
     context.client.close();
   }

@@ -20,7 +20,7 @@ export function groupsOfKind(
 ): Promise<readonly GroupListing[]> {
   // Brokers know this state by another name in a filter, so Kafka's own tool never finds it.
   const filter = states.includes('NotReady') ? [...states, 'not_ready'] : states;
-  return listedGroups(context, { types: [KINDS[kind].type], states: filter });
+  return listGroupsOrThrow(context, { types: [KINDS[kind].type], states: filter });
 }
 
 /** Runs `--list`. The filter is undefined without `--state`, and empty when that option has no value. */
@@ -49,7 +49,7 @@ export async function printGroupsOfKind(
       sorted,
       states.length > 0 || rows.length > 0
         ? `No ${kind} group matches the filter.`
-        : await noGroupsSentence(context, kind),
+        : await noGroupsMessage(context, kind),
     );
   } else if (stateFilter === undefined) {
     for (const [group] of rows) printLine(io, `${group}`);
@@ -61,13 +61,13 @@ export async function printGroupsOfKind(
 }
 
 /** Parses the names in a filter of `--list`. Throws the error from `createError` for an unknown name. */
-export function parseNames(input: string, names: readonly string[], refuse: () => Error): string[] {
+export function parseNames(input: string, names: readonly string[], createError: () => Error): string[] {
   const parts = input.split(',');
   while (parts.length > 1 && parts.at(-1) === '') parts.pop();
   return parts.map((part) => {
     const lowerCaseName = part.trim().toLowerCase();
     const name = names.find((candidate) => candidate.toLowerCase() === lowerCaseName);
-    if (name === undefined) throw refuse();
+    if (name === undefined) throw createError();
     return name;
   });
 }
@@ -79,7 +79,7 @@ export function parseStates(input: string, states: readonly string[]): string[] 
 }
 
 /** The groups of all brokers. Throws when any broker fails. */
-export async function listedGroups(
+export async function listGroupsOrThrow(
   { client, timeoutMs }: GroupsContext,
   filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
 ): Promise<readonly GroupListing[]> {
@@ -99,7 +99,7 @@ const NO_BROKERS = new ClientError(
   'Failed to find brokers to send ListGroups',
 );
 
-export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
-  const { orHidden } = await import('../../connection/security/hidden-topics.ts');
-  return `There are no ${kind} groups${await orHidden(client)}.`;
+export async function noGroupsMessage({ client }: GroupsContext, kind: string): Promise<string> {
+  const { hiddenByAclsSuffix } = await import('../../connection/security/hidden-topics.ts');
+  return `There are no ${kind} groups${await hiddenByAclsSuffix(client)}.`;
 }

@@ -5,13 +5,13 @@ import { describeTopics, type TopicDescription } from '../../../client/admin/top
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
-import { isWatched } from '../../terminal/terminal.ts';
-import { wrongTopicText } from '../admin/wrong-names.ts';
+import { isTerminalOutput } from '../../terminal/terminal.ts';
+import { unknownTopicMessage } from '../admin/wrong-names.ts';
 import { logLine } from '../java/log-line.ts';
 import { futureException, type GroupsContext, runtimeException, throwableText } from './context.ts';
 
 /** A committed offset with its partition. */
-export interface Committed extends TopicPartition {
+export interface CommittedOffset extends TopicPartition {
   readonly committed: OffsetAndMetadata;
 }
 
@@ -29,11 +29,11 @@ function valueOrThrow<T>(result: Result<T> | undefined): T | undefined {
 }
 
 /** The offsets that the group has committed, by `topic-partition`. */
-export async function committedOffsets(context: GroupsContext, groupId: string): Promise<Map<string, Committed>> {
+export async function committedOffsets(context: GroupsContext, groupId: string): Promise<Map<string, CommittedOffset>> {
   const { client, timeoutMs } = context;
   const groups = new Map([[groupId, undefined]]);
   const results = await orRuntimeException(listConsumerGroupOffsets(client, groups, { timeoutMs }));
-  const found = new Map<string, Committed>();
+  const found = new Map<string, CommittedOffset>();
   for (const [name, { topic, partition, committed }] of valueOrThrow(results.get(groupId)) ?? []) {
     if (committed !== null) found.set(name, { topic, partition, committed });
   }
@@ -53,7 +53,7 @@ export async function logOffsets(
     listOffsetsAt(client, partitions, timestamp, { timeoutMs, needsTopics: true }),
   );
   for (const [name, result] of results) {
-    rejectWrongTopic(context, name, result);
+    throwOnTopicError(context, name, result);
     const found = valueOrThrow(result);
     if (found !== undefined) offsets.set(name, found.offset);
   }
@@ -64,41 +64,43 @@ export async function logOffsets(
  * The messages of Java's admin client for a leader lookup of an invalid or unknown topic
  * (`PartitionLeaderStrategy.handleTopicError`).
  */
-const WRONG_TOPICS = {
+const TOPIC_ERROR_MESSAGES = {
   INVALID_TOPIC_EXCEPTION: (topic: string) => ({
     line: `Received invalid topic error for topic ${topic} in \`Metadata\` response`,
-    why: `due to invalid topic \`${topic}\``,
+    reason: `due to invalid topic \`${topic}\``,
   }),
   UNKNOWN_TOPIC_OR_PARTITION: (topic: string) => ({
     line: `Received unknown topic error for topic ${topic}`,
-    why: `because metadata for topic \`${topic}\` could not be found`,
+    reason: `because metadata for topic \`${topic}\` could not be found`,
   }),
 };
 
-function rejectWrongTopic({ client, io }: GroupsContext, name: string, result: unknown): void {
+function throwOnTopicError({ client, io }: GroupsContext, name: string, result: unknown): void {
   const errorName = result instanceof KafkaError ? result.errorName : undefined;
   if (errorName !== 'INVALID_TOPIC_EXCEPTION' && errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return;
-  const { line, why } = WRONG_TOPICS[errorName](name.slice(0, name.lastIndexOf('-')));
+  const { line, reason } = TOPIC_ERROR_MESSAGES[errorName](name.slice(0, name.lastIndexOf('-')));
   if (!io.terminal.stderr) {
     logLine(io, 'ERROR', `${client.config.logPrefix}${line}`, LEADER_LOGGER);
     io.stderr.write(`${throwableText(namedError(errorName))}\n`);
   }
   throw runtimeException(
-    futureException(namedError(errorName, `Failed to fetch metadata for partition ${name} ${why}`)),
+    futureException(namedError(errorName, `Failed to fetch metadata for partition ${name} ${reason}`)),
   );
 }
 
 /** At a terminal, throws at once for an unknown topic or partition. Kafka's tool retries until its timeout. */
-export async function rejectUnknownForPerson(
+export async function failFastOnUnknownPartitions(
   { client, io }: GroupsContext,
   partitions: readonly TopicPartition[],
 ): Promise<void> {
-  if (!isWatched(io)) return;
+  if (!isTerminalOutput(io)) return;
   const lastPartitions = new Map(
-    partitions.toSorted((a, b) => a.partition - b.partition).map((at) => [at.topic, at.partition]),
+    partitions
+      .toSorted((a, b) => a.partition - b.partition)
+      .map((topicPartition) => [topicPartition.topic, topicPartition.partition]),
   );
   for (const [topic, partition] of lastPartitions) {
-    const text = await wrongTopicText(client, topic, partition);
+    const text = await unknownTopicMessage(client, topic, partition);
     if (text !== undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
 }
@@ -140,10 +142,10 @@ export async function withTopicName(
   topics: readonly string[],
   error: unknown,
 ): Promise<unknown> {
-  const refusal = causesOf(error).find((cause) => cause instanceof KafkaError);
-  if (!isWatched(io) || refusal?.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return error;
+  const kafkaError = causesOf(error).find((cause) => cause instanceof KafkaError);
+  if (!isTerminalOutput(io) || kafkaError?.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return error;
   for (const topic of new Set(topics)) {
-    const text = await wrongTopicText(client, topic);
+    const text = await unknownTopicMessage(client, topic);
     if (text !== undefined) return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
   }
   return error;

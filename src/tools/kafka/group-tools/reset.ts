@@ -7,15 +7,15 @@ import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { comparePartitions, nameOfPartition, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import {
-  findOffsets,
-  type LogPlace,
   type NewOffset,
   type OffsetsByPartition,
+  type ResetTarget,
+  resolveResetOffsets,
 } from '../../../operations/new-offsets.ts';
 import { CommandError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
-import { askYesNo, writeTable } from '../../terminal/terminal.ts';
+import { promptYesNo, writeTable } from '../../terminal/terminal.ts';
 import { readToolFile } from '../admin/json-file.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
@@ -24,13 +24,13 @@ import { columnWidth, type GroupsContext, MISSING, printError, runtimeException 
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
 import {
   committedOffsets,
+  failFastOnUnknownPartitions,
   logOffsets,
   partitionNames,
-  rejectUnknownForPerson,
   topicsOf,
   withTopicName,
 } from './offsets.ts';
-import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
+import { parseDateTime, parseDurationMs, TimeFormatError, timeFormatError } from './times.ts';
 
 /** The offsets that `--reset-offsets` sets. */
 export type ResetScenario =
@@ -51,9 +51,9 @@ export interface ResetRequest {
   readonly execute: boolean;
   readonly exportCsv: boolean;
   /** True to prompt for executing the plan after it was shown. */
-  readonly asksBack: boolean;
+  readonly promptsToExecute: boolean;
   /** Ends the tool with a message and the usage table, or asks the user for the missing option. */
-  readonly rejectOrAsk: (message: string, missing: 'scope' | 'scenario') => never;
+  readonly rejectOrPrompt: (message: string, missing: 'scope' | 'scenario') => never;
 }
 
 export const NO_SCENARIO =
@@ -84,10 +84,10 @@ export interface GroupPlan {
 }
 
 /** Prompts for confirmation of the printed plans, then commits their offsets. Declining throws CANCELLED. */
-export async function setAfterAsking(context: GroupsContext, plans: readonly GroupPlan[], set = setOffsets) {
+export async function confirmAndSetOffsets(context: GroupsContext, plans: readonly GroupPlan[], set = setOffsets) {
   const changed = plans.filter(({ offsets }) => offsets.length > 0);
   if (changed.length === 0) return;
-  if (!(await askYesNo(context.io, 'Set these offsets?')))
+  if (!(await promptYesNo(context.io, 'Set these offsets?')))
     throw new CommandError('CANCELLED', 'no offsets were changed');
   for (const { group, offsets } of changed) await set(context, group, offsets);
 }
@@ -123,8 +123,8 @@ export async function printPlans(
         return [group, topic, `${partition}`, old === undefined ? MISSING : `${old}`, `${offset}`];
       }),
     );
-    const head = [{ title: 'Group', leaveOut: 1 }, 'Topic', 'Partition', 'Old offset', 'New offset'];
-    if (rows.length > 0) await writeTable(io, head, rows);
+    const headers = [{ title: 'Group', dropOrder: 1 }, 'Topic', 'Partition', 'Old offset', 'New offset'];
+    if (rows.length > 0) await writeTable(io, headers, rows);
     return;
   }
   const groupWidth = fixedWidths?.group ?? columnWidth(15, plans, (plan) => plan.group);
@@ -159,15 +159,15 @@ export async function setOffsets(
 
 /** The partitions that the values of `--topic` mean. */
 export async function partitionsOfTopics(context: GroupsContext, texts: readonly string[]): Promise<TopicPartition[]> {
-  const named = texts.filter((text) => text.includes(':')).flatMap(parseTopicPartitions);
-  const whole = texts.filter((text) => !text.includes(':'));
-  if (whole.length === 0) return named;
+  const partitions = texts.filter((text) => text.includes(':')).flatMap(parseTopicPartitions);
+  const topicsWithoutPartitions = texts.filter((text) => !text.includes(':'));
+  if (topicsWithoutPartitions.length === 0) return partitions;
   const { client, timeoutMs } = context;
-  for (const [topic, result] of await describeTopics(client, whole, { timeoutMs })) {
+  for (const [topic, result] of await describeTopics(client, topicsWithoutPartitions, { timeoutMs })) {
     if (result instanceof KafkaError) throw await withTopicName(context, [topic], result);
-    for (const { partition } of result.partitions) named.push({ topic: result.name, partition });
+    for (const { partition } of result.partitions) partitions.push({ topic: result.name, partition });
   }
-  return named;
+  return partitions;
 }
 
 /** Throws when a partition does not exist or has no leader. */
@@ -215,12 +215,12 @@ async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Off
   const { scenario, partitions } = input;
   switch (scenario.kind) {
     case 'to-offset':
-      return inLog(context, partitions, () => scenario.offset);
+      return clampToLogRange(context, partitions, () => scenario.offset);
     case 'to-earliest':
     case 'to-latest':
       return offsetsAt(context, partitions, { kind: scenario.kind });
     case 'shift-by':
-      return shifted(context, await input.currentOffsets(), partitions, scenario.count);
+      return shiftOffsets(context, await input.currentOffsets(), partitions, scenario.count);
     case 'to-datetime':
       return atTime(context, partitions, timeOf(scenario.kind, scenario.text));
     case 'by-duration': {
@@ -230,16 +230,16 @@ async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Off
     case 'from-file':
       return fromFile(context, input, scenario.text);
     case 'to-current':
-      return current(context, await input.currentOffsets(), partitions);
+      return currentOrLatestOffsets(context, await input.currentOffsets(), partitions);
   }
 }
 
 function offsetsAt(
   context: GroupsContext,
   partitions: readonly TopicPartition[],
-  place: LogPlace,
+  spec: ResetTarget,
 ): Promise<NewOffset[]> {
-  return findOffsets((some, timestamp) => logOffsets(context, some, timestamp), partitions, place);
+  return resolveResetOffsets((subset, timestamp) => logOffsets(context, subset, timestamp), partitions, spec);
 }
 
 // Kafka's tool wraps a ParseException, but not the exception of Duration.parse.
@@ -249,7 +249,7 @@ export function timeOf(option: 'to-datetime' | 'by-duration', text: string): num
   } catch (error) {
     if (!(error instanceof TimeFormatError)) throw error;
     // Kafka's messages do not explain the format. A terminal shows the innermost cause, so the explanation goes there.
-    const cause = new Error(`--${option} was ${JSON.stringify(text)}. ${timeProblem(option, text)}`);
+    const cause = new Error(`--${option} was ${JSON.stringify(text)}. ${timeFormatError(option, text)}`);
     const exception = new JavaException(error.exception, error.message, { cause });
     throw error.exception === 'java.text.ParseException' ? runtimeException(exception) : exception;
   }
@@ -257,25 +257,29 @@ export function timeOf(option: 'to-datetime' | 'by-duration', text: string): num
 
 async function atTime(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number) {
   const found = await offsetsAt(context, partitions, { kind: 'to-time', timeMs });
-  for (const { topic, partition } of found.filter(({ wantedOffset }) => wantedOffset < 0)) {
-    const what = `Partition ${partition} from topic ${topic} is empty.`;
-    context.io.stdout.write(`\nWarn: ${what} Falling back to latest known offset.\n`);
+  for (const { topic, partition } of found.filter(({ requestedOffset }) => requestedOffset < 0)) {
+    const message = `Partition ${partition} from topic ${topic} is empty.`;
+    context.io.stdout.write(`\nWarn: ${message} Falling back to latest known offset.\n`);
   }
   return found;
 }
 
-function shifted(
+function shiftOffsets(
   context: GroupsContext,
   committed: OffsetsByPartition,
   partitions: readonly TopicPartition[],
   count: number,
 ) {
   const name = partitions.map(nameOfPartition).find((key) => !committed.has(key));
-  if (name === undefined) return inLog(context, partitions, (key) => (committed.get(key) ?? 0) + count);
+  if (name === undefined) return clampToLogRange(context, partitions, (key) => (committed.get(key) ?? 0) + count);
   throw illegalArgument(`Cannot shift offset for partition ${name} since there is no current committed offset`);
 }
 
-async function current(context: GroupsContext, committed: OffsetsByPartition, partitions: readonly TopicPartition[]) {
+async function currentOrLatestOffsets(
+  context: GroupsContext,
+  committed: OffsetsByPartition,
+  partitions: readonly TopicPartition[],
+) {
   const missing = partitions.filter(({ topic, partition }) => !committed.has(partitionName(topic, partition)));
   const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
   return partitions.map(({ topic, partition }) => {
@@ -293,8 +297,8 @@ async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInp
   }
   if (plan.some(({ offset }) => offset < 0)) throw illegalArgument('Invalid negative offset');
   const latest = new Map(plan.map((planned) => [partitionName(planned.topic, planned.partition), planned]));
-  await rejectUnknownForPerson(context, plan);
-  return inLog(context, [...latest.values()], (name) => latest.get(name)?.offset ?? 0);
+  await failFastOnUnknownPartitions(context, plan);
+  return clampToLogRange(context, [...latest.values()], (name) => latest.get(name)?.offset ?? 0);
 }
 
 function readPlan(context: GroupsContext, path: string, groups: readonly string[]): Map<string, PlannedOffset[]> {
@@ -310,16 +314,18 @@ function readPlan(context: GroupsContext, path: string, groups: readonly string[
 }
 
 /** Replaces offsets outside the log by the nearest end of the log, and prints a warning. */
-async function inLog(
+async function clampToLogRange(
   context: GroupsContext,
   partitions: readonly TopicPartition[],
   offsetOf: (name: string) => number,
 ): Promise<Offset[]> {
   const found = await offsetsAt(context, partitions, { kind: 'to-offsets', offsetOf });
-  for (const { topic, partition, offset, wantedOffset } of found.filter((one) => one.offset !== one.wantedOffset)) {
-    const side = wantedOffset > offset ? 'higher than latest' : 'lower than earliest';
+  for (const { topic, partition, offset, requestedOffset } of found.filter(
+    (one) => one.offset !== one.requestedOffset,
+  )) {
+    const side = requestedOffset > offset ? 'higher than latest' : 'lower than earliest';
     const name = partitionName(topic, partition);
-    const text = `New offset (${wantedOffset}) is ${side} offset for topic partition ${name}. Value will be set to ${offset}.`;
+    const text = `New offset (${requestedOffset}) is ${side} offset for topic partition ${name}. Value will be set to ${offset}.`;
     logLine(context.io, 'WARN', text, RESETTER_LOGGER);
   }
   return found;

@@ -20,13 +20,13 @@ export function siblingTool({ calledAs }: CommandContext, shortName: string): st
 }
 
 /** For each group kind other than `currentKind`, prints the command that describes its groups. */
-export function pointToTools(io: CommandContext, groups: readonly GroupListing[], ownKind: GroupKind): void {
+export function printGroupToolHints(io: CommandContext, groups: readonly GroupListing[], currentKind: GroupKind): void {
   for (const kind of ['consumer', 'share', 'streams'] as const) {
     const [first, ...more] = groups
       .filter((group) => kindOf(group) === kind)
       .map(({ groupId }) => groupId)
       .sort();
-    if (kind === ownKind || first === undefined) continue;
+    if (kind === currentKind || first === undefined) continue;
     const tool = siblingTool(io, `${kind}-groups`);
     io.stderr.write(
       more.length === 0

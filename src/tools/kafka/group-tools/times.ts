@@ -51,18 +51,18 @@ function zoneOffsetMs(zone: string): number {
 }
 
 /** The expected format, if the value of `--to-datetime` or `--by-duration` is invalid. */
-export function timeProblem(option: string, answer: string): string | undefined {
+export function timeFormatError(option: string, value: string): string | undefined {
   try {
-    if (option === 'to-datetime') parseDateTime(answer);
-    if (option === 'by-duration') parseDurationMs(answer);
+    if (option === 'to-datetime') parseDateTime(value);
+    if (option === 'by-duration') parseDurationMs(value);
     return undefined;
   } catch {
-    return option === 'to-datetime' ? DATE_TIME_FORM : DURATION_FORM;
+    return option === 'to-datetime' ? DATE_TIME_HINT : DURATION_HINT;
   }
 }
 
-const DATE_TIME_FORM = 'It must be like 2026-12-17T06:00:00.000, in UTC, or with a zone such as +01:00 after it.';
-const DURATION_FORM = 'It must be like P7D (days), PT1H30M (hours and minutes) or PT10S (seconds).';
+const DATE_TIME_HINT = 'It must be like 2026-12-17T06:00:00.000, in UTC, or with a zone such as +01:00 after it.';
+const DURATION_HINT = 'It must be like P7D (days), PT1H30M (hours and minutes) or PT10S (seconds).';
 
 /** Converts an ISO-8601 duration to milliseconds. Throws TimeFormatError. */
 export function parseDurationMs(text: string): number {

@@ -2,7 +2,7 @@ import { type GroupListing, listGroups } from '../../../client/admin/groups/list
 import type { CommandContext } from '../../framework/context.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { pointToTools } from '../group-tools/sibling-tools.ts';
+import { printGroupToolHints } from '../group-tools/sibling-tools.ts';
 import { illegalArgument } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -10,14 +10,14 @@ import { messageAndTrace } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { GROUPS_OPTIONS } from './options.ts';
 
-type GroupsLine = CommandLine<typeof GROUPS_OPTIONS>;
+type GroupsCommandLine = CommandLine<typeof GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof GROUPS_OPTIONS> = {
   name: 'kafka-groups',
   summary: 'List groups of every type',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: GROUPS_OPTIONS,
-  helpSentence: 'This tool helps to list groups of all types.',
+  helpMessage: 'This tool helps to list groups of all types.',
   parserErrors: 'message and usage',
   runsWithoutArguments: true,
   connects: {},
@@ -33,11 +33,11 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   share: 'Share',
   streams: 'Streams',
 };
-const LEAST_WIDTH = 20;
+const MIN_WIDTH = 20;
 const MAX_WAIT_MS = 30_000;
 
-function check(line: GroupsLine): void {
-  line.oneAction(['list'], '--list.');
+function check(line: GroupsCommandLine): void {
+  line.requireOneAction(['list'], '--list.');
   const type = line.valueOf('group-type');
   if (type !== undefined && !Object.hasOwn(TYPE_NAMES, type.toLowerCase())) {
     throw messageAndTrace(illegalArgument('--group-type must be a valid group type.'));
@@ -47,20 +47,20 @@ function check(line: GroupsLine): void {
   line.forbidWith('streams', 'consumer', 'group-type', 'protocol', 'share');
 }
 
-function isSelected(group: GroupListing, line: GroupsLine): boolean {
+function isSelected(group: GroupListing, line: GroupsCommandLine): boolean {
   const type = line.valueOf('group-type')?.toLowerCase();
   const protocol = line.valueOf('protocol');
-  const ownType = group.groupType.toLowerCase();
-  if (type !== undefined) return ownType === type && (protocol === undefined || group.protocolType === protocol);
+  const groupType = group.groupType.toLowerCase();
+  if (type !== undefined) return groupType === type && (protocol === undefined || group.protocolType === protocol);
   if (protocol !== undefined) return group.protocolType === protocol;
   if (line.has('consumer')) {
-    return group.protocolType === 'consumer' || group.protocolType === '' || ownType === 'consumer';
+    return group.protocolType === 'consumer' || group.protocolType === '' || groupType === 'consumer';
   }
-  if (line.has('share')) return ownType === 'share';
-  return !line.has('streams') || ownType === 'streams';
+  if (line.has('share')) return groupType === 'share';
+  return !line.has('streams') || groupType === 'streams';
 }
 
-async function print(groups: readonly GroupListing[], line: GroupsLine, io: CommandContext): Promise<void> {
+async function print(groups: readonly GroupListing[], line: GroupsCommandLine, io: CommandContext): Promise<void> {
   if (line.output === 'json') {
     printJson(io, groups);
     return;
@@ -70,13 +70,13 @@ async function print(groups: readonly GroupListing[], line: GroupsLine, io: Comm
     return [groupId, type, protocolType];
   });
   if (io.terminal.stdout) {
-    const head = ['Group', { title: 'Type', leaveOut: 2 }, { title: 'Protocol', leaveOut: 1 }];
+    const headers = ['Group', { title: 'Type', dropOrder: 2 }, { title: 'Protocol', dropOrder: 1 }];
     const sorted = rows.toSorted(([a = ''], [b = '']) => (a < b ? -1 : 1));
-    await writeTable(io, head, sorted, 'There are no such groups.');
-    if (io.terminal.stderr) pointToTools(io, groups, 'consumer');
+    await writeTable(io, headers, sorted, 'There are no such groups.');
+    if (io.terminal.stderr) printGroupToolHints(io, groups, 'consumer');
     return;
   }
-  const width = Math.max(LEAST_WIDTH, ...rows.flat().map((cell) => cell.length));
+  const width = Math.max(MIN_WIDTH, ...rows.flat().map((cell) => cell.length));
   io.stdout.write(`${['GROUP', 'TYPE', 'PROTOCOL'].map((title) => title.padEnd(width)).join(' ')}\n`);
   for (const row of rows) io.stdout.write(`${row.map((cell) => `${cell.padEnd(width)} `).join('')}\n`);
 }

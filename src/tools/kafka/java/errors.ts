@@ -3,7 +3,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { exceptionName, hasReason } from '../../../network/errors.ts';
-import { systemFailureOf } from '../../framework/system-failure.ts';
+import { fileErrorMessage } from '../../framework/system-failure.ts';
 
 /**
  * An expected failure that Kafka's tools print with the name of a Java class, such as `java.lang.IllegalArgumentException: The
@@ -24,20 +24,20 @@ export function illegalArgument(message: string): JavaException {
   return new JavaException('java.lang.IllegalArgumentException', message);
 }
 
-/** @param reasonForPeople replaces Kafka's message at a terminal */
-export function adminCommandFailed(message: string, reasonForPeople?: string): JavaException {
-  const options = reasonForPeople === undefined ? {} : { cause: new Error(reasonForPeople) };
+/** @param friendlyMessage replaces Kafka's message at a terminal */
+export function adminCommandFailed(message: string, friendlyMessage?: string): JavaException {
+  const options = friendlyMessage === undefined ? {} : { cause: new Error(friendlyMessage) };
   return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
 }
 
 /** The exception that Java's Integer.parseInt throws for `text`. */
-export function numberFormat(text: string): JavaException {
+export function numberFormatException(text: string): JavaException {
   return new JavaException('java.lang.NumberFormatException', `For input string: "${text}"`);
 }
 
 /** Throws like Java's Integer.parseInt when the text is not an integer. */
 export function parseInteger(text: string): number {
-  if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
+  if (!/^[+-]?\d+$/.test(text)) throw numberFormatException(text);
   return Number(text);
 }
 
@@ -87,10 +87,10 @@ export function withoutClassNames(text: string): string {
 }
 
 /** The message of the innermost cause, without Java class names, for a terminal. */
-export function reasonOf(error: unknown): string {
-  if (error instanceof JavaException && error.cause !== undefined) return reasonOf(error.cause);
+export function rootCauseMessage(error: unknown): string {
+  if (error instanceof JavaException && error.cause !== undefined) return rootCauseMessage(error.cause);
   return (
-    systemFailureOf(error) ??
+    fileErrorMessage(error) ??
     withoutClassNames(error instanceof KafkaError ? safeLine(error.message) : javaMessageOf(error))
   );
 }

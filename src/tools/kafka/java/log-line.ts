@@ -3,7 +3,7 @@ import { safeText } from '../../../base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
 /** Logs an ERROR that the tool also prints itself. At a terminal the log line is left out, so that nobody reads it twice. */
-export function logTwin(io: CommandContext, message: string, logger: string): void {
+export function logErrorUnlessTerminal(io: CommandContext, message: string, logger: string): void {
   if (!io.terminal.stderr) logLine(io, 'ERROR', message, logger);
 }
 

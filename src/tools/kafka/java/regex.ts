@@ -26,14 +26,14 @@ function javaScriptSource(pattern: string): { source: string; flags: string } {
 
 /** Java's message: the problem with its index, the pattern, and a caret below the position. */
 function syntaxProblem(pattern: string): string {
-  const { what, index } = firstProblem(pattern);
+  const { description, index } = firstProblem(pattern);
   const where = index < 0 ? '' : ` near index ${index}`;
   const caret = index >= 0 && index < pattern.length ? `\n${' '.repeat(index)}^` : '';
-  return `${what}${where}\n${pattern}${caret}`;
+  return `${description}${where}\n${pattern}${caret}`;
 }
 
 // Finds the first syntax error in a pattern. The fallback is for errors that only one of the two languages reports.
-function firstProblem(pattern: string): { what: string; index: number } {
+function firstProblem(pattern: string): { description: string; index: number } {
   let depth = 0;
   // The quantifiers that are allowed at this position: any after an atom, `?` or `+` after a quantifier.
   let quantifiers = '';
@@ -41,22 +41,22 @@ function firstProblem(pattern: string): { what: string; index: number } {
     const char = pattern[i] ?? '';
     const isQuantifier = /[*+?]/.test(char);
     if (isQuantifier) {
-      if (!quantifiers.includes(char)) return { what: `Dangling meta character '${char}'`, index: i };
+      if (!quantifiers.includes(char)) return { description: `Dangling meta character '${char}'`, index: i };
     } else if (char === '\\') {
-      if (++i === pattern.length) return { what: 'Unescaped trailing backslash', index: i };
+      if (++i === pattern.length) return { description: 'Unescaped trailing backslash', index: i };
     } else if (char === '[') {
       i = endOfClass(pattern, i);
-      if (i === pattern.length) return { what: 'Unclosed character class', index: i - 1 };
+      if (i === pattern.length) return { description: 'Unclosed character class', index: i - 1 };
     } else if (char === '(') {
       depth++;
       if (pattern[i + 1] === '?') i++;
-    } else if (char === ')' && --depth < 0) return { what: "Unmatched closing ')'", index: i - 1 };
+    } else if (char === ')' && --depth < 0) return { description: "Unmatched closing ')'", index: i - 1 };
     if (isQuantifier) quantifiers = quantifiers === '*+?' ? '+?' : '';
     else quantifiers = char === '(' || char === '|' ? '' : '*+?';
   }
   return depth > 0
-    ? { what: 'Unclosed group', index: pattern.length }
-    : { what: 'Illegal regular expression', index: -1 };
+    ? { description: 'Unclosed group', index: pattern.length }
+    : { description: 'Illegal regular expression', index: -1 };
 }
 
 /** The index of the `]` that ends the class which begins at `start`; the length of the pattern when there is none. */

@@ -1,23 +1,23 @@
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import { illegalArgument } from './errors.ts';
 
-const LONGEST = 24;
+const MAX_LENGTH = 24;
 const UUID_BYTES = 16;
 
 /** Parses a base64 UUID. Throws with the messages of Kafka's Uuid.fromString. */
 export function uuidFromJavaText(text: string): Uuid {
-  if (text.length > LONGEST) {
+  if (text.length > MAX_LENGTH) {
     throw illegalArgument(
-      `Input string with prefix \`${text.slice(0, LONGEST)}\` is too long to be decoded as a base64 UUID`,
+      `Input string with prefix \`${text.slice(0, MAX_LENGTH)}\` is too long to be decoded as a base64 UUID`,
     );
   }
   const illegal = /[^A-Za-z0-9_-]/.exec(text.replace(/(?<!=)=+$/, ''));
   if (illegal !== null) {
     throw illegalArgument(`Illegal base64 character ${illegal[0].charCodeAt(0).toString(16)}`);
   }
-  const plain = text.replace(/(?<!=)=+$/, '');
-  if (plain.length % 4 === 1) throw illegalArgument('Last unit does not have enough valid bits');
-  const bytes = Buffer.from(plain, 'base64url');
+  const unpadded = text.replace(/(?<!=)=+$/, '');
+  if (unpadded.length % 4 === 1) throw illegalArgument('Last unit does not have enough valid bits');
+  const bytes = Buffer.from(unpadded, 'base64url');
   if (bytes.length !== UUID_BYTES) {
     throw illegalArgument(
       `Input string \`${text}\` decoded as ${bytes.length} bytes, ` +
@@ -25,5 +25,5 @@ export function uuidFromJavaText(text: string): Uuid {
     );
   }
   const uuid = bytes.toString('base64url');
-  return isUuid(uuid) ? uuid : plain;
+  return isUuid(uuid) ? uuid : unpadded;
 }

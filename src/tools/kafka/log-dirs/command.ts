@@ -16,14 +16,14 @@ import { messageAndTrace } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { LOG_DIRS_OPTIONS } from './options.ts';
 
-type LogDirsLine = CommandLine<typeof LOG_DIRS_OPTIONS>;
+type LogDirsCommandLine = CommandLine<typeof LOG_DIRS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof LOG_DIRS_OPTIONS> = {
   name: 'kafka-log-dirs',
   summary: 'Show how much disk each partition takes',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: LOG_DIRS_OPTIONS,
-  helpSentence: 'This tool helps to query log directory usage on the specified brokers.',
+  helpMessage: 'This tool helps to query log directory usage on the specified brokers.',
   parserErrors: 'message and trace',
   connects: {},
   failure: messageAndTrace,
@@ -62,7 +62,7 @@ function document(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, to
 
 async function print(
   brokers: ReadonlyMap<number, readonly LogDirDescription[]>,
-  line: LogDirsLine,
+  line: LogDirsCommandLine,
   io: CommandContext,
 ): Promise<void> {
   const topics = new Set(list(line.valueOf('topic-list')));
@@ -81,18 +81,18 @@ async function print(
           ]),
       ),
     );
-    const head = [
+    const headers = [
       'Broker',
-      { title: 'Directory', leaveOut: 2, shorten: 'middle' },
+      { title: 'Directory', dropOrder: 2, shorten: 'middle' },
       'Partition',
       'Bytes',
-      { title: 'Lag', leaveOut: 1 },
+      { title: 'Lag', dropOrder: 1 },
     ] as const;
-    await writeTable(io, head, rows, 'These brokers have no such partitions.');
+    await writeTable(io, headers, rows, 'These brokers have no such partitions.');
   } else io.stdout.write(`${JSON.stringify(document(brokers, topics))}\n`);
 }
 
-function describe(line: LogDirsLine, io: CommandContext): Promise<void> {
+function describe(line: LogDirsCommandLine, io: CommandContext): Promise<void> {
   return withAdmin(io, addressOf(line), async (admin) => {
     const { nodes } = await describeCluster(admin);
     const existing = nodes.map(({ id }) => id).sort((a, b) => a - b);
@@ -103,14 +103,14 @@ function describe(line: LogDirsLine, io: CommandContext): Promise<void> {
       throw new CommandError('NOT_FOUND', reason, { kafka: { stderr: `ERROR: ${reason}\n`, reason } });
     }
     const queried = requested.size === 0 ? existing : existing.filter((id) => requested.has(id));
-    const isPlain = line.output === 'text' && !io.terminal.stdout;
-    if (isPlain) io.stdout.write('Querying brokers for log directories information\n');
+    const isPipedText = line.output === 'text' && !io.terminal.stdout;
+    if (isPipedText) io.stdout.write('Querying brokers for log directories information\n');
     const brokers = new Map<number, readonly LogDirDescription[]>();
     for (const [id, dirs] of await describeLogDirs(admin, queried)) {
       if (dirs instanceof KafkaError) throw executionException(dirs);
       brokers.set(id, dirs);
     }
-    if (isPlain) io.stdout.write(`Received log directory information from brokers ${queried.join(',')}\n`);
+    if (isPipedText) io.stdout.write(`Received log directory information from brokers ${queried.join(',')}\n`);
     await print(brokers, line, io);
   });
 }

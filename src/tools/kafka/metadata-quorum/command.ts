@@ -5,13 +5,13 @@ import { addRaftVoter, describeMetadataQuorum, removeRaftVoter } from '../../../
 import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { draw, terminalTable } from '../../terminal/terminal.ts';
-import { addressOf, asExecution, withAdmin } from '../admin/admin-session.ts';
+import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { paddedTable } from '../java/padded-table.ts';
 import { uuidFromJavaText } from '../java/uuid.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { messageAndTrace, terse } from '../runner/failures.ts';
+import { messageAndTrace, terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { readControllerConfig } from './controller-config.ts';
 import { METADATA_QUORUM_PARSER } from './options.ts';
@@ -20,7 +20,7 @@ import { REPLICATION_COLUMNS, REPLICATION_HEADERS, replicationRows, statusText }
 const SPEC: ArgparseSpec = {
   name: 'kafka-metadata-quorum',
   summary: 'Show and change the quorum of controllers',
-  answersInJson: true,
+  supportsJsonOutput: true,
   parser: METADATA_QUORUM_PARSER,
   helpExitCode: 0,
   connects: { writes: ['add-controller', 'remove-controller'], destroys: ['remove-controller'] },
@@ -34,16 +34,16 @@ const SPEC: ArgparseSpec = {
 async function describe(admin: KafkaClient, parsed: ParsedArguments, io: CommandContext): Promise<void> {
   const wantsStatus = parsed.has('status');
   if (wantsStatus && parsed.has('replication')) {
-    throw terse('Only one of --status or --replication should be specified with describe sub-command');
+    throw terseError('Only one of --status or --replication should be specified with describe sub-command');
   }
   if (!wantsStatus && !parsed.has('replication')) {
-    throw terse('One of --status or --replication must be specified with describe sub-command');
+    throw terseError('One of --status or --replication must be specified with describe sub-command');
   }
   if (wantsStatus && parsed.has('human-readable')) {
-    throw terse('The option --human-readable is only supported along with --replication');
+    throw terseError('The option --human-readable is only supported along with --replication');
   }
-  const clusterId = wantsStatus ? (await asExecution(describeCluster(admin))).clusterId : '';
-  const quorum = await asExecution(describeMetadataQuorum(admin));
+  const clusterId = wantsStatus ? (await withExecutionException(describeCluster(admin))).clusterId : '';
+  const quorum = await withExecutionException(describeMetadataQuorum(admin));
   if (parsed.output === 'json') {
     printJson(io, { ...(wantsStatus ? { clusterId } : {}), ...quorum, nodes: Object.fromEntries(quorum.nodes) });
   } else if (wantsStatus) io.stdout.write(statusText(clusterId, quorum));
@@ -59,11 +59,13 @@ async function describe(admin: KafkaClient, parsed: ParsedArguments, io: Command
 async function addController(admin: KafkaClient, parsed: ParsedArguments, io: CommandContext): Promise<void> {
   const file = parsed.valueOf('command-config');
   if (file === undefined) {
-    throw terse('You must supply the configuration file of the controller you are adding when using add-controller.');
+    throw terseError(
+      'You must supply the configuration file of the controller you are adding when using add-controller.',
+    );
   }
   const { id, directoryId, endpoints } = readControllerConfig(file, io);
   const dryRun = parsed.has('dry-run');
-  if (!dryRun) await asExecution(addRaftVoter(admin, id, directoryId, endpoints));
+  if (!dryRun) await withExecutionException(addRaftVoter(admin, id, directoryId, endpoints));
   const texts = endpoints.map(({ listener, host, port }) => {
     return `${listener}://${host.includes(':') ? `[${host}]` : host}:${port}`;
   });
@@ -76,17 +78,17 @@ async function addController(admin: KafkaClient, parsed: ParsedArguments, io: Co
 
 async function removeController(admin: KafkaClient, parsed: ParsedArguments, io: CommandContext): Promise<void> {
   const id = parsed.numberOf('controller-id') ?? 0;
-  if (id < 0) throw terse(`Invalid negative --controller-id: ${id}`);
+  if (id < 0) throw terseError(`Invalid negative --controller-id: ${id}`);
   let directoryId: string;
   try {
     directoryId = uuidFromJavaText(parsed.valueOf('controller-directory-id') ?? '');
   } catch (error) {
-    throw terse(`Failed to parse --controller-directory-id: ${javaMessageOf(error)}`);
+    throw terseError(`Failed to parse --controller-directory-id: ${javaMessageOf(error)}`);
   }
   const dryRun = parsed.has('dry-run');
   if (!dryRun) {
-    await asExecution(removeRaftVoter(admin, id, directoryId));
-    if (parsed.has('unregister')) await asExecution(unregisterController(admin, id));
+    await withExecutionException(removeRaftVoter(admin, id, directoryId));
+    if (parsed.has('unregister')) await withExecutionException(unregisterController(admin, id));
   }
   if (parsed.output === 'json') printJson(io, { id, directoryId, dryRun });
   else {
@@ -98,7 +100,7 @@ async function removeController(admin: KafkaClient, parsed: ParsedArguments, io:
 export const tool = argparseTool(SPEC, async (parsed, io) => {
   const commandConfig = parsed.valueOf('command-config');
   if (commandConfig !== undefined && !existsSync(resolve(io.cwd, commandConfig))) {
-    throw terse(`Properties file ${commandConfig} does not exists!`);
+    throw terseError(`Properties file ${commandConfig} does not exists!`);
   }
   await withAdmin(io, addressOf(parsed), async (admin) => {
     if (parsed.subcommand === 'add-controller') await addController(admin, parsed, io);

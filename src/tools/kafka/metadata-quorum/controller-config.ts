@@ -6,7 +6,7 @@ import { logDirPath } from '../../../configs/log-dirs.ts';
 import { listOf, type Properties, readPropertiesFile } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 
 /** A controller's id, metadata directory id and listeners, from its configuration file and its metadata directory. */
 export interface ControllerConfig {
@@ -20,27 +20,27 @@ const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 
 function idOf(properties: Properties): number {
   const text = properties.get('node.id');
-  if (text === undefined) throw terse(`node.id not found in configuration file. ${HINT}`);
+  if (text === undefined) throw terseError(`node.id not found in configuration file. ${HINT}`);
   const id = Number(text);
-  if (!(id >= 0)) throw terse(`node.id was negative in configuration file. ${HINT}`);
+  if (!(id >= 0)) throw terseError(`node.id was negative in configuration file. ${HINT}`);
   if (!(properties.get('process.roles') ?? '').includes('controller')) {
-    throw terse(`process.roles did not contain 'controller' in configuration file. ${HINT}`);
+    throw terseError(`process.roles did not contain 'controller' in configuration file. ${HINT}`);
   }
   return id;
 }
 
 function directoryIdOf(properties: Properties, cwd: string): Uuid {
   const directory = properties.get('metadata.log.dir') ?? listOf(properties.get('log.dirs')).map(logDirPath)[0];
-  if (directory === undefined) throw terse(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
+  if (directory === undefined) throw terseError(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
   let meta: Properties;
   try {
     meta = readPropertiesFile(join(directory, 'meta.properties'), cwd);
   } catch (error) {
-    const why = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
-    throw terse(`Unable to read meta.properties from ${directory}${why}`);
+    const detail = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    throw terseError(`Unable to read meta.properties from ${directory}${detail}`);
   }
   const id = meta.get('directory.id') ?? '';
-  if (!isUuid(id)) throw terse(`No directory id found in ${directory}`);
+  if (!isUuid(id)) throw terseError(`No directory id found in ${directory}`);
   return id;
 }
 
@@ -54,11 +54,11 @@ function endpointsOf(properties: Properties): RaftVoterEndpoint[] {
     listeners.set(listener, { listener, host: host === '' ? 'localhost' : host, port: Number(match?.[3]) });
   }
   const names = properties.get('controller.listener.names');
-  if (names === undefined) throw terse(`controller.listener.names was not found. ${HINT}`);
+  if (names === undefined) throw terseError(`controller.listener.names was not found. ${HINT}`);
   return listOf(names).map((name) => {
     const endpoint = listeners.get(name.toUpperCase());
     if (endpoint === undefined) {
-      throw terse(`Cannot find information about controller listener name: ${name.toUpperCase()}`);
+      throw terseError(`Cannot find information about controller listener name: ${name.toUpperCase()}`);
     }
     return endpoint;
   });

@@ -14,8 +14,8 @@ export const REPLICATION_HEADERS = [
 
 /** The columns on a terminal; a narrow one omits some of them. */
 export const REPLICATION_COLUMNS = REPLICATION_HEADERS.map((title) => {
-  const leaveOut = { DirectoryId: 1, LastCaughtUpTimestamp: 2 }[title as string];
-  return leaveOut === undefined ? title : { title, leaveOut };
+  const dropOrder = { DirectoryId: 1, LastCaughtUpTimestamp: 2 }[title as string];
+  return dropOrder === undefined ? title : { title, dropOrder };
 });
 
 function leaderOf(quorum: QuorumInfo): QuorumReplicaState {
@@ -24,14 +24,14 @@ function leaderOf(quorum: QuorumInfo): QuorumReplicaState {
   return leader;
 }
 
-function timeText(timestampMs: number, what: string, nowMs: number | undefined): string {
+function timeText(timestampMs: number, label: string, nowMs: number | undefined): string {
   if (timestampMs === -1) return '-1';
   if (nowMs === undefined) return String(timestampMs);
   if (timestampMs <= 0 || timestampMs > nowMs) {
     throw new JavaException(
       'org.apache.kafka.common.KafkaException',
       'Error while computing relative time, possible drift in system clock.\n' +
-        `Current timestamp is ${nowMs}, ${what} timestamp is ${timestampMs}`,
+        `Current timestamp is ${nowMs}, ${label} timestamp is ${timestampMs}`,
     );
   }
   return `${nowMs - timestampMs} ms ago`;

@@ -3,31 +3,36 @@
  * this file.
  */
 
-export interface OldOption {
+export interface LegacyOption {
   readonly name: string;
   /** The tools without `kafka-`. `*` stands for all jopt-simple tools that have `--bootstrap-server`. */
   readonly tools: readonly string[];
   /** The current option. Without it or a subcommand, the legacy option is ignored. */
-  readonly today?: string;
+  readonly replacement?: string;
   readonly subcommand?: string;
   readonly isFlag?: true;
   /** Set when the value has ZooKeeper's address: the text before that address. */
   readonly zooKeeperPrefix?: string;
 }
 
-export const OLD_OPTIONS: readonly OldOption[] = [
-  { name: 'zookeeper', tools: ['*'], today: 'bootstrap-server', zooKeeperPrefix: '' },
-  { name: 'authorizer-properties', tools: ['acls'], today: 'bootstrap-server', zooKeeperPrefix: 'zookeeper.connect=' },
+export const LEGACY_OPTIONS: readonly LegacyOption[] = [
+  { name: 'zookeeper', tools: ['*'], replacement: 'bootstrap-server', zooKeeperPrefix: '' },
+  {
+    name: 'authorizer-properties',
+    tools: ['acls'],
+    replacement: 'bootstrap-server',
+    zooKeeperPrefix: 'zookeeper.connect=',
+  },
   {
     name: 'broker-list',
     tools: ['*', 'verifiable-producer', 'verifiable-consumer', 'verifiable-share-consumer'],
-    today: 'bootstrap-server',
+    replacement: 'bootstrap-server',
   },
-  { name: 'bootstrap-servers', tools: ['streams-application-reset'], today: 'bootstrap-server' },
-  { name: 'whitelist', tools: ['console-consumer'], today: 'include' },
-  { name: 'topic-white-list', tools: ['replica-verification'], today: 'topics-include' },
-  { name: 'deleteConfig', tools: ['topics'], today: 'delete-config' },
-  { name: 'partition', tools: ['get-offsets'], today: 'partitions' },
+  { name: 'bootstrap-servers', tools: ['streams-application-reset'], replacement: 'bootstrap-server' },
+  { name: 'whitelist', tools: ['console-consumer'], replacement: 'include' },
+  { name: 'topic-white-list', tools: ['replica-verification'], replacement: 'topics-include' },
+  { name: 'deleteConfig', tools: ['topics'], replacement: 'delete-config' },
+  { name: 'partition', tools: ['get-offsets'], replacement: 'partitions' },
   { name: 'describe', tools: ['features'], subcommand: 'describe', isFlag: true },
   { name: 'new-consumer', tools: ['console-consumer', 'consumer-groups', 'consumer-perf-test'], isFlag: true },
   { name: 'new-producer', tools: ['console-producer'], isFlag: true },
@@ -51,22 +56,22 @@ export const OLD_OPTIONS: readonly OldOption[] = [
 const TOOLS = 'org.apache.kafka.tools.';
 
 /** A class that is the value of an option. */
-export interface OldClass {
+export interface LegacyClass {
   readonly options: readonly string[];
   readonly names: readonly string[];
-  readonly today: string;
+  readonly replacement: string;
   /** Set for a formatter whose successor prints something else. */
-  readonly oldOutput?: 'offsets' | 'groups' | 'transactions';
+  readonly legacyOutput?: 'offsets' | 'groups' | 'transactions';
 }
 
-export const OLD_CLASSES: readonly OldClass[] = [
+export const LEGACY_CLASSES: readonly LegacyClass[] = [
   ...['Default', 'Logging', 'NoOp'].map((kind) => ({
     options: ['formatter'],
     names: [
       `kafka.tools.${kind}MessageFormatter`,
       ...(kind === 'Logging' ? [] : [`kafka.consumer.${kind}MessageFormatter`]),
     ],
-    today: `${TOOLS}consumer.${kind}MessageFormatter`,
+    replacement: `${TOOLS}consumer.${kind}MessageFormatter`,
   })),
   {
     options: ['formatter'],
@@ -75,8 +80,8 @@ export const OLD_CLASSES: readonly OldClass[] = [
       'kafka.coordinator.GroupMetadataManager$OffsetsMessageFormatter',
       'kafka.server.OffsetManager$OffsetsMessageFormatter',
     ],
-    today: `${TOOLS}consumer.OffsetsMessageFormatter`,
-    oldOutput: 'offsets',
+    replacement: `${TOOLS}consumer.OffsetsMessageFormatter`,
+    legacyOutput: 'offsets',
   },
   {
     options: ['formatter'],
@@ -84,14 +89,14 @@ export const OLD_CLASSES: readonly OldClass[] = [
       'kafka.coordinator.group.GroupMetadataManager$GroupMetadataMessageFormatter',
       'kafka.coordinator.GroupMetadataManager$GroupMetadataMessageFormatter',
     ],
-    today: `${TOOLS}consumer.GroupMetadataMessageFormatter`,
-    oldOutput: 'groups',
+    replacement: `${TOOLS}consumer.GroupMetadataMessageFormatter`,
+    legacyOutput: 'groups',
   },
   {
     options: ['formatter'],
     names: ['kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter'],
-    today: `${TOOLS}consumer.TransactionLogMessageFormatter`,
-    oldOutput: 'transactions',
+    replacement: `${TOOLS}consumer.TransactionLogMessageFormatter`,
+    legacyOutput: 'transactions',
   },
   {
     options: ['line-reader'],
@@ -100,17 +105,17 @@ export const OLD_CLASSES: readonly OldClass[] = [
       'kafka.producer.ConsoleProducer$LineMessageReader',
       'kafka.tools.LineMessageReader',
     ],
-    today: `${TOOLS}LineMessageReader`,
+    replacement: `${TOOLS}LineMessageReader`,
   },
   ...['String', 'Integer', 'Long', 'Default'].map((kind) => ({
     options: ['key-decoder-class', 'value-decoder-class'],
     names: [`kafka.serializer.${kind}Decoder`],
-    today: `${TOOLS}api.${kind}Decoder`,
+    replacement: `${TOOLS}api.${kind}Decoder`,
   })),
 ];
 
 /** The removed scripts that are another tool with fixed options. */
-export const OLD_SCRIPTS: Readonly<Record<string, string>> = {
+export const LEGACY_SCRIPTS: Readonly<Record<string, string>> = {
   'kafka-preferred-replica-election': 'kafka-leader-election --election-type preferred',
 };
 
@@ -158,7 +163,7 @@ export const MAIN_CLASSES: Readonly<Record<string, string>> = {
 };
 
 /** The packages through which the main classes have moved since Kafka 0.8. */
-export const OLD_PACKAGES: readonly string[] = [
+export const LEGACY_PACKAGES: readonly string[] = [
   'kafka.admin',
   'kafka.tools',
   'kafka.consumer',
@@ -173,43 +178,46 @@ interface RemovedTool {
   readonly className: string;
   readonly script?: string;
   /** The equivalent current command, without the address. `TOPIC`, `GROUP` and `FILE` are placeholders. */
-  readonly today: string;
+  readonly replacement: string;
 }
 
 export const REMOVED_TOOLS: readonly RemovedTool[] = [
   {
     className: 'ConsumerOffsetChecker',
     script: 'kafka-consumer-offset-checker',
-    today: 'kafka-consumer-groups --describe --group GROUP',
+    replacement: 'kafka-consumer-groups --describe --group GROUP',
   },
   {
     className: 'SimpleConsumerShell',
     script: 'kafka-simple-consumer-shell',
-    today: 'kafka-console-consumer --topic TOPIC --partition 0 --offset earliest',
+    replacement: 'kafka-console-consumer --topic TOPIC --partition 0 --offset earliest',
   },
   {
     className: 'SimpleConsumerPerformance',
     script: 'kafka-simple-consumer-perf-test',
-    today: 'kafka-consumer-perf-test --topic TOPIC --num-records 1000',
+    replacement: 'kafka-consumer-perf-test --topic TOPIC --num-records 1000',
   },
   {
     className: 'TestEndToEndLatency',
-    today: 'kafka-e2e-latency --topic TOPIC --num-records 100 --producer-acks 1 --record-size 100',
+    replacement: 'kafka-e2e-latency --topic TOPIC --num-records 100 --producer-acks 1 --record-size 100',
   },
-  { className: 'VerifyConsumerRebalance', today: 'kafka-consumer-groups --describe --group GROUP --members --verbose' },
+  {
+    className: 'VerifyConsumerRebalance',
+    replacement: 'kafka-consumer-groups --describe --group GROUP --members --verbose',
+  },
   {
     className: 'ExportZkOffsets',
-    today: 'kafka-consumer-groups --reset-offsets --group GROUP --all-topics --to-current --dry-run --export',
+    replacement: 'kafka-consumer-groups --reset-offsets --group GROUP --all-topics --to-current --dry-run --export',
   },
   {
     className: 'ImportZkOffsets',
-    today: 'kafka-consumer-groups --reset-offsets --group GROUP --from-file FILE --execute',
+    replacement: 'kafka-consumer-groups --reset-offsets --group GROUP --from-file FILE --execute',
   },
   {
     className: 'UpdateOffsetsInZK',
-    today: 'kafka-consumer-groups --reset-offsets --group GROUP --topic TOPIC --to-earliest --dry-run',
+    replacement: 'kafka-consumer-groups --reset-offsets --group GROUP --topic TOPIC --to-earliest --dry-run',
   },
-  { className: 'ListTopicCommand', script: 'kafka-list-topic', today: 'kafka-topics --describe' },
-  { className: 'DeleteTopicCommand', script: 'kafka-delete-topic', today: 'kafka-topics --delete --topic TOPIC' },
-  { className: 'CreateTopicCommand', script: 'kafka-create-topic', today: 'kafka-topics --create --topic TOPIC' },
+  { className: 'ListTopicCommand', script: 'kafka-list-topic', replacement: 'kafka-topics --describe' },
+  { className: 'DeleteTopicCommand', script: 'kafka-delete-topic', replacement: 'kafka-topics --delete --topic TOPIC' },
+  { className: 'CreateTopicCommand', script: 'kafka-create-topic', replacement: 'kafka-topics --create --topic TOPIC' },
 ];

@@ -5,21 +5,21 @@
 import { parseTunnels } from '../../../network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
 import { mergedOptions, type TargetOptions } from '../../targeting/words.ts';
-import { oldOptionNamed, oldOptionsOf } from '../old-spellings/translate.ts';
+import { findLegacyOption, legacyOptionsOf } from '../old-spellings/translate.ts';
 import type { ToolDeclaration } from '../runner/tool.ts';
 import type { OptionToken } from './jopt-tokens.ts';
 
 /** The names of the added options, by their flags. */
 export type AddedOptions = ReadonlyMap<string, string>;
 
-export interface ScannedLine {
+export interface ScannedCommandLine {
   /** The tool's own options, and its subcommand. */
   readonly options: readonly OptionToken[];
   readonly added: readonly (OptionToken & { readonly flag: string })[];
   /** The command line without the added options. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The arguments that belong to no option. */
-  readonly leftOver: readonly string[];
+  readonly unconsumed: readonly string[];
 }
 
 const TARGET_OPTIONS: Readonly<Record<string, Exclude<keyof TargetOptions, 'propertyOptions'>>> = {
@@ -35,19 +35,19 @@ const TARGET_OPTIONS: Readonly<Record<string, Exclude<keyof TargetOptions, 'prop
 
 export function addedOptionsOf(tool: ToolDeclaration, canWatch: boolean): AddedOptions {
   const { options, parser, connects } = tool;
-  const parts = parser === undefined ? [] : [parser, ...(parser.subcommands ?? [])];
-  const own = [
+  const parsers = parser === undefined ? [] : [parser, ...(parser.subcommands ?? [])];
+  const toolFlags = [
     ...Object.keys(options ?? {}).map((option) => `--${option}`),
-    ...parts.flatMap((part) => part.arguments.flatMap(({ flags }) => flags)),
+    ...parsers.flatMap((part) => part.arguments.flatMap(({ flags }) => flags)),
   ];
   const added = new Map<string, string>(connects === undefined ? [] : Object.entries(TARGET_OPTIONS)).set(
     '--json',
     'json',
   );
   if (canWatch) added.set('-w', 'watch').set('--watch', 'watch');
-  for (const { name } of oldOptionsOf(tool))
-    if (!own.includes(`--${name}`)) added.set(`--${name}`, name).set(`-${name}`, name);
-  for (const flag of own) added.delete(flag);
+  for (const { name } of legacyOptionsOf(tool))
+    if (!toolFlags.includes(`--${name}`)) added.set(`--${name}`, name).set(`-${name}`, name);
+  for (const flag of toolFlags) added.delete(flag);
   return added;
 }
 
@@ -55,14 +55,14 @@ export function addedOptionsOf(tool: ToolDeclaration, canWatch: boolean): AddedO
  * An option with its value in the same argument. Kafka's tools also take long options with one dash, such as
  * `-broker-list=host:1`.
  */
-const JOINED = /^(-b)(?!=)([^=]*:\d[^=]*)$|^(-X)(?!=)(.+)$|^([^=]*)=(.*)$/s;
+const ATTACHED_VALUE = /^(-b)(?!=)([^=]*:\d[^=]*)$|^(-X)(?!=)(.+)$|^([^=]*)=(.*)$/s;
 
 /** Feeds command-line arguments to a parser, and intercepts the options that ottla adds. */
-export class WordReader implements ScannedLine {
+export class ArgReader implements ScannedCommandLine {
   readonly options: OptionToken[] = [];
   readonly added: (OptionToken & { flag: string })[] = [];
-  readonly words: string[] = [];
-  readonly leftOver: string[] = [];
+  readonly args: string[] = [];
+  readonly unconsumed: string[] = [];
   readonly rest: string[];
   readonly #known: AddedOptions;
 
@@ -73,33 +73,36 @@ export class WordReader implements ScannedLine {
 
   /** Takes the next argument, whatever it is. */
   take(): string | undefined {
-    const word = this.rest.shift();
-    if (word !== undefined) this.words.push(word);
-    return word;
+    const arg = this.rest.shift();
+    if (arg !== undefined) this.args.push(arg);
+    return arg;
   }
 
   /** Takes the next argument at a position where an option may begin. */
   next(): string | undefined {
-    const [word = ''] = this.rest;
-    const [flag = word, joined] =
-      JOINED.exec(word)
+    const [arg = ''] = this.rest;
+    const [flag = arg, attachedValue] =
+      ATTACHED_VALUE.exec(arg)
         ?.slice(1)
         .filter((part) => part !== undefined) ?? [];
     const name = this.#known.get(flag);
-    const old = oldOptionNamed(name);
-    const isFlag = name === 'json' || name === 'watch' || old?.isFlag === true;
-    if (name === undefined || (isFlag && joined !== undefined)) return this.take();
+    const legacy = findLegacyOption(name);
+    const isFlag = name === 'json' || name === 'watch' || legacy?.isFlag === true;
+    if (name === undefined || (isFlag && attachedValue !== undefined)) return this.take();
     this.rest.shift();
-    const value = joined ?? (isFlag || /^-(?!\d+$)/.test(this.rest[0] ?? '') ? undefined : this.rest.shift());
+    const value = attachedValue ?? (isFlag || /^-(?!\d+$)/.test(this.rest[0] ?? '') ? undefined : this.rest.shift());
     if (name === 'json') this.options.push({ name: 'output', value: 'json' });
     else this.added.push({ name, flag, value });
-    if (old?.subcommand !== undefined) this.rest.push(old.subcommand);
+    if (legacy?.subcommand !== undefined) this.rest.push(legacy.subcommand);
     return this.next();
   }
 }
 
 /** Merges the added options that choose a cluster with those before the command's name; undefined when there are none. */
-export function addedTarget({ added }: ScannedLine, leading: TargetOptions | undefined): TargetOptions | undefined {
+export function mergeTargetOptions(
+  { added }: ScannedCommandLine,
+  leading: TargetOptions | undefined,
+): TargetOptions | undefined {
   let options = leading;
   for (const { flag, value } of added) {
     const field = TARGET_OPTIONS[flag];

@@ -1,13 +1,13 @@
 import { CommandError } from '../../framework/error.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { type AskableOption, type HowToAsk, MissingOption } from '../runner/missing-option.ts';
+import { MissingOptionError, type PromptableOption, type PromptOptions } from '../runner/missing-option.ts';
 import { type OptionToken, scanOptions } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import type { OptionDeclarations } from './option-types.ts';
 import { type OptionName, ParsedOptions } from './options.ts';
 
 /** The name of an option in Kafka's messages. */
-function shown(name: string): string {
+function bracketed(name: string): string {
   return `[${name}]`;
 }
 
@@ -17,7 +17,7 @@ export type Choices<D extends OptionDeclarations> = {
 };
 
 /** The first sentence of Kafka's description, without the word `REQUIRED`. */
-function inShort(description: string): string {
+function firstSentence(description: string): string {
   const [sentence = ''] = description.replace(/^REQUIRED: */, '').split(/(?<=[^.]\.)\s/);
   return sentence.replace(/\s+/g, ' ');
 }
@@ -25,11 +25,11 @@ function inShort(description: string): string {
 /** A parsed command line with the checks that Kafka's tools make. A failed check throws CommandError. */
 export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> {
   /** The arguments in Kafka's syntax. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 
-  constructor(declarations: D, options: readonly OptionToken[], words: readonly string[]) {
+  constructor(declarations: D, options: readonly OptionToken[], args: readonly string[]) {
     super(declarations, { options });
-    this.words = words;
+    this.args = args;
   }
 
   /** The format from `--output`, an option that ottla adds to every tool. */
@@ -38,9 +38,9 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Appends the answers to a prompt. */
-  with(words: readonly string[]): CommandLine<D> {
-    const { options } = scanOptions(this.declarations, words);
-    return new CommandLine(this.declarations, [...this.options, ...options], [...this.words, ...words]);
+  with(args: readonly string[]): CommandLine<D> {
+    const { options } = scanOptions(this.declarations, args);
+    return new CommandLine(this.declarations, [...this.options, ...options], [...this.args, ...args]);
   }
 
   /**
@@ -56,35 +56,47 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Rejects the command line like {@link reject}. At a terminal the user is asked for one of `names` instead. */
-  rejectOrAsk(message: string, names: readonly OptionName<D>[], choices: Choices<D> = {}, how: HowToAsk = {}): never {
-    throw this.orAsk(this.#usageError(message), names, choices, how);
+  rejectOrPrompt(
+    message: string,
+    names: readonly OptionName<D>[],
+    choices: Choices<D> = {},
+    promptOptions: PromptOptions = {},
+  ): never {
+    throw this.errorOrPrompt(this.#usageError(message), names, choices, promptOptions);
   }
 
   /** Wraps a fatal error so that, at a terminal, the user is prompted for one of `names` instead. */
-  orAsk(
-    exit: CommandError,
+  errorOrPrompt(
+    error: CommandError,
     names: readonly OptionName<D>[],
     choices: Choices<D> = {},
-    how: HowToAsk = {},
-  ): MissingOption {
-    const options = names.map((name): AskableOption => {
+    promptOptions: PromptOptions = {},
+  ): MissingOptionError {
+    const options = names.map((name): PromptableOption => {
       const { takes, type = '', description = '', defaults } = this.declarations[name] ?? {};
       const defaultValue = name === 'bootstrap-server' ? LOCAL_BROKER : defaults?.[0];
       const takesValue = takes === 'argument';
       const isNumber = ['Integer', 'Long'].includes(type);
-      return { name, description: inShort(description), takesValue, defaultValue, isNumber, choices: choices[name] };
+      return {
+        name,
+        description: firstSentence(description),
+        takesValue,
+        defaultValue,
+        isNumber,
+        choices: choices[name],
+      };
     });
-    return new MissingOption(exit, options, how);
+    return new MissingOptionError(error, options, promptOptions);
   }
 
   /**
    * Returns the one of `actions` that is given, or prompts at a terminal when there is none. `list` ends Kafka's
    * message.
    */
-  oneAction<Action extends OptionName<D>>(actions: readonly Action[], list: string): Action {
+  requireOneAction<Action extends OptionName<D>>(actions: readonly Action[], list: string): Action {
     const [action, ...more] = actions.filter((name) => this.has(name));
     const message = `Command must include exactly one action: ${list}`;
-    if (action === undefined) this.rejectOrAsk(message, actions);
+    if (action === undefined) this.rejectOrPrompt(message, actions);
     if (more.length > 0) this.reject(message);
     return action;
   }
@@ -95,12 +107,12 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   /** Like {@link require}, with a list of choices in the prompt. */
-  requireOrChoose(names: readonly OptionName<D>[], choices: Choices<D>, how: HowToAsk = {}): void {
+  requireOrChoose(names: readonly OptionName<D>[], choices: Choices<D>, promptOptions: PromptOptions = {}): void {
     for (const name of names) {
       if (this.has(name)) continue;
-      const message = `Missing required argument "${shown(name)}"`;
+      const message = `Missing required argument "${bracketed(name)}"`;
       if (this.declarations[name]?.takes === 'nothing') this.reject(message);
-      this.rejectOrAsk(message, [name], choices, how);
+      this.rejectOrPrompt(message, [name], choices, promptOptions);
     }
   }
 
@@ -108,7 +120,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   forbidWith(used: OptionName<D>, ...others: OptionName<D>[]): void {
     if (!this.has(used)) return;
     for (const other of others) {
-      if (this.has(other)) this.reject(`Option "${shown(used)}" can't be used with option "${shown(other)}"`);
+      if (this.has(other)) this.reject(`Option "${bracketed(used)}" can't be used with option "${bracketed(other)}"`);
     }
   }
 
@@ -117,8 +129,8 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     if (!used.every((name) => this.has(name))) return;
     for (const other of others) {
       if (!this.has(other)) continue;
-      const combination = `[${used.map(shown).join(', ')}]`;
-      this.reject(`Option combination "${combination}" can't be used with option "${shown(other)}"${hint}`);
+      const combination = `[${used.map(bracketed).join(', ')}]`;
+      this.reject(`Option combination "${combination}" can't be used with option "${bracketed(other)}"${hint}`);
     }
   }
 

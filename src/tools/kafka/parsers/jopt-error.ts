@@ -1,6 +1,6 @@
 import { closest } from '../../../base/text/closest.ts';
 import { JavaException } from '../java/errors.ts';
-import { oldOptionNamed } from '../old-spellings/translate.ts';
+import { findLegacyOption } from '../old-spellings/translate.ts';
 
 type JoptClass =
   | 'UnrecognizedOptionException'
@@ -26,11 +26,11 @@ export class JoptError extends JavaException {
  * @param names all options of the tool
  * @param fullName the whole argument, when the parser only reports its first letter
  */
-export function unrecognizedOption(name: string, names: readonly string[], typed = name): JoptError {
+export function unrecognizedOption(name: string, names: readonly string[], fullName = name): JoptError {
   const flagOf = (option: string) => (option.length === 1 ? `-${option}` : `--${option}`);
-  const successors = names.filter((known) => known === oldOptionNamed(typed)?.today);
-  const similar = (successors.length > 0 ? successors : closest(typed, names)).slice(0, 3).map(flagOf);
+  const successors = names.filter((known) => known === findLegacyOption(fullName)?.replacement);
+  const similar = (successors.length > 0 ? successors : closest(fullName, names)).slice(0, 3).map(flagOf);
   const suggestion = similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
-  const reason = `there is no option ${flagOf(typed)}.${suggestion}`;
+  const reason = `there is no option ${flagOf(fullName)}.${suggestion}`;
   return new JoptError('UnrecognizedOptionException', `${name} is not a recognized option`, reason);
 }

@@ -1,4 +1,4 @@
-import { type AddedOptions, type ScannedLine, WordReader } from './added-options.ts';
+import { type AddedOptions, ArgReader, type ScannedCommandLine } from './added-options.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
 import type { OptionDeclarations } from './option-types.ts';
 
@@ -10,7 +10,7 @@ export interface OptionToken {
 }
 
 /** A command line that was split by the rules of jopt-simple. */
-export interface TokenizedLine extends ScannedLine {
+export interface TokenizedCommandLine extends ScannedCommandLine {
   /** The first error. Later arguments are still read, because they may select JSON output. */
   readonly error?: JoptError | undefined;
 }
@@ -25,81 +25,81 @@ function isNumber(text: string): boolean {
 
 class Tokenizer {
   readonly #declarations: OptionDeclarations;
-  readonly #line: WordReader;
+  readonly #reader: ArgReader;
 
-  constructor(declarations: OptionDeclarations, line: WordReader) {
+  constructor(declarations: OptionDeclarations, reader: ArgReader) {
     this.#declarations = declarations;
-    this.#line = line;
+    this.#reader = reader;
   }
 
-  run(): TokenizedLine {
-    const line = this.#line;
+  run(): TokenizedCommandLine {
+    const reader = this.#reader;
     let error: JoptError | undefined;
-    for (let token = line.next(); token !== undefined; token = line.next()) {
+    for (let token = reader.next(); token !== undefined; token = reader.next()) {
       try {
-        if (token === '--') while (line.rest.length > 0) line.leftOver.push(line.take() ?? '');
+        if (token === '--') while (reader.rest.length > 0) reader.unconsumed.push(reader.take() ?? '');
         else if (token.startsWith('--')) this.#longOption(token.slice(2));
         else if (looksLikeOption(token)) this.#shortOption(token.slice(1));
-        else line.leftOver.push(token);
+        else reader.unconsumed.push(token);
       } catch (thrown) {
         if (!(thrown instanceof JoptError)) throw thrown;
         error ??= thrown;
-        line.options.push({ name: splitAtEquals(token.replace(/^--?/, '')).name });
+        reader.options.push({ name: splitAtEquals(token.replace(/^--?/, '')).name });
       }
     }
-    return { ...line, error };
+    return { ...reader, error };
   }
 
-  #knows(name: string): boolean {
+  #isDeclared(name: string): boolean {
     return Object.hasOwn(this.#declarations, name);
   }
 
-  #unrecognized(name: string, typed = name): JoptError {
-    return unrecognizedOption(name, Object.keys(this.#declarations), typed);
+  #unrecognized(name: string, fullName = name): JoptError {
+    return unrecognizedOption(name, Object.keys(this.#declarations), fullName);
   }
 
   #longOption(token: string): void {
     const { name, value } = splitAtEquals(token);
-    if (!this.#knows(name)) throw this.#unrecognized(name);
-    this.#found(name, value);
+    if (!this.#isDeclared(name)) throw this.#unrecognized(name);
+    this.#addOption(name, value);
   }
 
   // A single dash starts a long name if that name is declared; otherwise a group of one-letter options.
   #shortOption(token: string): void {
     const { name, value } = splitAtEquals(token);
-    if (this.#knows(name)) {
-      this.#found(name, value);
+    if (this.#isDeclared(name)) {
+      this.#addOption(name, value);
       return;
     }
     const letters = [...token];
     for (const letter of letters) {
-      if (!this.#knows(letter)) throw this.#unrecognized(letter, name);
+      if (!this.#isDeclared(letter)) throw this.#unrecognized(letter, name);
       if (this.#declarations[letter]?.takes !== 'nothing') break;
     }
     for (const [index, letter] of letters.entries()) {
       const rest = letters.slice(index + 1).join('');
       if (this.#declarations[letter]?.takes !== 'nothing' && rest !== '') {
-        this.#found(letter, rest);
+        this.#addOption(letter, rest);
         return;
       }
-      this.#found(letter, undefined);
+      this.#addOption(letter, undefined);
     }
   }
 
-  #found(name: string, attached: string | undefined): void {
+  #addOption(name: string, attached: string | undefined): void {
     const takes = this.#declarations[name]?.takes;
     if (takes === 'nothing') {
-      this.#line.options.push({ name });
+      this.#reader.options.push({ name });
       return;
     }
     const value = attached ?? (takes === 'argument' ? this.#requiredArgument(name) : this.#optionalArgument(name));
-    if (value === undefined) this.#line.options.push({ name });
-    else for (const part of this.#split(name, value)) this.#line.options.push({ name, value: part });
+    if (value === undefined) this.#reader.options.push({ name });
+    else for (const part of this.#split(name, value)) this.#reader.options.push({ name, value: part });
   }
 
   /** A required argument takes the next token, even if that is another option. */
   #requiredArgument(name: string): string {
-    const next = this.#line.take();
+    const next = this.#reader.take();
     if (next === undefined) {
       throw new JoptError('OptionMissingRequiredArgumentException', `Option ${name} requires an argument`);
     }
@@ -107,11 +107,11 @@ class Tokenizer {
   }
 
   #optionalArgument(name: string): string | undefined {
-    const next = this.#line.rest[0];
+    const next = this.#reader.rest[0];
     if (next === undefined) return undefined;
     const expectsNumber = ['Integer', 'Long'].includes(this.#declarations[name]?.type ?? '');
     if (looksLikeOption(next) || next === '--' ? expectsNumber && isNumber(next) : !expectsNumber || isNumber(next)) {
-      return this.#line.take();
+      return this.#reader.take();
     }
     return undefined;
   }
@@ -133,13 +133,13 @@ export function scanOptions(
   declarations: OptionDeclarations,
   argv: readonly string[],
   added?: AddedOptions,
-): TokenizedLine {
-  return new Tokenizer(declarations, new WordReader(argv, added)).run();
+): TokenizedCommandLine {
+  return new Tokenizer(declarations, new ArgReader(argv, added)).run();
 }
 
 /** Like {@link scanOptions}, but throws {@link JoptError}. Also returns the arguments that belong to no option. */
 export function tokenize(declarations: OptionDeclarations, argv: readonly string[]) {
-  const { options, leftOver, error } = scanOptions(declarations, argv);
+  const { options, unconsumed, error } = scanOptions(declarations, argv);
   if (error !== undefined) throw error;
-  return { options, words: leftOver };
+  return { options, args: unconsumed };
 }

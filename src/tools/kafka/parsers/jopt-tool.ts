@@ -3,15 +3,15 @@
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
-import { withTodaysClass } from '../old-spellings/translate.ts';
-import { terse } from '../runner/failures.ts';
-import { MissingOption } from '../runner/missing-option.ts';
+import { withCurrentClassName } from '../old-spellings/translate.ts';
+import { terseError } from '../runner/failures.ts';
+import { MissingOptionError } from '../runner/missing-option.ts';
 import type { ParsingTool, ToolDeclaration } from '../runner/tool.ts';
 import { CommandLine } from './command-line.ts';
 import { JoptError } from './jopt-error.ts';
-import { type OptionToken, scanOptions, type TokenizedLine } from './jopt-tokens.ts';
+import { type OptionToken, scanOptions, type TokenizedCommandLine } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
-import { withRestoredLists } from './list-options.ts';
+import { restoreListCommas } from './list-options.ts';
 import { type OptionDeclarations, text } from './option-types.ts';
 import { checkOptions } from './options.ts';
 
@@ -20,9 +20,9 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
   /** Returns the options for one run, when a default is random. */
   readonly optionsFor?: (io: CommandContext) => D;
   /** Kafka's description above the usage table. */
-  readonly helpSentence: string;
+  readonly helpMessage: string;
   /** The message for a command line without arguments; by default {@link helpMessage}. */
-  readonly noArgumentsSentence?: string;
+  readonly noArgumentsMessage?: string;
   /** True when a command line without arguments is checked like any other instead of printing the help. */
   readonly runsWithoutArguments?: true;
   /** The format in which Kafka's tool prints an error of its parser. */
@@ -35,9 +35,9 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
    */
   readonly promptedActions?: Readonly<Record<string, readonly string[]>>;
   /** Converts another syntax of the tool to options. Throws CommandError. */
-  readonly respell?: (line: TokenizedLine, io: CommandContext) => TokenizedLine | undefined;
+  readonly rewriteArgs?: (line: TokenizedCommandLine, io: CommandContext) => TokenizedCommandLine | undefined;
   /** Runs before the parser's errors and the help, as in Kafka's tool. */
-  readonly beforeChecks?: (words: readonly string[], io: CommandContext) => void;
+  readonly beforeChecks?: (args: readonly string[], io: CommandContext) => void;
 }
 
 type Spec = CommandLineSpec<OptionDeclarations>;
@@ -63,35 +63,35 @@ function parserFailure({ parserErrors, options }: Spec, { className, message, re
 }
 
 /** Prints ottla's help at a terminal; otherwise Kafka's `message` and usage table. Resolves to the exit code. */
-export async function printHelp(spec: Spec, sentence: string, io: CommandContext): Promise<number> {
+export async function printHelp(spec: Spec, message: string, io: CommandContext): Promise<number> {
   // Only stderr is checked, so that a search also gets this help: kafka-topics --help | grep partitions
   if (io.terminal.stderr) io.stdout.write((await import('./terminal-help.ts')).terminalHelp(spec, io));
-  else io.stderr.write(`${sentence}\n${joptUsage(spec.options)}`);
+  else io.stderr.write(`${message}\n${joptUsage(spec.options)}`);
   return io.terminal.stderr ? 0 : 1;
 }
 
 /** Handles `--help`, `--version` and an empty command line. Resolves to the exit code; undefined for anything else. */
-async function answer(
+async function maybePrintHelpOrVersion(
   spec: Spec,
   line: CommandLine<OptionDeclarations>,
   io: CommandContext,
 ): Promise<number | undefined> {
-  if (line.words.length + line.options.length === 0 && spec.runsWithoutArguments !== true) {
+  if (line.args.length + line.options.length === 0 && spec.runsWithoutArguments !== true) {
     if (!io.terminal.stdout || !io.terminal.stderr)
-      return printHelp(spec, spec.noArgumentsSentence ?? spec.helpSentence, io);
+      return printHelp(spec, spec.noArgumentsMessage ?? spec.helpMessage, io);
     io.stdout.write(
       `${(await import('./terminal-help.ts')).shortHelp(spec, io)}${io.calledAs} --help lists every option.\n`,
     );
     return 0;
   }
-  if (line.has('help')) return printHelp(spec, spec.helpSentence, io);
+  if (line.has('help')) return printHelp(spec, spec.helpMessage, io);
   if (line.has('version')) {
     io.stdout.write(`${KAFKA_VERSION}\n`);
     return 0;
   }
   const output = line.valueOf('output') ?? 'text';
   if (output === 'text' || output === 'json') return undefined;
-  throw terse(`--output must be text or json, received ${JSON.stringify(output)}`, 'USAGE_ERROR');
+  throw terseError(`--output must be text or json, received ${JSON.stringify(output)}`, 'USAGE_ERROR');
 }
 
 /** The options that every action uses. */
@@ -101,55 +101,56 @@ const COMMON_OPTIONS = ['bootstrap-server', 'command-config', 'timeout', 'verbos
  * The actions that would ignore part of the command line. A prompt that led to one of them would run an unintended
  * operation.
  */
-function unfitActions(
+function incompatibleActions(
   { promptedActions = {} }: Spec,
   options: readonly OptionToken[],
-  leftOver: readonly string[],
+  unconsumed: readonly string[],
 ): string[] {
-  return Object.entries(promptedActions).flatMap(([action, own]) => {
-    const used = [action, ...own, ...COMMON_OPTIONS];
-    return leftOver.length === 0 && options.every(({ name }) => used.includes(name)) ? [] : action;
+  return Object.entries(promptedActions).flatMap(([action, actionOptions]) => {
+    const used = [action, ...actionOptions, ...COMMON_OPTIONS];
+    return unconsumed.length === 0 && options.every(({ name }) => used.includes(name)) ? [] : action;
   });
 }
 
-async function runPrompting<D extends OptionDeclarations>(
+async function runWithPrompts<D extends OptionDeclarations>(
   action: Action<CommandLine<D>>,
   line: CommandLine<D>,
-  unfit: readonly string[],
-  outer: CommandContext,
+  excludedActions: readonly string[],
+  outerIo: CommandContext,
 ): Promise<number> {
-  const io = line.count(...unfit) > 0 ? ioWith(outer, { terminal: { ...outer.terminal, stdin: false } }) : outer;
+  const io =
+    line.count(...excludedActions) > 0 ? ioWith(outerIo, { terminal: { ...outerIo.terminal, stdin: false } }) : outerIo;
   try {
     return exitCodeOf(await action(line, io));
   } catch (error) {
-    if (!(error instanceof MissingOption && io.terminal.stdin && io.terminal.stdout && line.output === 'text'))
+    if (!(error instanceof MissingOptionError && io.terminal.stdin && io.terminal.stdout && line.output === 'text'))
       throw error;
     await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-    const { askForOption } = await import('../runner/questions.ts');
-    return runPrompting(action, line.with(await askForOption(error, unfit, io)), unfit, io);
+    const { promptForOption } = await import('../runner/questions.ts');
+    return runWithPrompts(action, line.with(await promptForOption(error, excludedActions, io)), excludedActions, io);
   }
 }
 
 export function joptTool<D extends OptionDeclarations>(
-  declared: CommandLineSpec<D>,
+  baseSpec: CommandLineSpec<D>,
   action: Action<CommandLine<D>>,
 ): ParsingTool {
-  const parse: ParsingTool['parse'] = (argv, added, outer) => {
-    const spec = { ...declared, options: declared.optionsFor?.(outer) ?? declared.options };
-    const known = { ...OUTPUT_OPTION, ...spec.options };
-    let scanned = scanOptions(known, argv, added);
+  const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
+    const spec = { ...baseSpec, options: baseSpec.optionsFor?.(outerIo) ?? baseSpec.options };
+    const declarations = { ...OUTPUT_OPTION, ...spec.options };
+    let scanned = scanOptions(declarations, argv, added);
     let error: unknown;
     try {
-      scanned = spec.respell?.(scanned, outer) ?? scanned;
+      scanned = spec.rewriteArgs?.(scanned, outerIo) ?? scanned;
       error = scanned.error;
     } catch (thrown) {
       error = thrown;
     }
-    const run = async (filledIn: readonly OptionToken[], io: CommandContext): Promise<number> => {
-      const words = [...filledIn.flatMap(({ name, value = '' }) => [`--${name}`, value]), ...scanned.words];
-      const options = withRestoredLists(spec.name, scanned.options.map(withTodaysClass), io);
-      const line = new CommandLine(spec.options, [...filledIn, ...options], words);
-      spec.beforeChecks?.(words, io);
+    const run = async (injectedOptions: readonly OptionToken[], io: CommandContext): Promise<number> => {
+      const args = [...injectedOptions.flatMap(({ name, value = '' }) => [`--${name}`, value]), ...scanned.args];
+      const options = restoreListCommas(spec.name, scanned.options.map(withCurrentClassName), io);
+      const line = new CommandLine(spec.options, [...injectedOptions, ...options], args);
+      spec.beforeChecks?.(args, io);
       try {
         if (error !== undefined) throw error;
         checkOptions(line);
@@ -157,12 +158,18 @@ export function joptTool<D extends OptionDeclarations>(
         throw thrown instanceof JoptError ? parserFailure(spec, thrown) : thrown;
       }
       return (
-        (await answer(spec, line, io)) ??
-        runPrompting(action, line, unfitActions(spec, line.options, scanned.leftOver), io)
+        (await maybePrintHelpOrVersion(spec, line, io)) ??
+        runWithPrompts(action, line, incompatibleActions(spec, line.options, scanned.unconsumed), io)
       );
     };
-    const needsNoAction = scanned.options.some(({ name }) => name === 'help' || name === 'version');
-    return { ...scanned, knownOptions: Object.keys(known), isInvalid: error !== undefined, needsNoAction, run };
+    const isHelpOrVersion = scanned.options.some(({ name }) => name === 'help' || name === 'version');
+    return {
+      ...scanned,
+      knownOptions: Object.keys(declarations),
+      isInvalid: error !== undefined,
+      isHelpOrVersion,
+      run,
+    };
   };
-  return { ...declared, parse };
+  return { ...baseSpec, parse };
 }

@@ -1,4 +1,4 @@
-import { breakPieces } from '../java/line-breaks.ts';
+import { splitAtLineBreaks } from '../java/line-breaks.ts';
 import type { OptionDeclaration, OptionDeclarations } from './option-types.ts';
 
 const OVERALL_WIDTH = 80;
@@ -33,16 +33,16 @@ function rowOf(name: string, declaration: OptionDeclaration): Row {
 }
 
 function wrapLine(line: string, width: number): string[] {
-  const pieces: string[] = [];
+  const lines: string[] = [];
   let current = '';
-  for (const word of breakPieces(line)) {
+  for (const word of splitAtLineBreaks(line)) {
     if (current.length + word.length > width) {
-      pieces.push(current.trimEnd());
+      lines.push(current.trimEnd());
       current = INDENT + word;
     } else current += word;
   }
-  if (current !== '') pieces.push(current);
-  return pieces;
+  if (current !== '') lines.push(current);
+  return lines;
 }
 
 function wrapCell(cell: string, width: number): string[] {

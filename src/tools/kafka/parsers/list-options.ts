@@ -9,11 +9,11 @@ import { warn } from '../../framework/warnings.ts';
 import type { OptionToken } from './jopt-tokens.ts';
 
 /** Returns the value with its commas; undefined when they may be lost, but cannot be restored. */
-type Restore = (value: string) => string | undefined;
+type CommaRestorer = (value: string) => string | undefined;
 
-const ambiguous: Restore = (value) => (restoreCommas(value) === value ? value : undefined);
+const ambiguous: CommaRestorer = (value) => (restoreCommas(value) === value ? value : undefined);
 const restoreIf =
-  (rejected: RegExp): Restore =>
+  (rejected: RegExp): CommaRestorer =>
   (value) =>
     rejected.test(value) ? restoreCommas(value) : ambiguous(value);
 const topicWithPartitions = restoreIf(/^[^\s:]+:[\d ]+$/);
@@ -22,12 +22,12 @@ const VALIDATED_LIST = /^(?:(?:log\.)?cleanup\.policy|\w+\.replication\.throttle
 const SCRAM_SEPARATORS = /(?<=SCRAM-SHA-\d+=\[iterations=\d+) (?=password=)|(?<=\]) (?=SCRAM-SHA-\d+=\[)/g;
 
 /** Any `name=value`, such as a client's property. */
-const property: Restore = (pair) => {
+const property: CommaRestorer = (pair) => {
   const [name = '', value = ''] = pair.split(/=(.*)/s);
   return restoreConfigCommas(name, value) === value ? pair : undefined;
 };
 
-const addedConfigs: Restore = (text) => {
+const addedConfigs: CommaRestorer = (text) => {
   if (text.includes(',')) return text;
   if (text.startsWith('SCRAM-')) return text.replace(SCRAM_SEPARATORS, ',');
   const pairs = splitConfigPairs(text);
@@ -41,7 +41,7 @@ const addedConfigs: Restore = (text) => {
   return restored.includes(undefined) ? undefined : restored.join();
 };
 
-const LIST_OPTIONS: Readonly<Record<string, Readonly<Record<string, Restore>>>> = {
+const LIST_OPTIONS: Readonly<Record<string, Readonly<Record<string, CommaRestorer>>>> = {
   'kafka-client-metrics': { match: ambiguous, metrics: ambiguous },
   'kafka-configs': { 'add-config': addedConfigs, 'delete-config': ambiguous },
   'kafka-console-consumer': { include: ambiguous },
@@ -69,7 +69,7 @@ const LIST_OPTIONS: Readonly<Record<string, Readonly<Record<string, Restore>>>> 
 };
 
 /** The warning does not show the value, which may have a password. */
-export function withRestoredLists(tool: string, options: readonly OptionToken[], io: CommandContext): OptionToken[] {
+export function restoreListCommas(tool: string, options: readonly OptionToken[], io: CommandContext): OptionToken[] {
   // With --create, --topic is a single name.
   const singleName = options.some(({ name }) => name === 'create') ? 'topic' : undefined;
   return options.map((option) => {

@@ -1,5 +1,5 @@
 import { JoptError } from './jopt-error.ts';
-import type { OptionToken, TokenizedLine } from './jopt-tokens.ts';
+import type { OptionToken, TokenizedCommandLine } from './jopt-tokens.ts';
 import type { OptionDeclarations } from './option-types.ts';
 
 /** The name of an option in `D`. */
@@ -12,7 +12,7 @@ export class ParsedOptions<D extends OptionDeclarations> {
   readonly occurrences: readonly string[];
   readonly options: readonly OptionToken[];
 
-  constructor(declarations: D, { options }: Pick<TokenizedLine, 'options'>) {
+  constructor(declarations: D, { options }: Pick<TokenizedCommandLine, 'options'>) {
     this.declarations = declarations;
     this.occurrences = options.map(({ name }) => name);
     this.options = options;
@@ -67,19 +67,21 @@ export class ParsedOptions<D extends OptionDeclarations> {
   }
 }
 
-function checkRequired(declarations: OptionDeclarations, given: ParsedOptions<OptionDeclarations>): void {
-  const missing = Object.keys(declarations).filter((name) => declarations[name]?.required === true && !given.has(name));
+function checkRequired(declarations: OptionDeclarations, parsed: ParsedOptions<OptionDeclarations>): void {
+  const missing = Object.keys(declarations).filter(
+    (name) => declarations[name]?.required === true && !parsed.has(name),
+  );
   if (missing.length > 0) {
     throw new JoptError('MissingRequiredOptionsException', `Missing required option(s) [${missing.join(', ')}]`);
   }
 }
 
-function checkAvailable(declarations: OptionDeclarations, given: ParsedOptions<OptionDeclarations>): void {
+function checkAvailable(declarations: OptionDeclarations, parsed: ParsedOptions<OptionDeclarations>): void {
   const unavailable = Object.keys(declarations).filter((name) => {
-    if (!given.has(name)) return false;
+    if (!parsed.has(name)) return false;
     const { onlyWith, notWith } = declarations[name] ?? {};
-    const missesAll = onlyWith !== undefined && !onlyWith.some((other) => given.has(other));
-    return missesAll || (notWith ?? []).some((other) => given.has(other));
+    const missesAll = onlyWith !== undefined && !onlyWith.some((other) => parsed.has(other));
+    return missesAll || (notWith ?? []).some((other) => parsed.has(other));
   });
   if (unavailable.length > 0) {
     throw new JoptError(
@@ -90,8 +92,8 @@ function checkAvailable(declarations: OptionDeclarations, given: ParsedOptions<O
 }
 
 /** Makes the checks of jopt-simple that need the whole line. Throws {@link JoptError}. */
-export function checkOptions(given: ParsedOptions<OptionDeclarations>): void {
-  if (given.has('help') || given.has('version')) return;
-  checkRequired(given.declarations, given);
-  checkAvailable(given.declarations, given);
+export function checkOptions(parsed: ParsedOptions<OptionDeclarations>): void {
+  if (parsed.has('help') || parsed.has('version')) return;
+  checkRequired(parsed.declarations, parsed);
+  checkAvailable(parsed.declarations, parsed);
 }

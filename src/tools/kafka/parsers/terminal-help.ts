@@ -1,7 +1,7 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { FITTED_HELP } from '../../framework/help.ts';
+import { WRAPPED_HELP_CONFIG } from '../../framework/help.ts';
 import { examplesText } from '../../framework/options/examples.ts';
-import { wrapped } from '../../terminal/table-width.ts';
+import { wrapText } from '../../terminal/table-width.ts';
 import { describeTool } from '../runner/describe.ts';
 import type { CommandLineSpec } from './jopt-tool.ts';
 import type { OptionDeclarations } from './option-types.ts';
@@ -11,7 +11,7 @@ export function shortHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
   { calledAs, columns }: Pick<CommandContext, 'calledAs' | 'columns'>,
 ): string {
-  return `${examplesText(spec.examples, calledAs)}\n${wrapped(spec.helpSentence, columns)}\n\n`;
+  return `${examplesText(spec.examples, calledAs)}\n${wrapText(spec.helpMessage, columns)}\n\n`;
 }
 
 /** The help at a terminal: examples, the tool's description, then every option with its default. */
@@ -23,6 +23,6 @@ export function terminalHelp<D extends OptionDeclarations>(
     .name(calledAs)
     .description('')
     .usage(spec.usage ?? '[options]');
-  command.configureHelp({ ...FITTED_HELP, helpWidth: columns, sortOptions: true });
+  command.configureHelp({ ...WRAPPED_HELP_CONFIG, helpWidth: columns, sortOptions: true });
   return `${shortHelp(spec, { calledAs, columns })}${command.helpInformation()}`;
 }

@@ -1,8 +1,8 @@
 function zone(date: Date, separator: string): string {
   const minutes = -date.getTimezoneOffset();
-  const two = (value: number) => String(value).padStart(2, '0');
+  const pad2 = (value: number) => String(value).padStart(2, '0');
   const size = Math.abs(minutes);
-  return `${minutes < 0 ? '-' : '+'}${two(Math.floor(size / 60))}${separator}${two(size % 60)}`;
+  return `${minutes < 0 ? '-' : '+'}${pad2(Math.floor(size / 60))}${separator}${pad2(size % 60)}`;
 }
 
 function nameOf(date: Date, part: 'month' | 'weekday', width: number): string {
@@ -36,12 +36,12 @@ const FIELDS: Readonly<Record<string, (date: Date, width: number) => string>> = 
  * RangeError for an unknown letter.
  */
 export function dateFormat(pattern: string): (timeMs: number) => string {
-  const parts = [...pattern.matchAll(/'((?:[^']|'')*)'|([A-Za-z])\2*|[^A-Za-z']+/g)].map(([whole, quoted, letter]) => {
+  const parts = [...pattern.matchAll(/'((?:[^']|'')*)'|([A-Za-z])\2*|[^A-Za-z']+/g)].map(([token, quoted, letter]) => {
     if (quoted !== undefined) return quoted === '' ? "'" : quoted.replaceAll("''", "'");
-    if (letter === undefined) return whole;
+    if (letter === undefined) return token;
     const field = FIELDS[letter];
     if (field === undefined) throw new RangeError(`Illegal pattern character '${letter}'`);
-    return (date: Date) => field(date, whole.length);
+    return (date: Date) => field(date, token.length);
   });
   return (timeMs) => {
     const date = new Date(timeMs);

@@ -10,7 +10,7 @@ import type { CommandLine } from '../parsers/command-line.ts';
 import type { OptionDeclaration } from '../parsers/option-types.ts';
 import type { PERF_TEST_OPTIONS } from './options.ts';
 
-type Line = CommandLine<
+type PerfCommandLine = CommandLine<
   Record<
     | keyof typeof PERF_TEST_OPTIONS
     | 'bootstrap-server'
@@ -30,7 +30,7 @@ export interface Totals {
   bytes: number;
 }
 
-export const NOTHING: Readonly<Totals> = { records: 0, bytes: 0 };
+export const ZERO_TOTALS: Readonly<Totals> = { records: 0, bytes: 0 };
 
 export interface Limits {
   readonly recordLimit: number;
@@ -40,19 +40,19 @@ export interface Limits {
   readonly intervalMs: number;
 }
 
-export function checkCommonOptions(line: Line, io: CommandContext): void {
+export function checkCommonOptions(line: PerfCommandLine, io: CommandContext): void {
   if (line.count('messages', 'num-records') !== 1)
     line.reject('Exactly one of the following arguments is required: [messages], [num-records]');
   line.forbidWith('consumer.config', 'command-config');
-  const notes = line.output === 'json' ? io.stderr : io.stdout;
-  const warn = (before: 'messages' | 'consumer.config', now: string) => {
-    if (line.has(before)) notes.write(`Warning: --${before} is deprecated. Use --${now} instead.\n`);
+  const stream = line.output === 'json' ? io.stderr : io.stdout;
+  const warn = (oldName: 'messages' | 'consumer.config', newName: string) => {
+    if (line.has(oldName)) stream.write(`Warning: --${oldName} is deprecated. Use --${newName} instead.\n`);
   };
   warn('messages', 'num-records');
   warn('consumer.config', 'command-config');
 }
 
-export function commonProperties(line: Line, io: CommandContext): Properties {
+export function commonProperties(line: PerfCommandLine, io: CommandContext): Properties {
   const properties = clientSettings(io);
   for (const [name, value] of parseKeyValues(line.valuesOf('command-property'))) properties.set(name, value);
   properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
@@ -61,7 +61,7 @@ export function commonProperties(line: Line, io: CommandContext): Properties {
   return properties.set('check.crcs', 'false');
 }
 
-export function limitsOf(line: Line): Limits {
+export function limitsOf(line: PerfCommandLine): Limits {
   const intervalMs = line.longOf('reporting-interval') ?? 0;
   if (intervalMs <= 0) throw illegalArgument('Reporting interval must be greater than 0.');
   const recordLimit = line.longOf(line.has('messages') ? 'messages' : 'num-records') ?? 0;
@@ -69,9 +69,9 @@ export function limitsOf(line: Line): Limits {
 }
 
 /** Starts a progress bar, unless the detailed stats already show the progress. */
-export function showProgress(line: Line, io: CommandContext): Progress {
+export function showProgress(line: PerfCommandLine, io: CommandContext): Progress {
   if (line.has('show-detailed-stats')) return NO_PROGRESS;
-  return startProgress(io, { what: 'Consuming', unit: 'records', total: limitsOf(line).recordLimit });
+  return startProgress(io, { label: 'Consuming', unit: 'records', total: limitsOf(line).recordLimit });
 }
 
 export function perSecond(value: number, elapsedMs: number): string {
@@ -80,8 +80,8 @@ export function perSecond(value: number, elapsedMs: number): string {
 
 export function warnIfIncomplete(io: CommandContext, { records }: Totals, { recordLimit, timeoutMs }: Limits): void {
   if (records >= recordLimit) return;
-  const why = `timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`;
-  io.stdout.write(`WARNING: Exiting before consuming the expected number of records: ${why}\n`);
+  const reason = `timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`;
+  io.stdout.write(`WARNING: Exiting before consuming the expected number of records: ${reason}\n`);
 }
 
 export function printTotalsAsMetrics(

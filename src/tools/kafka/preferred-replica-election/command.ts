@@ -18,11 +18,11 @@ const OPTIONS = {
 const SPEC: CommandLineSpec<typeof OPTIONS> = {
   name: 'kafka-preferred-replica-election',
   summary: 'Elect preferred leaders, with the options of Kafka 2',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: OPTIONS,
-  helpSentence: 'This tool moves the leadership of partitions back to their preferred replicas.',
+  helpMessage: 'This tool moves the leadership of partitions back to their preferred replicas.',
   parserErrors: 'message and trace',
-  connects: { writes: true, oldConfig: 'admin.config' },
+  connects: { writes: true, deprecatedConfigOption: 'admin.config' },
   failure: messageAndTrace,
   examples: { '--bootstrap-server localhost:9092': 'Elect the preferred leader of every partition' },
 };
@@ -32,7 +32,7 @@ export const tool = joptTool(SPEC, (line, io) => {
   const options = line.options.filter(({ name }) => name !== 'admin.config');
   const scope = line.has('path-to-json-file') ? [] : ['--all-topic-partitions'];
   return elect(
-    new CommandLine(LEADER_ELECTION_OPTIONS, options, line.words).with(['--election-type', 'preferred', ...scope]),
+    new CommandLine(LEADER_ELECTION_OPTIONS, options, line.args).with(['--election-type', 'preferred', ...scope]),
     io,
   );
 });

@@ -2,7 +2,7 @@ import { sleep } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { addressIn } from '../../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../../security/client-settings/addresses.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { Throttle } from '../../records/throttle.ts';
@@ -22,10 +22,10 @@ const SPEC: ArgparseSpec = {
   helpExitCode: 1,
   helpWithoutArguments: true,
   connects: {
-    uses: ['producer'],
+    clientKinds: ['producer'],
     writes: true,
-    oldConfig: 'producer.config',
-    oldProperty: 'producer-props',
+    deprecatedConfigOption: 'producer.config',
+    deprecatedPropertyOption: 'producer-props',
     addressInSettings,
   },
   examples: {
@@ -37,14 +37,14 @@ const SPEC: ArgparseSpec = {
 };
 
 /** The send loop yields to the event loop after this many bytes, so that network I/O can run. */
-const TURN_BYTES = 1024 * 1024;
+const YIELD_INTERVAL_BYTES = 1024 * 1024;
 
 /** One run: sends all records and collects the results. */
 class PerfRun {
   readonly #settings: PerfSettings;
   readonly #io: CommandContext;
   readonly #stats: PerfStats;
-  #steady: PerfStats | undefined;
+  #steadyStateStats: PerfStats | undefined;
   #steadyFromMs = Number.POSITIVE_INFINITY;
   #failed = 0;
   #batches = 0;
@@ -61,7 +61,7 @@ class PerfRun {
     return new PerfStats(this.#io.clock, print, expected, this.#settings.reportingIntervalMs, isSteady);
   }
 
-  batchDone(result: BatchResult): void {
+  onBatchComplete(result: BatchResult): void {
     const nowMs = this.#io.clock.nowMs();
     this.#batches++;
     this.#bytes += result.sizeBytes;
@@ -74,7 +74,7 @@ class PerfRun {
       const latencyMs = nowMs - cursor.timestamp;
       const bytes = Math.max(cursor.valueLength, 0);
       this.#stats.record(latencyMs, bytes, nowMs);
-      if (cursor.timestamp >= this.#steadyFromMs) this.#steady?.record(latencyMs, bytes, nowMs);
+      if (cursor.timestamp >= this.#steadyFromMs) this.#steadyStateStats?.record(latencyMs, bytes, nowMs);
     });
   }
 
@@ -91,7 +91,7 @@ class PerfRun {
     const throttle = new Throttle(clock, throughput);
     const { transactions } = producer;
     let commitAtMs: number | undefined;
-    let turnBytes = 0;
+    let bytesSinceYield = 0;
     for (let i = 0; i < numRecords; i++) {
       if (warmupRecords > 0 && i === warmupRecords) this.#enterSteadyState();
       const { source, keyStart, keyLength, valueStart, valueLength } = payloads.next(i);
@@ -100,8 +100,8 @@ class PerfRun {
         commitAtMs = clock.monotonicMs() + transactionDurationMs;
       }
       try {
-        const hasRoom = producer.sendSlice(topic, -1, -1, source, keyStart, keyLength, valueStart, valueLength);
-        if (!hasRoom) await producer.drained();
+        const hasCapacity = producer.sendSlice(topic, -1, -1, source, keyStart, keyLength, valueStart, valueLength);
+        if (!hasCapacity) await producer.drained();
       } catch (error) {
         if (!(error instanceof KafkaError) || transactions !== undefined) throw error;
         this.#countFailure(error);
@@ -111,9 +111,9 @@ class PerfRun {
         commitAtMs = undefined;
       }
       const delayMs = throttle.delayMs(i + 1);
-      turnBytes += valueLength;
-      if (delayMs === 0 && turnBytes < TURN_BYTES) continue;
-      turnBytes = 0;
+      bytesSinceYield += valueLength;
+      if (delayMs === 0 && bytesSinceYield < YIELD_INTERVAL_BYTES) continue;
+      bytesSinceYield = 0;
       await sleep(clock, delayMs);
     }
     if (commitAtMs !== undefined) await transactions?.commit();
@@ -121,7 +121,7 @@ class PerfRun {
   }
 
   #enterSteadyState(): void {
-    this.#steady = this.#newStats(this.#settings.numRecords - this.#settings.warmupRecords, true);
+    this.#steadyStateStats = this.#newStats(this.#settings.numRecords - this.#settings.warmupRecords, true);
     this.#steadyFromMs = this.#io.clock.nowMs();
     this.#stats.isQuiet = true;
   }
@@ -132,7 +132,7 @@ class PerfRun {
       return;
     }
     this.#stats.printTotal();
-    this.#steady?.printTotal();
+    this.#steadyStateStats?.printTotal();
   }
 
   printMetrics(clientId: string): void {
@@ -154,7 +154,10 @@ function addressInSettings(
 ) {
   if (bootstrapServer !== undefined) return undefined;
   const path = commandConfigPath(commandConfig, io);
-  return addressIn(new Map(Object.entries(commandProperty))) ?? (path && addressIn(fileLayer(path, io).properties));
+  return (
+    bootstrapServersIn(new Map(Object.entries(commandProperty))) ??
+    (path && bootstrapServersIn(fileLayer(path, io).properties))
+  );
 }
 
 export const tool = argparseTool(SPEC, async (args, io) => {
@@ -167,7 +170,7 @@ export const tool = argparseTool(SPEC, async (args, io) => {
   let run: PerfRun;
   const producer = await Producer.create(settings.properties, {
     environment: clientEnvironment(io),
-    onBatch: (result) => run.batchDone(result),
+    onBatch: (result) => run.onBatchComplete(result),
   });
   try {
     await producer.transactions?.init();

@@ -33,55 +33,55 @@ export interface PerfSettings {
   readonly properties: Properties;
 }
 
-function refuse(message: string): never {
+function reject(message: string): never {
   const error = new ArgumentError(message, undefined);
   throw argumentFailure(PRODUCER_PERF_TEST_PARSER, error);
 }
 
-function positive(args: ParsedArguments, name: string): void {
+function requirePositive(args: ParsedArguments, name: string): void {
   const value = args.numberOf(name);
-  if (value !== undefined && value <= 0) refuse(`--${name} should be greater than zero.`);
+  if (value !== undefined && value <= 0) reject(`--${name} should be greater than zero.`);
 }
 
 function checkKeys(args: ParsedArguments): 'none' | 'range' | 'random' {
-  positive(args, 'record-key-range');
+  requirePositive(args, 'record-key-range');
   const distribution = args.valueOf('key-distribution');
   const isKeyed = distribution === 'range' || distribution === 'random';
   if (!isKeyed && distribution !== 'none') {
-    refuse(`argument --key-distribution: invalid choice: '${distribution}' (choose from {none,range,random})`);
+    reject(`argument --key-distribution: invalid choice: '${distribution}' (choose from {none,range,random})`);
   }
   if (isKeyed && !args.has('record-key-range')) {
-    refuse("--record-key-range is required when --key-distribution is 'range' or 'random'.");
+    reject("--record-key-range is required when --key-distribution is 'range' or 'random'.");
   }
   if (!isKeyed && args.has('record-key-range')) {
-    refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+    reject("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
   }
   return isKeyed ? distribution : 'none';
 }
 
 function check(args: ParsedArguments): void {
-  positive(args, 'num-records');
+  requirePositive(args, 'num-records');
   const numRecords = args.numberOf('num-records') ?? 0;
   if ((args.numberOf('warmup-records') ?? 0) >= numRecords) {
-    refuse(
+    reject(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
   }
-  positive(args, 'record-size');
+  requirePositive(args, 'record-size');
   const sources = ['bootstrap-server', 'command-property', 'producer-props', 'producer.config', 'command-config'];
   if (!sources.some((name) => args.has(name))) {
-    refuse(
+    reject(
       'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
     );
   }
-  for (const [now, before] of [
+  for (const [newName, oldName] of [
     ['command-property', 'producer-props'],
     ['command-config', 'producer.config'],
   ] as const) {
-    if (args.has(now) && args.has(before)) refuse(`--${now} and --${before} cannot be specified together.`);
+    if (args.has(newName) && args.has(oldName)) reject(`--${newName} and --${oldName} cannot be specified together.`);
   }
-  positive(args, 'transaction-duration-ms');
-  positive(args, 'reporting-interval');
+  requirePositive(args, 'transaction-duration-ms');
+  requirePositive(args, 'reporting-interval');
 }
 
 /** Payloads stay as they are, with their byte order mark. Kafka's tool sends no invalid UTF-8 either. */
@@ -98,23 +98,23 @@ function readPayloads(args: ParsedArguments, io: CommandContext): Buffer[] {
   io.stdout.write(`Reading payloads from: ${absolute}\n`);
   const text = existsSync(absolute) ? payloadText(absolute) : '';
   if (text === '') throw illegalArgument('File does not exist or empty file provided.');
-  const given = args.valueOf('payload-delimiter') ?? '\\n';
+  const delimiter = args.valueOf('payload-delimiter') ?? '\\n';
   // Java's Scanner treats the delimiter as a regular expression and ignores an empty piece at the end.
-  const pieces = text.split(new RegExp(given === '\\n' ? '\n' : given));
-  if (pieces.at(-1) === '') pieces.pop();
-  io.stdout.write(`Number of records read: ${pieces.length}\n`);
-  return pieces.map((piece) => Buffer.from(piece));
+  const tokens = text.split(new RegExp(delimiter === '\\n' ? '\n' : delimiter));
+  if (tokens.at(-1) === '') tokens.pop();
+  io.stdout.write(`Number of records read: ${tokens.length}\n`);
+  return tokens.map((token) => Buffer.from(token));
 }
 
-function renamed(args: ParsedArguments, io: CommandContext, before: string, now: string): string {
-  if (!args.has(before)) return now;
-  printDeprecation(io, before, now);
-  return before;
+function resolveDeprecatedOption(args: ParsedArguments, io: CommandContext, oldName: string, newName: string): string {
+  if (!args.has(oldName)) return newName;
+  printDeprecation(io, oldName, newName);
+  return oldName;
 }
 
 function readProperties(args: ParsedArguments, io: CommandContext): Properties {
-  const propertyName = renamed(args, io, 'producer-props', 'command-property');
-  renamed(args, io, 'producer.config', 'command-config');
+  const propertyName = resolveDeprecatedOption(args, io, 'producer-props', 'command-property');
+  resolveDeprecatedOption(args, io, 'producer.config', 'command-config');
   const properties = clientSettings(io);
   for (const text of args.valuesOf(propertyName)) {
     const [name, value, ...rest] = text.split('=');

@@ -81,7 +81,7 @@ export class PerfStats {
   summary() {
     const seconds = (this.#clock.nowMs() - this.#startMs) / 1000;
     const sorted = this.#latencies.slice(0, this.#samples).sort();
-    const percentile = (share: number) => sorted[Math.floor(share * sorted.length)] ?? 0;
+    const percentile = (quantile: number) => sorted[Math.floor(quantile * sorted.length)] ?? 0;
     return {
       records: this.#count,
       recordsPerSec: this.#count / seconds,

@@ -10,7 +10,7 @@ import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition }
 import { comparePartitions } from '../../../client/types.ts';
 import { CommandError } from '../../framework/error.ts';
 import { withProgress } from '../../terminal/progress.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { operationFailed } from '../admin/json-file.ts';
 import { adminCommandFailed, javaMessageOf } from '../java/errors.ts';
 import { printJson } from '../runner/json-output.ts';
@@ -22,31 +22,31 @@ import {
   moveStateText,
   startDirectoryMoves,
 } from './directory-moves.ts';
-import type { ReassignRun } from './options.ts';
+import type { ReassignContext } from './options.ts';
 import { placeReplicas } from './placement.ts';
 import { ANY_LOG_DIR, checkPlan, type PlannedPartition, readBrokers, readPlan, readTopics } from './plan-file.ts';
 import { clearThrottles, throttleMoves } from './throttles.ts';
-import { tellTransfer } from './transfer.ts';
+import { printTransferProgress } from './transfer.ts';
 
 function terse(message: string): CommandError {
   return new CommandError('FAILED', message, { kafka: { stdout: `${message}\n` } });
 }
 
-function names(partitions: readonly TopicPartition[]): string {
+function partitionList(partitions: readonly TopicPartition[]): string {
   return partitions.toSorted(comparePartitions).map(nameOfPartition).join(',');
 }
 
-function planOf({ line, io }: ReassignRun): PlannedPartition[] {
+function planOf({ line, io }: ReassignContext): PlannedPartition[] {
   return readPlan(line.valueOf('reassignment-json-file') ?? '', io);
 }
 
-async function generate(run: ReassignRun): Promise<void> {
-  const { admin, line, io } = run;
+async function generate(context: ReassignContext): Promise<void> {
+  const { admin, line, io } = context;
   const brokerIds = readBrokers(line.valueOf('broker-list') ?? '');
   const topics = readTopics(line.valueOf('topics-to-move-json-file') ?? '', io);
   const current = await partitionsOfTopics(admin, topics);
   const isRackAware = !line.has('disable-rack-aware');
-  const { nodes } = await asExecution(describeCluster(admin));
+  const { nodes } = await withExecutionException(describeCluster(admin));
   const brokers = nodes
     .filter(({ id }) => brokerIds.includes(id))
     .map(({ id, rack }) => ({ id, rack: isRackAware ? rack : null }));
@@ -58,8 +58,8 @@ async function generate(run: ReassignRun): Promise<void> {
     );
   }
   const proposed: PlannedPartition[] = topics.flatMap((topic) => {
-    const own = current.filter((partition) => partition.topic === topic).sort(comparePartitions);
-    const placed = placeReplicas(brokers, own.length, own[0]?.replicas.length ?? 0, io.random);
+    const topicPartitions = current.filter((partition) => partition.topic === topic).sort(comparePartitions);
+    const placed = placeReplicas(brokers, topicPartitions.length, topicPartitions[0]?.replicas.length ?? 0, io.random);
     return placed.map((replicas, partition) => ({
       topic,
       partition,
@@ -76,24 +76,24 @@ async function generate(run: ReassignRun): Promise<void> {
   io.stdout.write(`Proposed partition reassignment configuration\n${assignmentJson(proposed)}\n`);
 }
 
-const EXISTING =
+const EXISTING_REASSIGNMENT_MESSAGE =
   'Cannot execute because there is an existing partition assignment.  Use --additional to override this and create a ' +
   'new partition assignment in addition to the existing one. The --additional flag can also be used to change the ' +
   'throttle by resubmitting the current reassignment.';
 
 async function checkBrokers(admin: KafkaClient, plan: readonly PlannedPartition[]): Promise<void> {
-  const { nodes } = await asExecution(describeCluster(admin));
+  const { nodes } = await withExecutionException(describeCluster(admin));
   const known = nodes.map(({ id }) => id);
   const unknown = plan.flatMap(({ replicas }) => replicas).find((id) => !known.includes(id));
   if (unknown !== undefined) throw adminCommandFailed(`Unknown broker id ${unknown}`);
 }
 
-async function execute(run: ReassignRun): Promise<void> {
-  const { admin, line, io } = run;
-  const plan = planOf(run);
+async function execute(context: ReassignContext): Promise<void> {
+  const { admin, line, io } = context;
+  const plan = planOf(context);
   checkPlan(plan);
-  const running = await asExecution(listPartitionReassignments(admin));
-  if (running.length > 0 && !line.has('additional')) throw terse(EXISTING);
+  const running = await withExecutionException(listPartitionReassignments(admin));
+  if (running.length > 0 && !line.has('additional')) throw terse(EXISTING_REASSIGNMENT_MESSAGE);
   await checkBrokers(admin, plan);
   const current = await currentPartitions(admin, plan);
   const before = assignmentJson(await logDirsOf(admin, current));
@@ -102,17 +102,19 @@ async function execute(run: ReassignRun): Promise<void> {
     io.stdout.write('Save this to use as the --reassignment-json-file option during rollback\n');
   }
   const directoryMoves = directoryMovesOf(plan);
-  await throttleMoves(run, plan, current, running, directoryMoves);
+  await throttleMoves(context, plan, current, running, directoryMoves);
   const allowReplicationFactorChange = !line.has('disallow-replication-factor-change');
-  const results = await withProgress(io, { what: 'Starting reassignments' }, () =>
-    asExecution(alterPartitionReassignments(admin, plan, { allowReplicationFactorChange })),
+  const results = await withProgress(io, { label: 'Starting reassignments' }, () =>
+    withExecutionException(alterPartitionReassignments(admin, plan, { allowReplicationFactorChange })),
   );
   throwFailures('Error reassigning partition(s):', plan, results);
   if (line.output === 'text')
-    io.stdout.write(`Successfully started partition ${plural(plan.length, 'reassignment')} for ${names(plan)}\n`);
-  await startDirectoryMoves(run, directoryMoves);
+    io.stdout.write(
+      `Successfully started partition ${plural(plan.length, 'reassignment')} for ${partitionList(plan)}\n`,
+    );
+  await startDirectoryMoves(context, directoryMoves);
   if (line.output === 'json') {
-    printJson(io, { before: JSON.parse(before), started: names(plan).split(','), directoryMoves });
+    printJson(io, { before: JSON.parse(before), started: partitionList(plan).split(','), directoryMoves });
   }
 }
 
@@ -129,10 +131,10 @@ function throwFailures(
   if (lines.length > 0) throw terse([title, ...lines].join('\n'));
 }
 
-async function verify(run: ReassignRun): Promise<void> {
-  const { admin, line, io } = run;
-  const plan = planOf(run);
-  const running = await asExecution(listPartitionReassignments(admin));
+async function verify(context: ReassignContext): Promise<void> {
+  const { admin, line, io } = context;
+  const plan = planOf(context);
+  const running = await withExecutionException(listPartitionReassignments(admin));
   const states = await stateOf(admin, plan.toSorted(comparePartitions), running);
   const documents: unknown[] = [];
   if (line.output === 'text') io.stdout.write('Status of partition reassignment:\n');
@@ -154,27 +156,27 @@ async function verify(run: ReassignRun): Promise<void> {
   else {
     io.stdout.write(moves.length === 0 ? '\n' : moves.map(moveStateText).join(''));
     const planned = new Set(plan.map(nameOfPartition));
-    const ours = running.filter(({ topic, partition }) => planned.has(partitionName(topic, partition)));
-    const underWay = moves.filter((state) => !isMoveDone(state)).map(({ move }) => move);
-    await tellTransfer(run, ours, underWay);
+    const plannedReassignments = running.filter(({ topic, partition }) => planned.has(partitionName(topic, partition)));
+    const activeMoves = moves.filter((state) => !isMoveDone(state)).map(({ move }) => move);
+    await printTransferProgress(context, plannedReassignments, activeMoves);
   }
-  const isOver = running.length === 0 && moves.every(isMoveDone);
-  if (isOver && !line.has('preserve-throttles')) await clearThrottles(run, plan);
+  const isComplete = running.length === 0 && moves.every(isMoveDone);
+  if (isComplete && !line.has('preserve-throttles')) await clearThrottles(context, plan);
 }
 
-async function cancel(run: ReassignRun): Promise<void> {
-  const { admin, line, io } = run;
-  const plan = planOf(run);
-  const running = (await asExecution(listPartitionReassignments(admin, plan))).filter(
+async function cancel(context: ReassignContext): Promise<void> {
+  const { admin, line, io } = context;
+  const plan = planOf(context);
+  const running = (await withExecutionException(listPartitionReassignments(admin, plan))).filter(
     ({ addingReplicas, removingReplicas }) => addingReplicas.length > 0 || removingReplicas.length > 0,
   );
   if (running.length > 0) {
     const cancellations = running.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-    const results = await asExecution(alterPartitionReassignments(admin, cancellations));
+    const results = await withExecutionException(alterPartitionReassignments(admin, cancellations));
     const failed = [...results.values()].filter((result) => result instanceof KafkaError).length;
     throwFailures(`Error cancelling partition ${plural(failed, 'reassignment')} for:`, running, results);
   }
-  const cancelled = running.length === 0 ? [] : names(running).split(',');
+  const cancelled = running.length === 0 ? [] : partitionList(running).split(',');
   if (line.output === 'text') {
     const done = `Successfully cancelled partition ${plural(running.length, 'reassignment')} for: ${cancelled.join(',')}\n`;
     io.stdout.write(running.length > 0 ? done : 'None of the specified partition reassignments are active.\n');
@@ -183,11 +185,11 @@ async function cancel(run: ReassignRun): Promise<void> {
   const active = (await directoryMoveStates(admin, plan)).flatMap(({ move, current, future }) =>
     future === undefined || current === undefined ? [] : [{ ...move, logDir: current }],
   );
-  if (active.length > 0) await startDirectoryMoves(run, active);
+  if (active.length > 0) await startDirectoryMoves(context, active);
   // Kafka's tool prints no line end here.
   else if (line.output === 'text') io.stdout.write('None of the specified partition moves are active.');
   if (line.output === 'json') printJson(io, { cancelled, directoryMoves: active });
-  if (!line.has('preserve-throttles')) await clearThrottles(run, plan);
+  if (!line.has('preserve-throttles')) await clearThrottles(context, plan);
 }
 
 function reassignmentLine({
@@ -202,12 +204,12 @@ function reassignmentLine({
   return `${partitionName(topic, partition)}: replicas: ${replicas.join(',')}.${adding}${removing}\n`;
 }
 
-async function list({ admin, line, io }: ReassignRun): Promise<void> {
-  const running = (await asExecution(listPartitionReassignments(admin))).toSorted(comparePartitions);
+async function list({ admin, line, io }: ReassignContext): Promise<void> {
+  const running = (await withExecutionException(listPartitionReassignments(admin))).toSorted(comparePartitions);
   if (line.output === 'json') printJson(io, running);
   else if (running.length === 0) io.stdout.write('No partition reassignments found.\n');
   else io.stdout.write(`Current partition reassignments:\n${running.map(reassignmentLine).join('')}`);
 }
 
 /** The actions by their options. */
-export const ACTION_RUNS = { generate, execute, verify, cancel, list } as const;
+export const ACTION_HANDLERS = { generate, execute, verify, cancel, list } as const;

@@ -3,7 +3,7 @@ import { describeTopics, type TopicDescription } from '../../../client/admin/top
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { executionException } from '../java/errors.ts';
 import { directoriesOf } from './directory-moves.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
@@ -39,7 +39,7 @@ function partitionsOf({ name, partitions }: TopicDescription): CurrentPartition[
 export async function partitionsOfTopics(admin: KafkaClient, topics: readonly string[]): Promise<CurrentPartition[]> {
   const partitions: CurrentPartition[] = [];
   if (topics.length === 0) return partitions;
-  for (const [topic, result] of await asExecution(describeTopics(admin, topics))) {
+  for (const [topic, result] of await withExecutionException(describeTopics(admin, topics))) {
     if (result instanceof KafkaError) {
       const isUnknown = result.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
       throw executionException(isUnknown ? new KafkaError(result.errorName, `Topic ${topic} not found.`) : result);
@@ -96,7 +96,7 @@ export async function stateOf(
   const byName = new Map(running.map((move) => [partitionName(move.topic, move.partition), move.replicas]));
   const others = plan.filter(({ topic, partition }) => !byName.has(partitionName(topic, partition)));
   const topics = [...new Set(others.map(({ topic }) => topic))];
-  const described = topics.length === 0 ? new Map() : await asExecution(describeTopics(admin, topics));
+  const described = topics.length === 0 ? new Map() : await withExecutionException(describeTopics(admin, topics));
   return plan.map((partition) => {
     const replicas = byName.get(partitionName(partition.topic, partition.partition));
     if (replicas !== undefined) return { partition, current: replicas, isRunning: true };

@@ -3,18 +3,18 @@ import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { javaMessageOf, javaTrace } from '../java/errors.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { javaFailure } from '../runner/failures.ts';
-import { REASSIGN_PARTITIONS_OPTIONS, type ReassignLine } from './options.ts';
+import { REASSIGN_PARTITIONS_OPTIONS, type ReassignCommandLine } from './options.ts';
 
 type Name = keyof typeof REASSIGN_PARTITIONS_OPTIONS & string;
 
 const SPEC: CommandLineSpec<typeof REASSIGN_PARTITIONS_OPTIONS> = {
   name: 'kafka-reassign-partitions',
   summary: 'Move partitions between brokers',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: REASSIGN_PARTITIONS_OPTIONS,
-  helpSentence: 'This tool helps to move topic partitions between replicas.',
+  helpMessage: 'This tool helps to move topic partitions between replicas.',
   parserErrors: 'uncaught',
-  connects: { writes: ['execute', 'cancel', 'verify'], requires: 'ListPartitionReassignments' },
+  connects: { writes: ['execute', 'cancel', 'verify'], requiredApi: 'ListPartitionReassignments' },
   failure,
   examples: {
     '--bootstrap-server localhost:9092 --generate --topics-to-move-json-file topics.json --broker-list 1,2,3':
@@ -51,13 +51,13 @@ const PERMITTED: Readonly<Record<Action, readonly Name[]>> = {
   list: ['bootstrap-server', 'bootstrap-controller', 'command-config'],
 };
 
-function check(line: ReassignLine): Action {
-  const action = line.oneAction(ACTIONS, '--generate, --execute, --verify, --cancel, --list');
+function check(line: ReassignCommandLine): Action {
+  const action = line.requireOneAction(ACTIONS, '--generate, --execute, --verify, --cancel, --list');
   if (line.count('bootstrap-server', 'bootstrap-controller') > 1) {
     line.reject("Please don't specify both --bootstrap-server and --bootstrap-controller");
   }
   if (line.count('bootstrap-server', 'bootstrap-controller') === 0) {
-    line.rejectOrAsk('Please specify either --bootstrap-server or --bootstrap-controller', ['bootstrap-server']);
+    line.rejectOrPrompt('Please specify either --bootstrap-server or --bootstrap-controller', ['bootstrap-server']);
   }
   line.require(...REQUIRED[action]);
   const allowed: readonly string[] = [action, ...REQUIRED[action], ...PERMITTED[action]];
@@ -76,7 +76,7 @@ function failure(error: unknown): CommandError {
 export const tool = joptTool(SPEC, async (line, io) => {
   const action = check(line);
   await withAdmin(io, addressOf(line), async (admin) => {
-    const { ACTION_RUNS } = await import('./actions.ts');
-    await ACTION_RUNS[action]({ admin, line, io });
+    const { ACTION_HANDLERS } = await import('./actions.ts');
+    await ACTION_HANDLERS[action]({ admin, line, io });
   });
 });

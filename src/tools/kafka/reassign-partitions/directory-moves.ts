@@ -5,10 +5,10 @@ import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/clus
 import type { KafkaClient } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { CommandError } from '../../framework/error.ts';
-import { asExecution } from '../admin/admin-session.ts';
-import { LOOKUP } from '../admin/wrong-names.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
+import { LOOKUP_OPTIONS } from '../admin/wrong-names.ts';
 import { adminCommandFailed, executionException } from '../java/errors.ts';
-import type { ReassignRun } from './options.ts';
+import type { ReassignContext } from './options.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
 
 /** A replica and the directory to which its broker must move it. */
@@ -57,7 +57,7 @@ export async function directoriesOf(
   brokers: readonly number[],
 ): Promise<Map<string, ReplicaDirectories>> {
   const found = new Map<string, ReplicaDirectories>();
-  for (const [brokerId, directories] of await asExecution(describeLogDirs(admin, brokers))) {
+  for (const [brokerId, directories] of await withExecutionException(describeLogDirs(admin, brokers))) {
     if (directories instanceof KafkaError) throw executionException(directories);
     for (const { logDir, replicas } of directories) {
       for (const { topic, partition, isFuture } of replicas) {
@@ -95,8 +95,8 @@ export function moveStateText({ move, current, future }: DirectoryMoveState): st
   const { topic, partition, brokerId, logDir } = move;
   const partitionText = `Partition ${topic}-${partition}`;
   if (current === undefined) {
-    const why = 'There is likely an offline log directory on the broker.';
-    return `${partitionText} is not found in any live log dir on broker ${brokerId}. ${why}\n`;
+    const reason = 'There is likely an offline log directory on the broker.';
+    return `${partitionText} is not found in any live log dir on broker ${brokerId}. ${reason}\n`;
   }
   if (future !== undefined) {
     if (future === logDir) return `Reassignment of replica ${replicaName(move)} is still in progress.\n`;
@@ -109,11 +109,11 @@ export function moveStateText({ move, current, future }: DirectoryMoveState): st
 /** The terminal message for a move that a broker has rejected. */
 async function failedMoveText(admin: KafkaClient, move: DirectoryMove, error: KafkaError): Promise<string> {
   const { topic, partition, brokerId, logDir } = move;
-  const refused = `${topic}-${partition} cannot move to ${logDir} on broker ${brokerId}`;
-  if (error.errorName !== 'LOG_DIR_NOT_FOUND') return `${refused}: ${error.message}`;
-  const found = (await describeLogDirs(admin, [brokerId], LOOKUP).catch(() => undefined))?.get(brokerId);
-  if (found === undefined || found instanceof KafkaError) return `${refused}: ${error.message}`;
-  return `${refused}: the log directories of that broker are ${found.map((directory) => directory.logDir).join(', ')}`;
+  const prefix = `${topic}-${partition} cannot move to ${logDir} on broker ${brokerId}`;
+  if (error.errorName !== 'LOG_DIR_NOT_FOUND') return `${prefix}: ${error.message}`;
+  const found = (await describeLogDirs(admin, [brokerId], LOOKUP_OPTIONS).catch(() => undefined))?.get(brokerId);
+  if (found === undefined || found instanceof KafkaError) return `${prefix}: ${error.message}`;
+  return `${prefix}: the log directories of that broker are ${found.map((directory) => directory.logDir).join(', ')}`;
 }
 
 /**
@@ -121,7 +121,7 @@ async function failedMoveText(admin: KafkaClient, move: DirectoryMove, error: Ka
  * broker rejects a move, the tool ends with Kafka's message.
  */
 export async function startDirectoryMoves(
-  { admin, line, io }: ReassignRun,
+  { admin, line, io }: ReassignContext,
   moves: readonly DirectoryMove[],
 ): Promise<void> {
   let pending = byBroker(moves);
@@ -139,8 +139,8 @@ export async function startDirectoryMoves(
         waiting.push(move);
       } else if (line.output === 'text') {
         const { topic, partition, brokerId, logDir } = move;
-        const what = `Successfully started moving log directory to ${logDir} for replica ${topic}-${partition}`;
-        io.stdout.write(`${what} with broker ${brokerId} \n`);
+        const text = `Successfully started moving log directory to ${logDir} for replica ${topic}-${partition}`;
+        io.stdout.write(`${text} with broker ${brokerId} \n`);
       }
     }
     pending = waiting;
@@ -148,7 +148,7 @@ export async function startDirectoryMoves(
   });
   if (areStarted) return;
   const names = pending.map(replicaName).join(',');
-  const what = `log directory ${plural(pending.length, 'move')}`;
-  const message = `Timed out before ${what} could be started for: ${names}`;
+  const text = `log directory ${plural(pending.length, 'move')}`;
+  const message = `Timed out before ${text} could be started for: ${names}`;
   throw new CommandError('REQUEST_TIMED_OUT', message, { kafka: { stdout: `${message}\n` } });
 }

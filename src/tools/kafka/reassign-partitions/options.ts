@@ -1,4 +1,4 @@
-import type { AdminRun } from '../admin/admin-session.ts';
+import type { AdminActionContext } from '../admin/admin-session.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
@@ -60,6 +60,6 @@ export const REASSIGN_PARTITIONS_OPTIONS = {
   ),
 } satisfies OptionDeclarations;
 
-export type ReassignLine = CommandLine<typeof REASSIGN_PARTITIONS_OPTIONS>;
+export type ReassignCommandLine = CommandLine<typeof REASSIGN_PARTITIONS_OPTIONS>;
 
-export type ReassignRun = AdminRun<ReassignLine>;
+export type ReassignContext = AdminActionContext<ReassignCommandLine>;

@@ -43,8 +43,8 @@ export function placeReplicas(
   const firstRack = random.int(Math.max(1, racks.length));
   return Array.from({ length: partitionCount }, (_, partition) => {
     const used = new Set<number>();
-    for (let turn = 0; used.size < Math.min(replicationFactor, brokers.length); turn++) {
-      const broker = racks[(firstRack + partition + turn) % racks.length]?.take(used);
+    for (let step = 0; used.size < Math.min(replicationFactor, brokers.length); step++) {
+      const broker = racks[(firstRack + partition + step) % racks.length]?.take(used);
       if (broker !== undefined) used.add(broker);
     }
     return [...used];

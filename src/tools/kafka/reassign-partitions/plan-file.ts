@@ -3,13 +3,13 @@ import { nameOfPartition, partitionName, type TopicPartition } from '../../../cl
 import {
   arrayIn,
   checkVersion,
-  type FileReader,
+  type FileReadContext,
   fieldOf,
+  findDuplicates,
   integerOf,
   objectOf,
   partitionIn,
   readJsonFile,
-  repeated,
   stringOf,
 } from '../admin/json-file.ts';
 import { adminCommandFailed, parseInteger } from '../java/errors.ts';
@@ -39,7 +39,7 @@ function plannedPartition(item: Json): PlannedPartition {
 }
 
 /** Reads a `--reassignment-json-file`. Throws JavaException with Kafka's texts. */
-export function readPlan(path: string, io: FileReader): PlannedPartition[] {
+export function readPlan(path: string, io: FileReadContext): PlannedPartition[] {
   const document = readJsonFile(path, io);
   checkVersion(document);
   return document.has('partitions') ? arrayIn(document, 'partitions').map(plannedPartition) : [];
@@ -50,27 +50,27 @@ export function checkPlan(plan: readonly PlannedPartition[]): void {
   if (plan.length === 0) throw adminCommandFailed('Partition reassignment list cannot be empty');
   const empty = plan.find(({ replicas }) => replicas.length === 0);
   if (empty !== undefined) throw adminCommandFailed('Partition replica list cannot be empty');
-  const duplicates = repeated(plan.map(nameOfPartition));
+  const duplicates = findDuplicates(plan.map(nameOfPartition));
   if (duplicates.length > 0) {
     throw adminCommandFailed(`Partition reassignment contains duplicate topic partitions: ${duplicates.join(',')}`);
   }
-  const doubled = plan.filter(({ replicas }) => repeated(replicas).length > 0);
-  if (doubled.length > 0) {
-    const texts = doubled.map(({ topic, partition, replicas }) => {
-      return `${partitionName(topic, partition)} contains multiple entries for ${repeated(replicas).join(',')}`;
+  const withDuplicates = plan.filter(({ replicas }) => findDuplicates(replicas).length > 0);
+  if (withDuplicates.length > 0) {
+    const texts = withDuplicates.map(({ topic, partition, replicas }) => {
+      return `${partitionName(topic, partition)} contains multiple entries for ${findDuplicates(replicas).join(',')}`;
     });
     throw adminCommandFailed(`Partition replica lists may not contain duplicate entries: ${texts.join('. ')}`);
   }
 }
 
 /** Reads a `--topics-to-move-json-file`. */
-export function readTopics(path: string, io: FileReader): string[] {
+export function readTopics(path: string, io: FileReadContext): string[] {
   const document = readJsonFile(path, io, 'The input string is not a valid JSON');
   checkVersion(document);
   const topics = document.has('topics')
     ? arrayIn(document, 'topics').map((item) => stringOf(fieldOf(objectOf(item), 'topic')))
     : [];
-  const duplicates = repeated(topics);
+  const duplicates = findDuplicates(topics);
   if (duplicates.length > 0) {
     throw adminCommandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);
   }
@@ -80,7 +80,7 @@ export function readTopics(path: string, io: FileReader): string[] {
 /** Reads `--broker-list`. */
 export function readBrokers(text: string): number[] {
   const brokers = text.split(',').map(parseInteger);
-  const duplicates = repeated(brokers);
+  const duplicates = findDuplicates(brokers);
   if (duplicates.length > 0)
     throw adminCommandFailed(`Broker list contains duplicate entries: [${duplicates.join(', ')}]`);
   return brokers;

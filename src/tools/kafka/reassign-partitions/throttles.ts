@@ -3,10 +3,10 @@ import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import type { CurrentPartition } from './assignments.ts';
 import type { DirectoryMove } from './directory-moves.ts';
-import type { ReassignRun } from './options.ts';
+import type { ReassignContext } from './options.ts';
 import type { PlannedPartition } from './plan-file.ts';
 
 const LEADER_RATE = 'leader.replication.throttled.rate';
@@ -30,17 +30,17 @@ async function apply(
       value,
     })),
   }));
-  for (const error of await asExecution(incrementalAlterConfigs(admin, alterations))) {
-    if (error !== undefined) await asExecution(Promise.reject(error));
+  for (const error of await withExecutionException(incrementalAlterConfigs(admin, alterations))) {
+    if (error !== undefined) await withExecutionException(Promise.reject(error));
   }
 }
 
 /** Removes the throttles of a reassignment from all brokers and from its topics. */
 export async function clearThrottles(
-  { admin, line, io }: ReassignRun,
+  { admin, line, io }: ReassignContext,
   plan: readonly PlannedPartition[],
 ): Promise<void> {
-  const { nodes } = await asExecution(describeCluster(admin));
+  const { nodes } = await withExecutionException(describeCluster(admin));
   const ids = new Set([...nodes.map(({ id }) => id), ...plan.flatMap(({ replicas }) => replicas)]);
   const brokers = [...ids].sort((a, b) => a - b);
   const topics = [...new Set(plan.map(({ topic }) => topic))].sort();
@@ -72,8 +72,10 @@ function movesOf(
   }
   for (const { topic, partition, replicas } of plan) {
     const name = partitionName(topic, partition);
-    const now = current.find((candidate) => candidate.topic === topic && candidate.partition === partition);
-    const sources = moves.get(name)?.sources ?? now?.replicas ?? [];
+    const currentPartition = current.find(
+      (candidate) => candidate.topic === topic && candidate.partition === partition,
+    );
+    const sources = moves.get(name)?.sources ?? currentPartition?.replicas ?? [];
     moves.set(name, { topic, partition, sources, destinations: replicas.filter((id) => !sources.includes(id)) });
   }
   return [...moves.values()];
@@ -81,13 +83,13 @@ function movesOf(
 
 /** Throttles the moves of a plan according to the two throttle options; does nothing without them. */
 export async function throttleMoves(
-  run: ReassignRun,
+  context: ReassignContext,
   plan: readonly PlannedPartition[],
   current: readonly CurrentPartition[],
   running: readonly PartitionReassignment[],
   directoryMoves: readonly DirectoryMove[],
 ): Promise<void> {
-  const { admin, line, io } = run;
+  const { admin, line, io } = context;
   const rate = line.longOf('throttle') ?? -1;
   const logDirRate = line.longOf('replica-alter-log-dirs-throttle') ?? -1;
   if (rate < 0 && logDirRate < 0) return;
@@ -96,7 +98,7 @@ export async function throttleMoves(
       'Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.\n',
     );
   }
-  if (rate >= 0) await throttleBetweenBrokers(run, rate, movesOf(plan, current, running));
+  if (rate >= 0) await throttleBetweenBrokers(context, rate, movesOf(plan, current, running));
   if (logDirRate < 0) return;
   const brokers = [...new Set(directoryMoves.map(({ brokerId }) => brokerId))];
   await apply(admin, 'BROKER', brokers, () => ({ [LOG_DIRS_RATE]: String(logDirRate) }));
@@ -104,7 +106,7 @@ export async function throttleMoves(
 }
 
 async function throttleBetweenBrokers(
-  { admin, line, io }: ReassignRun,
+  { admin, line, io }: ReassignContext,
   rate: number,
   moves: readonly Move[],
 ): Promise<void> {

@@ -1,23 +1,23 @@
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { counted } from '../../../base/text/counts.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { pluralize } from '../../../base/text/counts.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { partitionName } from '../../../client/index.ts';
-import { tellProgress } from '../../terminal/progress.ts';
+import { printProgress } from '../../terminal/progress.ts';
 import type { DirectoryMove } from './directory-moves.ts';
-import type { ReassignRun } from './options.ts';
+import type { ReassignContext } from './options.ts';
 
 /** A short timeout for the progress data, so that an unresponsive broker does not delay the tool. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 
 /** The progress of the replicas that are being copied. */
-export interface Transfer {
+export interface TransferProgress {
   readonly replicas: number;
-  readonly arrivedBytes: number;
+  readonly copiedBytes: number;
   readonly totalBytes: number;
 }
 
@@ -31,14 +31,14 @@ class PartitionSizes {
   }
 
   /** The progress of a replica that is copied from other brokers. */
-  added(broker: number): Omit<Transfer, 'replicas'> {
-    return reached(this.#current.get(broker), Math.max(0, ...this.#current.values()));
+  added(broker: number): Omit<TransferProgress, 'replicas'> {
+    return clampedProgress(this.#current.get(broker), Math.max(0, ...this.#current.values()));
   }
 
   /** The progress of a replica that is copied to another directory. */
-  moved(broker: number): Omit<Transfer, 'replicas'> | undefined {
+  moved(broker: number): Omit<TransferProgress, 'replicas'> | undefined {
     const size = this.#future.get(broker);
-    return size === undefined ? undefined : reached(size, this.#current.get(broker) ?? size);
+    return size === undefined ? undefined : clampedProgress(size, this.#current.get(broker) ?? size);
   }
 }
 
@@ -46,8 +46,8 @@ class PartitionSizes {
  * Limits the size to the total. A copy can be larger than the source, because retention deletes records in the source and
  * because the sizes are read at different times.
  */
-function reached(sizeBytes = 0, totalBytes: number): Omit<Transfer, 'replicas'> {
-  return { arrivedBytes: Math.min(sizeBytes, totalBytes), totalBytes };
+function clampedProgress(sizeBytes = 0, totalBytes: number): Omit<TransferProgress, 'replicas'> {
+  return { copiedBytes: Math.min(sizeBytes, totalBytes), totalBytes };
 }
 
 function sizesOf(
@@ -68,7 +68,7 @@ export function transferOf(
   running: readonly PartitionReassignment[],
   moves: readonly DirectoryMove[],
   directories: ReadonlyMap<number, KafkaError | readonly LogDirDescription[]>,
-): Transfer {
+): TransferProgress {
   const sizes = sizesOf(directories);
   const parts = [
     ...running.flatMap(({ topic, partition, addingReplicas }) =>
@@ -76,18 +76,18 @@ export function transferOf(
     ),
     ...moves.map(({ topic, partition, brokerId }) => sizes.get(partitionName(topic, partition))?.moved(brokerId)),
   ].filter((part) => part !== undefined);
-  const sum = (of: 'arrivedBytes' | 'totalBytes') => parts.reduce((bytes, part) => bytes + part[of], 0);
-  return { replicas: parts.length, arrivedBytes: sum('arrivedBytes'), totalBytes: sum('totalBytes') };
+  const sum = (field: 'copiedBytes' | 'totalBytes') => parts.reduce((bytes, part) => bytes + part[field], 0);
+  return { replicas: parts.length, copiedBytes: sum('copiedBytes'), totalBytes: sum('totalBytes') };
 }
 
 /** Prints the progress of running moves on a terminal; prints nothing when the progress is unknown. */
-export async function tellTransfer(
-  { admin, io }: ReassignRun,
+export async function printTransferProgress(
+  { admin, io }: ReassignContext,
   running: readonly PartitionReassignment[],
   moves: readonly DirectoryMove[],
 ): Promise<void> {
   if (!io.terminal.stderr || running.length + moves.length === 0) return;
-  const readTransfer = async (): Promise<Transfer> => {
+  const readTransfer = async (): Promise<TransferProgress> => {
     const { nodes } = await describeCluster(admin);
     return transferOf(
       running,
@@ -98,11 +98,11 @@ export async function tellTransfer(
       ),
     );
   };
-  const transfer = await within(admin.environment.clock, PATIENCE_MS, readTransfer()).catch(() => undefined);
+  const transfer = await withTimeout(admin.environment.clock, TIMEOUT_MS, readTransfer()).catch(() => undefined);
   if (transfer === undefined || transfer.totalBytes === 0) return;
-  const { replicas, arrivedBytes, totalBytes } = transfer;
+  const { replicas, copiedBytes, totalBytes } = transfer;
   const power = Math.min(UNITS.length - 1, Math.max(0, Math.floor(Math.log10(totalBytes / 10) / 3)));
   const inUnit = (bytes: number) => Math.floor(bytes / 1000 ** power);
-  const what = `Moving ${counted(replicas, 'replica', String)}`;
-  await tellProgress(io, { what, unit: UNITS[power] ?? '', total: inUnit(totalBytes) }, inUnit(arrivedBytes));
+  const label = `Moving ${pluralize(replicas, 'replica', String)}`;
+  await printProgress(io, { label, unit: UNITS[power] ?? '', total: inUnit(totalBytes) }, inUnit(copiedBytes));
 }

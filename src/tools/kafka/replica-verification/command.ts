@@ -11,7 +11,7 @@ const SPEC: CommandLineSpec<typeof REPLICA_VERIFICATION_OPTIONS> = {
   name: 'kafka-replica-verification',
   summary: 'Compare the replicas of topics',
   options: REPLICA_VERIFICATION_OPTIONS,
-  helpSentence: 'Validate that all replicas for a set of topics have the same data.',
+  helpMessage: 'Validate that all replicas for a set of topics have the same data.',
   parserErrors: 'message and trace',
   connects: { address: 'broker-list' },
   beforeChecks: (_, io) =>

@@ -4,7 +4,7 @@ import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 
 /** The fetch result of one replica. It has no records and the high watermark -1 when the fetch failed. */
-export interface ReplicaAnswer {
+export interface ReplicaFetchResult {
   readonly highWatermark: number;
   readonly records: Buffer | null;
 }
@@ -37,17 +37,17 @@ export interface MaxLag {
  */
 export class Comparison {
   readonly partitions: readonly ReplicatedPartition[];
-  readonly #starts: ReadonlyMap<string, number>;
+  readonly #startOffsets: ReadonlyMap<string, number>;
   readonly #offsets: Map<string, number>;
   readonly #highWatermarks = new Map<string, number>();
-  readonly #answers = new Map<string, Map<number, ReplicaAnswer>>();
+  readonly #results = new Map<string, Map<number, ReplicaFetchResult>>();
   // A round without any lag keeps the partition and offset of the last one, as in Kafka's tool.
   #maxLag: MaxLag = { lag: -1, partition: null, offset: -1 };
 
   /** @param offsets the offset where the comparison of each partition starts, by partition name */
   constructor(partitions: readonly ReplicatedPartition[], offsets: ReadonlyMap<string, number>) {
     this.partitions = inPartitionHashOrder(partitions);
-    this.#starts = offsets;
+    this.#startOffsets = offsets;
     this.#offsets = new Map(offsets);
   }
 
@@ -58,7 +58,7 @@ export class Comparison {
   /** The number of records on which all replicas agree, and the number of records up to the high watermarks. */
   get progress(): { readonly compared: number; readonly total: number } {
     let [compared, total] = [0, 0];
-    for (const [name, start] of this.#starts) {
+    for (const [name, start] of this.#startOffsets) {
       const offset = this.offsetOf(name);
       compared += offset - start;
       total += Math.max(offset, this.#highWatermarks.get(name) ?? offset) - start;
@@ -71,9 +71,9 @@ export class Comparison {
   }
 
   /** Stores a replica's fetch result for the next {@link compare}. */
-  add(name: string, replica: number, answer: ReplicaAnswer): void {
-    const answers = this.#answers.get(name) ?? new Map<number, ReplicaAnswer>();
-    this.#answers.set(name, answers.set(replica, answer));
+  add(name: string, replica: number, result: ReplicaFetchResult): void {
+    const results = this.#results.get(name) ?? new Map<number, ReplicaFetchResult>();
+    this.#results.set(name, results.set(replica, result));
   }
 
   /**
@@ -81,27 +81,27 @@ export class Comparison {
    * have. A different offset ends the comparison and is the last reported difference.
    */
   compare(): Difference[] {
-    const found: Difference[] = [];
+    const differences: Difference[] = [];
     this.#maxLag = { ...this.#maxLag, lag: -1 };
     for (const { topic, partition } of this.partitions) {
       const name = partitionName(topic, partition);
-      const answers = [...(this.#answers.get(name) ?? [])].sort(([a], [b]) => a - b);
-      found.push(...this.#comparePartition(name, answers));
-      if (found.at(-1)?.kind === 'offset') break;
-      const maxHighWatermark = Math.max(-1, ...answers.map(([, { highWatermark }]) => highWatermark));
+      const results = [...(this.#results.get(name) ?? [])].sort(([a], [b]) => a - b);
+      differences.push(...this.#comparePartition(name, results));
+      if (differences.at(-1)?.kind === 'offset') break;
+      const maxHighWatermark = Math.max(-1, ...results.map(([, { highWatermark }]) => highWatermark));
       this.#highWatermarks.set(name, maxHighWatermark);
       const offset = this.offsetOf(name);
       if (maxHighWatermark - offset > this.#maxLag.lag) {
         this.#maxLag = { lag: maxHighWatermark - offset, partition: name, offset };
       }
     }
-    this.#answers.clear();
-    return found;
+    this.#results.clear();
+    return differences;
   }
 
-  #comparePartition(name: string, answers: readonly (readonly [number, ReplicaAnswer])[]): Difference[] {
-    const found: Difference[] = [];
-    const replicas = answers.map(([replica, { highWatermark, records }]) => ({
+  #comparePartition(name: string, results: readonly (readonly [number, ReplicaFetchResult])[]): Difference[] {
+    const differences: Difference[] = [];
+    const replicas = results.map(([replica, { highWatermark, records }]) => ({
       replica,
       highWatermark,
       batches: batchHeaders(records ?? EMPTY_BUFFER),
@@ -117,17 +117,18 @@ export class Comparison {
         }
         const { lastOffset, checksum } = batch;
         first ??= { replica, lastOffset, checksum };
-        const difference = (kind: 'offset' | 'checksum', ours: number, theirs: number): Difference => ({
+        const difference = (kind: 'offset' | 'checksum', expected: number, actual: number): Difference => ({
           partition: name,
           kind,
           offset: lastOffset,
-          first: { replica: first?.replica ?? replica, value: ours },
-          other: { replica, value: theirs },
+          first: { replica: first?.replica ?? replica, value: expected },
+          other: { replica, value: actual },
         });
-        if (first.lastOffset !== lastOffset) return [...found, difference('offset', first.lastOffset, lastOffset)];
-        if (first.checksum !== checksum) found.push(difference('checksum', first.checksum, checksum));
+        if (first.lastOffset !== lastOffset)
+          return [...differences, difference('offset', first.lastOffset, lastOffset)];
+        if (first.checksum !== checksum) differences.push(difference('checksum', first.checksum, checksum));
       }
-      if (!isInAll || first === undefined) return found;
+      if (!isInAll || first === undefined) return differences;
       this.#offsets.set(name, first.lastOffset + 1);
     }
   }

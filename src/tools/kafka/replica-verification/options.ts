@@ -14,4 +14,4 @@ export const REPLICA_VERIFICATION_OPTIONS = {
   'report-interval-ms': long('ms', 'The reporting interval.', { defaults: ['30000'] }),
 } satisfies OptionDeclarations;
 
-export type VerificationLine = CommandLine<typeof REPLICA_VERIFICATION_OPTIONS>;
+export type VerificationCommandLine = CommandLine<typeof REPLICA_VERIFICATION_OPTIONS>;

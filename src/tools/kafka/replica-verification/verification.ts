@@ -5,31 +5,35 @@ import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas } from '../../../client/consumer/replica-fetch.ts';
 import { type KafkaClient, nameOfPartition } from '../../../client/index.ts';
-import { type CommandContext, EXIT_CODE_OF, type Interrupt } from '../../framework/context.ts';
+import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../terminal/progress.ts';
-import { asExecution, withAdmin } from '../admin/admin-session.ts';
+import { withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { TopicFilter } from '../admin/topic-filter.ts';
 import { executionException, JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { printJson } from '../runner/json-output.ts';
 import { LOGGER } from './command.ts';
 import { Comparison, type Difference, type ReplicatedPartition } from './comparison.ts';
-import type { VerificationLine } from './options.ts';
+import type { VerificationCommandLine } from './options.ts';
 
 /** A request to an unresponsive broker is retried after this timeout, the same as in Kafka's consumers. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /** Compares the replicas until Ctrl-C, or until the offsets of two replicas differ. Returns the exit code. */
-export function verifyReplicas(line: VerificationLine, io: CommandContext): Promise<number> {
+export function verifyReplicas(line: VerificationCommandLine, io: CommandContext): Promise<number> {
   return withAdmin(io, { bootstrapServer: line.valueOf('broker-list') }, async (admin) => {
     const topics = await matchingTopics(admin, line);
     if (topics.length === 0) {
-      const what = '[topics-include] if specified, is either filtering out all topics or there is no topic.';
-      logLine(io, 'ERROR', `No topics found. ${what}`, LOGGER);
+      const reason = '[topics-include] if specified, is either filtering out all topics or there is no topic.';
+      logLine(io, 'ERROR', `No topics found. ${reason}`, LOGGER);
       return 1;
     }
-    const partitions = topics.flatMap(({ name, partitions: of }) =>
-      of.map(({ partition, replicas }) => ({ topic: name, partition, replicas: replicas.map(({ id }) => id) })),
+    const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
+      topicPartitions.map(({ partition, replicas }) => ({
+        topic: name,
+        partition,
+        replicas: replicas.map(({ id }) => id),
+      })),
     );
     const offsets = await initialOffsets(admin, partitions, line.longOf('time') ?? -1);
     const comparison = new Comparison(partitions, offsets);
@@ -38,10 +42,10 @@ export function verifyReplicas(line: VerificationLine, io: CommandContext): Prom
   });
 }
 
-async function matchingTopics(admin: KafkaClient, line: VerificationLine): Promise<TopicDescription[]> {
-  const names = (await asExecution(listTopics(admin, { listInternal: true }))).map(({ name }) => name);
+async function matchingTopics(admin: KafkaClient, line: VerificationCommandLine): Promise<TopicDescription[]> {
+  const names = (await withExecutionException(listTopics(admin, { listInternal: true }))).map(({ name }) => name);
   const filter = filterOf(line.valueOf('topics-include') ?? '.*');
-  const described = await asExecution(describeTopics(admin, names));
+  const described = await withExecutionException(describeTopics(admin, names));
   return [...described.values()].flatMap((topic) => {
     if (topic instanceof KafkaError) throw executionException(topic);
     return filter.allows(topic.name, false) ? [topic] : [];
@@ -83,13 +87,13 @@ class Verification {
   readonly #limits: { partitionMaxBytes: number; maxWaitMs: number; timeoutMs: number };
   readonly #byBroker = new Map<number, ReplicatedPartition[]>();
   readonly #progress: Progress;
-  #endedBy: Interrupt | undefined;
+  #stopSignal: ShutdownSignal | undefined;
 
   constructor(
     admin: KafkaClient,
     comparison: Comparison,
     topicIds: ReadonlyMap<string, string>,
-    line: VerificationLine,
+    line: VerificationCommandLine,
     io: CommandContext,
   ) {
     this.#admin = admin;
@@ -97,8 +101,8 @@ class Verification {
     this.#topicIds = topicIds;
     this.#io = io;
     this.#isJson = line.output === 'json';
-    const show = { what: 'Comparing', unit: 'records', total: 0, isEndless: true } as const;
-    this.#progress = this.#isJson ? NO_PROGRESS : startProgress(io, show);
+    const progressOptions = { label: 'Comparing', unit: 'records', total: 0, isEndless: true } as const;
+    this.#progress = this.#isJson ? NO_PROGRESS : startProgress(io, progressOptions);
     this.#reportIntervalMs = line.longOf('report-interval-ms') ?? 30_000;
     this.#limits = {
       partitionMaxBytes: line.integerOf('fetch-size') ?? 1_048_576,
@@ -115,7 +119,7 @@ class Verification {
   async run(): Promise<number> {
     const { clock, stdout } = this.#io;
     const unhook = this.#io.onInterrupt((signal) => {
-      this.#endedBy = signal;
+      this.#stopSignal = signal;
       this.#admin.close();
     });
     try {
@@ -123,7 +127,7 @@ class Verification {
       if (!this.#isJson) this.#print('verification process is started');
       while (!stdout.closed) {
         await Promise.all([...this.#byBroker.keys()].map((id) => this.#fetchFrom(id)));
-        if (this.#endedBy !== undefined) return EXIT_CODE_OF[this.#endedBy];
+        if (this.#stopSignal !== undefined) return SIGNAL_EXIT_CODES[this.#stopSignal];
         const differences = this.#comparison.compare();
         const { compared, total } = this.#comparison.progress;
         this.#progress.advanceTo(compared, total);
@@ -151,8 +155,8 @@ class Verification {
       fetchOffset: this.#comparison.offsetOf(names[i] ?? ''),
     }));
     try {
-      const answers = await fetchReplicas(this.#admin, brokerId, fetches, this.#limits);
-      for (const [name, answer] of answers) this.#comparison.add(name, brokerId, answer);
+      const results = await fetchReplicas(this.#admin, brokerId, fetches, this.#limits);
+      for (const [name, result] of results) this.#comparison.add(name, brokerId, result);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       for (const name of names) this.#comparison.add(name, brokerId, { highWatermark: -1, records: null });
@@ -160,7 +164,7 @@ class Verification {
   }
 
   #print(text: string): void {
-    this.#progress.makeRoom();
+    this.#progress.clearLine();
     this.#io.stdout.write(`${logDate(this.#io.clock.nowMs())}: ${text}\n`);
     // The text must be written before the progress bar is drawn again.
     void this.#io.stdout.drained();
@@ -171,11 +175,11 @@ class Verification {
     if (this.#isJson) {
       printJson(this.#io, difference);
     } else if (kind === 'offset') {
-      const whose = `replica ${first.replica}'s offset ${first.value} doesn't match replica ${other.replica}'s offset`;
-      this.#print(`partition ${partition}: ${whose} ${other.value}`);
+      const mismatch = `replica ${first.replica}'s offset ${first.value} doesn't match replica ${other.replica}'s offset`;
+      this.#print(`partition ${partition}: ${mismatch} ${other.value}`);
     } else {
-      const sides = [first, other].map(({ replica, value }) => `replica ${replica}'s checksum ${value}`).join('; ');
-      this.#print(`partition ${partition} has unmatched checksum at offset ${offset}; ${sides}`);
+      const checksums = [first, other].map(({ replica, value }) => `replica ${replica}'s checksum ${value}`).join('; ');
+      this.#print(`partition ${partition} has unmatched checksum at offset ${offset}; ${checksums}`);
     }
   }
 

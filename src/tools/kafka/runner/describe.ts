@@ -13,8 +13,8 @@ function optionOf(flags: string, value: string, help: string): Option {
 }
 
 function joptOption(name: string, { takes, argument, description, defaults }: OptionDeclaration): Option {
-  const shown = argument || 'value';
-  const value = { nothing: '', argument: ` <${shown}>`, 'optional argument': ` [${shown}]` }[takes];
+  const valueName = argument || 'value';
+  const value = { nothing: '', argument: ` <${valueName}>`, 'optional argument': ` [${valueName}]` }[takes];
   const option = optionOf(`--${name}`, value, description);
   return defaults === undefined ? option : option.default(defaults.join(', '), defaults.join(', '));
 }
@@ -29,7 +29,7 @@ function addArguments(command: Command, declared: readonly ArgumentDeclaration[]
 }
 
 /** Adds ottla's options where the tool has no option of that name. */
-function addOurOptions(command: Command): void {
+function addOttlaOptions(command: Command): void {
   const has = (flag: string): boolean => command.options.some(({ long, short }) => long === flag || short === flag);
   command.addOption(new Option('--output <format>', 'Output format').choices(['text', 'json']));
   command.option('--json', 'Same as --output json');
@@ -51,8 +51,8 @@ export function describeTool({
   for (const subcommand of parser?.subcommands ?? []) {
     const inner = command.command(subcommand.name).description(subcommand.help);
     addArguments(inner, subcommand.arguments);
-    addOurOptions(inner);
+    addOttlaOptions(inner);
   }
-  if ((parser ?? options?.['help']) !== undefined) addOurOptions(command);
+  if ((parser ?? options?.['help']) !== undefined) addOttlaOptions(command);
   return command;
 }

@@ -3,27 +3,27 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { hasReason } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CommandError, type ErrorCode, type KafkaText } from '../../framework/error.ts';
+import { CommandError, type ErrorCode, type KafkaToolOutput } from '../../framework/error.ts';
 import { printError } from '../../framework/render.ts';
-import { systemFailureOf } from '../../framework/system-failure.ts';
-import { javaClassOf, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { fileErrorMessage } from '../../framework/system-failure.ts';
+import { javaClassOf, javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
 
 function codeOf(error: unknown): ErrorCode {
   if (error instanceof CommandError) return error.code;
   if (hasReason(error, 'other-cluster')) return 'INVALID_TARGET';
   if (error instanceof KafkaError) return error.errorName as ErrorCode;
-  if (systemFailureOf(error) !== undefined) return 'FILE_ERROR';
+  if (fileErrorMessage(error) !== undefined) return 'FILE_ERROR';
   if (javaClassOf(error).startsWith('joptsimple.')) return 'USAGE_ERROR';
   return error instanceof Error && error.cause !== undefined ? codeOf(error.cause) : 'FAILED';
 }
 
 /** Wraps a thrown value with the output that Kafka's tool prints for it. A CommandError is returned unchanged. */
-export function javaFailure(error: unknown, kafka: KafkaText, message = reasonOf(error)): CommandError {
+export function javaFailure(error: unknown, kafka: KafkaToolOutput, message = rootCauseMessage(error)): CommandError {
   return error instanceof CommandError ? error : new CommandError(codeOf(error), message, { kafka });
 }
 
 /** An error for which Kafka's tool prints only `text`, on stderr. */
-export function terse(text: string, code: ErrorCode = 'FAILED', message = text): CommandError {
+export function terseError(text: string, code: ErrorCode = 'FAILED', message = text): CommandError {
   return new CommandError(code, message, { kafka: { stderr: `${text}\n` } });
 }
 
@@ -33,7 +33,7 @@ export function messageAndTrace(error: unknown, message?: string): CommandError 
 }
 
 /** The format of the JVM for an uncaught exception. */
-export function uncaught(error: unknown): CommandError {
+export function uncaughtException(error: unknown): CommandError {
   const reason = javaTrace(error);
   return javaFailure(error, { stderr: `Exception in thread "main" ${reason}\n`, reason });
 }

@@ -1,6 +1,6 @@
 import { CommandError } from '../../framework/error.ts';
 
-export interface AskableOption {
+export interface PromptableOption {
   readonly name: string;
   readonly description: string;
   readonly takesValue: boolean;
@@ -11,23 +11,23 @@ export interface AskableOption {
   readonly choices?: (() => Promise<readonly string[]>) | undefined;
 }
 
-export interface HowToAsk {
+export interface PromptOptions {
   /** True when a name that is not in the list is a valid answer too. */
-  readonly acceptsOthers?: boolean;
+  readonly allowsCustomValue?: boolean;
   /** The kind of thing that the command deletes, such as `group`. The user must then confirm the deletion. */
   readonly deletes?: string | undefined;
   /** Returns an error text for an answer, or undefined when the answer is valid. */
-  readonly problemOf?: (option: string, answer: string) => string | undefined;
+  readonly validate?: (option: string, answer: string) => string | undefined;
 }
 
 /** The command line needs one of some options. At a terminal the user is asked for it instead. */
-export class MissingOption extends CommandError {
-  readonly options: readonly AskableOption[];
-  readonly how: HowToAsk;
+export class MissingOptionError extends CommandError {
+  readonly options: readonly PromptableOption[];
+  readonly promptOptions: PromptOptions;
 
-  constructor({ message, details }: CommandError, options: readonly AskableOption[], how: HowToAsk) {
+  constructor({ message, details }: CommandError, options: readonly PromptableOption[], promptOptions: PromptOptions) {
     super('USAGE_ERROR', message, details);
     this.options = options;
-    this.how = how;
+    this.promptOptions = promptOptions;
   }
 }

@@ -5,14 +5,14 @@ import { CommandError } from '../../framework/error.ts';
 import { errorJson } from '../../framework/render.ts';
 import { withDiagnostics } from '../../framework/run-command.ts';
 import { NEEDS_NO_TARGET, TargetError } from '../../targeting/words.ts';
-import { warnOfOldSpellings } from '../old-spellings/translate.ts';
+import { warnOfLegacyUsages } from '../old-spellings/translate.ts';
 import { addedOptionsOf } from '../parsers/added-options.ts';
-import { printFailure, uncaught } from './failures.ts';
+import { printFailure, uncaughtException } from './failures.ts';
 import { printJson } from './json-output.ts';
 import type { Tool, ToolRun } from './tool.ts';
 import { resolveTarget } from './tool-target.ts';
 
-function untilReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {
+function muteAfterReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {
   return {
     write: (data, onSent) => run.readOnlyError === undefined && output.write(data, onSent),
     drained: () => output.drained(),
@@ -33,19 +33,19 @@ function runAndReport(
   tool: Tool,
   run: ToolRun,
   io: CommandContext,
-  work: (io: CommandContext) => Promise<number>,
+  action: (io: CommandContext) => Promise<number>,
 ): Promise<number> {
   return withDiagnostics(io, async () => {
     try {
       if ((tool.connects ?? tool.takesTarget) === undefined && io.target.options !== undefined)
         throw new TargetError(NEEDS_NO_TARGET);
-      const exitCode = await work(
-        ioWith(io, { stdout: untilReadOnlyError(io.stdout, run), stderr: untilReadOnlyError(io.stderr, run) }),
+      const exitCode = await action(
+        ioWith(io, { stdout: muteAfterReadOnlyError(io.stdout, run), stderr: muteAfterReadOnlyError(io.stderr, run) }),
       );
       return run.readOnlyError === undefined ? exitCode : printFailure(io, run.readOnlyError);
     } catch (error) {
       if (io.env['OTTLA_DEBUG'] !== undefined && error instanceof Error) io.stderr.write(`${error.stack}\n`);
-      return printFailure(io, run.readOnlyError ?? (tool.failure ?? uncaught)(error));
+      return printFailure(io, run.readOnlyError ?? (tool.failure ?? uncaughtException)(error));
     }
   });
 }
@@ -54,27 +54,27 @@ function runAndReport(
 export async function runKafkaTool(
   tool: Tool,
   argv: readonly string[],
-  outer: CommandContext,
+  outerIo: CommandContext,
   hasOttlaSyntax = false,
 ): Promise<number> {
   // The outer tool is kafka-run-class.
-  const run: ToolRun = { connects: tool.connects, hasOttlaSyntax, oldSpellings: new Map(outer.tool?.oldSpellings) };
-  const io = ioWith(outer, { name: outer.calledAs, tool: run });
-  if ('run' in tool) return runAndReport(tool, run, io, (inner) => tool.run(argv, inner));
+  const run: ToolRun = { connects: tool.connects, hasOttlaSyntax, legacyUsages: new Map(outerIo.tool?.legacyUsages) };
+  const io = ioWith(outerIo, { name: outerIo.calledAs, tool: run });
+  if ('run' in tool) return runAndReport(tool, run, io, (innerIo) => tool.run(argv, innerIo));
   const line = tool.parse(argv, addedOptionsOf(tool, hasOttlaSyntax), io);
   if (line.added.some(({ name }) => name === 'watch') && !io.isWatching) {
     const { watch } = await import('../../framework/watch.ts');
-    return runAndReport(tool, run, io, () => watch(outer, (screen) => runKafkaTool(tool, argv, screen, true)));
+    return runAndReport(tool, run, io, () => watch(outerIo, (screen) => runKafkaTool(tool, argv, screen, true)));
   }
   const format = line.options.findLast(({ name }) => name === 'output')?.value;
-  if (tool.answersInJson === true && format === 'json' && !line.needsNoAction)
+  if (tool.supportsJsonOutput === true && format === 'json' && !line.isHelpOrVersion)
     run.json = { output: io.stdout, isPrinted: false };
   const terminal = { stdin: false, stdout: false, stderr: false };
-  const shown = run.json === undefined ? io : ioWith(io, { stdout: io.stderr, terminal });
-  const exitCode = await runAndReport(tool, run, shown, async (inner) => {
-    const filledIn = await resolveTarget(tool, line, run, io);
-    if (!line.isInvalid && !line.needsNoAction) warnOfOldSpellings(run.oldSpellings, io);
-    return line.run(filledIn, inner);
+  const toolIo = run.json === undefined ? io : ioWith(io, { stdout: io.stderr, terminal });
+  const exitCode = await runAndReport(tool, run, toolIo, async (innerIo) => {
+    const injectedOptions = await resolveTarget(tool, line, run, io);
+    if (!line.isInvalid && !line.isHelpOrVersion) warnOfLegacyUsages(run.legacyUsages, io);
+    return line.run(injectedOptions, innerIo);
   });
   if (run.json?.isPrinted === false) {
     const failure =

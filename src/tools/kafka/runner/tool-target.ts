@@ -2,37 +2,37 @@
 
 import { TextError } from '../../../base/text/decode.ts';
 import { parseKeyValues } from '../../../configs/properties.ts';
-import { mergeLayers, placeOf } from '../../../security/client-settings/merging.ts';
+import { describeSetting, mergeLayers } from '../../../security/client-settings/merging.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { pastedWordIn, strayWordIn, strayWordMessage } from '../../framework/options/stray-words.ts';
+import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-words.ts';
 import { printLine } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { settleTarget } from '../../targeting/announce.ts';
+import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { settingsOf, type Target } from '../../targeting/target.ts';
 import { mergedOptions, TargetError, type TargetOptions } from '../../targeting/words.ts';
 import { translateOptions, zooKeeperOption } from '../old-spellings/translate.ts';
-import { addedTarget } from '../parsers/added-options.ts';
+import { mergeTargetOptions } from '../parsers/added-options.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { ParsedOptions } from '../parsers/options.ts';
-import type { Connection, Tool, ToolLine, ToolRun } from './tool.ts';
+import type { ConnectionSpec, Tool, ToolCommandLine, ToolRun } from './tool.ts';
 
 /** The target in the tool's own options. An address without its value is empty. */
-function ownTarget(
-  { address = 'bootstrap-server', oldConfig, oldProperty }: Connection,
+function targetFromToolOptions(
+  { address = 'bootstrap-server', deprecatedConfigOption, deprecatedPropertyOption }: ConnectionSpec,
   options: readonly OptionToken[],
 ): TargetOptions {
-  const named = (...names: (string | undefined)[]) => options.filter(({ name }) => names.includes(name));
-  const server = named(address, 'bootstrap-controller').at(-1);
-  const properties = named('command-property', oldProperty);
+  const optionsNamed = (...names: (string | undefined)[]) => options.filter(({ name }) => names.includes(name));
+  const server = optionsNamed(address, 'bootstrap-controller').at(-1);
+  const properties = optionsNamed('command-property', deprecatedPropertyOption);
   const settings = parseKeyValues(properties.flatMap(({ value }) => value ?? []));
   // The console consumers compare this group id with the config file's, so the two must not be merged.
   settings.delete('group.id');
   return {
     bootstrapServer: server && (server.value ?? ''),
-    commandConfig: named('command-config', oldConfig).at(-1)?.value,
+    commandConfig: optionsNamed('command-config', deprecatedConfigOption).at(-1)?.value,
     commandProperty: Object.fromEntries(settings),
     propertyOptions: new Map(properties.map(({ name, value = '' }) => [value.replace(/=.*/s, ''), `--${name}`])),
   };
@@ -41,63 +41,75 @@ function ownTarget(
 /**
  * Rejects a stray argument before a tool acts on a default broker. With an explicit one, it only warns at a terminal.
  */
-function checkWords(line: ToolLine, options: readonly OptionToken[], usesDefault: boolean, io: CommandContext): void {
+function checkStrayArgs(
+  line: ToolCommandLine,
+  options: readonly OptionToken[],
+  usesDefault: boolean,
+  io: CommandContext,
+): void {
   const absentOptions = [...line.knownOptions, 'profile'].filter(
     (known) => !options.some(({ name }) => name === known),
   );
-  const strayWord = strayWordIn({ words: line.words, leftOver: line.isInvalid ? [] : line.leftOver, absentOptions });
-  if (strayWord !== undefined && usesDefault) throw usageError(strayWordMessage(strayWord));
-  const doubt = io.terminal.stderr ? (strayWord ?? pastedWordIn(line.words)) : undefined;
-  if (doubt !== undefined) printLine(io, `ottla: ${doubt}`, 'stderr');
+  const strayArgProblem = findStrayArg({
+    args: line.args,
+    unconsumed: line.isInvalid ? [] : line.unconsumed,
+    absentOptions,
+  });
+  if (strayArgProblem !== undefined && usesDefault) throw usageError(strayArgMessage(strayArgProblem));
+  const warning = io.terminal.stderr ? (strayArgProblem ?? findPastedArg(line.args)) : undefined;
+  if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
 }
 
-function warnAboutReplaced(target: Target, used: ReadonlyMap<string, string>, io: CommandContext): void {
+function warnAboutOverriddenSettings(target: Target, effective: ReadonlyMap<string, string>, io: CommandContext): void {
   const { settings } = mergeLayers(target.layers);
   for (const [name, value] of settingsOf(target, io.cwd)) {
-    if (name === 'bootstrap.servers' || used.get(name)?.trim() === value.trim()) continue;
+    if (name === 'bootstrap.servers' || effective.get(name)?.trim() === value.trim()) continue;
     const setting = settings.get(name);
     warn(
       io,
-      `${setting === undefined ? name : placeOf(setting)} has no effect, because ${io.calledAs} sets it itself or from an option`,
+      `${setting === undefined ? name : describeSetting(setting)} has no effect, because ${io.calledAs} sets it itself or from an option`,
     );
   }
 }
 
-const READING = ['list', 'describe'];
+const READ_ONLY_ACTIONS = ['list', 'describe'];
 
 /**
  * Adds the local cluster that `--zookeeper` refers to, unless brokers are specified. An added address is a
  * controller's. Throws TargetError.
  */
 async function withZooKeeper(
-  given: TargetOptions,
+  targetOptions: TargetOptions,
   connect: string | undefined,
   options: readonly OptionToken[],
   run: ToolRun,
   io: CommandContext,
 ): Promise<TargetOptions> {
-  if (connect === undefined || (given.bootstrapServer ?? given.profile) !== undefined) return given;
+  if (connect === undefined || (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined)
+    return targetOptions;
   const { checkDeletion, chooseOwner, controllerOf, localOwners, withoutUnknownChroot } = await import(
     './zookeeper-option.ts'
   );
   const { destroys = [], prefersController } = run.connects ?? {};
   const names = options.map(({ name }) => name);
   const owners = localOwners(io);
-  run.checkAnswer = (answer) => {
-    const all = [...names, answer];
+  run.checkPromptedOption = (promptedOption) => {
+    const all = [...names, promptedOption];
     // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
     const mayPurge = all.includes('alter') && (all.includes('config') || all.includes('delete-config'));
     if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect, owners);
   };
-  run.checkAnswer('');
+  run.checkPromptedOption('');
   const maySetRetention = options.some(
     ({ name, value = '' }) => name === 'add-config-file' || (name === 'add-config' && value.includes('retention.')),
   );
-  const known = maySetRetention ? connect : withoutUnknownChroot(connect, owners);
-  const bootstrapServer = prefersController?.(options) ? controllerOf(known, owners)?.controllerAddress : undefined;
+  const effectiveConnect = maySetRetention ? connect : withoutUnknownChroot(connect, owners);
+  const bootstrapServer = prefersController?.(options)
+    ? controllerOf(effectiveConnect, owners)?.controllerAddress
+    : undefined;
   return bootstrapServer === undefined
-    ? { ...given, profile: chooseOwner(known, owners) }
-    : { ...given, bootstrapServer };
+    ? { ...targetOptions, profile: chooseOwner(effectiveConnect, owners) }
+    : { ...targetOptions, bootstrapServer };
 }
 
 /**
@@ -106,82 +118,104 @@ async function withZooKeeper(
  */
 export async function resolveTarget(
   tool: Tool,
-  line: ToolLine,
+  line: ToolCommandLine,
   run: ToolRun,
   io: CommandContext,
 ): Promise<OptionToken[]> {
-  const renamed = translateOptions(tool, line, run.oldSpellings);
+  const renamed = translateOptions(tool, line, run.legacyUsages);
   const zooKeeper = zooKeeperOption(line);
   const options = [...line.options, ...renamed];
   const has = (...names: readonly string[]): boolean => options.some(({ name }) => names.includes(name));
-  const added = addedTarget(line, io.target.options);
+  const added = mergeTargetOptions(line, io.target.options);
   io.target.options = added;
   const { connects } = tool;
   const isEmpty =
-    line.words.length + renamed.length === 0 && (added ?? zooKeeper) === undefined && tool.promptsForAll?.(io) !== true;
-  if (connects === undefined || isEmpty || line.needsNoAction || has(...(connects.offline ?? []))) {
-    checkWords(line, options, false, io);
+    line.args.length + renamed.length === 0 &&
+    (added ?? zooKeeper) === undefined &&
+    tool.promptsWithoutArguments?.(io) !== true;
+  if (connects === undefined || isEmpty || line.isHelpOrVersion || has(...(connects.offline ?? []))) {
+    checkStrayArgs(line, options, false, io);
     return renamed;
   }
-  const { address = 'bootstrap-server', uses = ['admin'], oldConfig = 'command-config' } = connects;
-  const own = ownTarget(connects, options);
-  for (const [field, what] of [
+  const { address = 'bootstrap-server', clientKinds = ['admin'], deprecatedConfigOption = 'command-config' } = connects;
+  const toolTarget = targetFromToolOptions(connects, options);
+  for (const [field, label] of [
     ['bootstrapServer', 'addresses'],
     ['commandConfig', 'properties files'],
   ] as const)
-    if (own[field] !== undefined && (added?.[field] ?? own[field]) !== own[field])
-      throw new TargetError(`the line has two ${what}`, 'Leave one out.');
-  const does = (names: true | readonly string[] = []): boolean => names === true || has(...names);
-  const destroys = does(connects.destroys);
-  const typed = mergedOptions(added, own);
-  const given = await withZooKeeper(typed, line.isInvalid ? undefined : zooKeeper?.value, options, run, io);
-  const isController = given.bootstrapServer !== typed.bootstrapServer;
-  const isClassic = isController || given.profile !== added?.profile;
-  const isOurs = run.hasOttlaSyntax || added !== undefined;
+    if (toolTarget[field] !== undefined && (added?.[field] ?? toolTarget[field]) !== toolTarget[field])
+      throw new TargetError(`the line has two ${label}`, 'Leave one out.');
+  const hasAction = (names: true | readonly string[] = []): boolean => names === true || has(...names);
+  const destroys = hasAction(connects.destroys);
+  const explicitTarget = mergedOptions(added, toolTarget);
+  const targetOptions = await withZooKeeper(
+    explicitTarget,
+    line.isInvalid ? undefined : zooKeeper?.value,
+    options,
+    run,
+    io,
+  );
+  const isController = targetOptions.bootstrapServer !== explicitTarget.bootstrapServer;
+  const isFromZooKeeper = isController || targetOptions.profile !== added?.profile;
+  const usesOttlaSyntax = run.hasOttlaSyntax || added !== undefined;
   const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
   // `--zookeeper` means the brokers of the controller that it names, or else localhost:9092.
   const hasZookeeper =
-    (added === undefined || isClassic) && zooKeeper !== undefined && own.bootstrapServer === undefined;
-  const getsAddress =
-    own.bootstrapServer === undefined && !hasZookeeper && (isOurs || io.terminal.stderr || hasVariable);
-  const isNamed = (given.bootstrapServer ?? given.profile) !== undefined;
-  checkWords(line, options, !isNamed && (getsAddress || hasZookeeper || connects.hasDefaultAddress === true), io);
+    (added === undefined || isFromZooKeeper) && zooKeeper !== undefined && toolTarget.bootstrapServer === undefined;
+  const injectsAddress =
+    toolTarget.bootstrapServer === undefined && !hasZookeeper && (usesOttlaSyntax || io.terminal.stderr || hasVariable);
+  const hasExplicitTarget = (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined;
+  checkStrayArgs(
+    line,
+    options,
+    !hasExplicitTarget && (injectsAddress || hasZookeeper || connects.hasDefaultAddress === true),
+    io,
+  );
   const withAddress = (value: string): OptionToken[] => {
     const name = isController ? 'bootstrap-controller' : address;
-    if (hasZookeeper) run.oldSpellings.set(`--${zooKeeper.name}`, `using --${name} ${value}`);
-    return getsAddress || hasZookeeper ? [{ name, value }, ...renamed] : renamed;
+    if (hasZookeeper) run.legacyUsages.set(`--${zooKeeper.name}`, `using --${name} ${value}`);
+    return injectsAddress || hasZookeeper ? [{ name, value }, ...renamed] : renamed;
   };
   if (line.isInvalid) return withAddress(LOCAL_BROKER);
-  if (hasZookeeper && !isClassic) await (await import('./zookeeper-option.ts')).checkLocalBroker();
+  if (hasZookeeper && !isFromZooKeeper) await (await import('./zookeeper-option.ts')).checkLocalBroker();
   try {
-    const inSettings = getsAddress || added !== undefined ? undefined : connects.addressInSettings?.(own, io);
-    const bootstrapServer = inSettings || (getsAddress || isNamed ? given.bootstrapServer : LOCAL_BROKER);
+    const configuredAddress =
+      injectsAddress || added !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
+    const bootstrapServer =
+      configuredAddress || (injectsAddress || hasExplicitTarget ? targetOptions.bootstrapServer : LOCAL_BROKER);
     const purpose = {
-      uses,
+      uses: clientKinds,
       readsSchemas: connects.readsSchemas === true,
-      changesData: isOurs && does(connects.writes),
+      changesData: usesOttlaSyntax && hasAction(connects.writes),
       // At a terminal, the action may still be chosen in a prompt.
-      mayChangeData: does(connects.writes) || (connects.writes !== undefined && io.terminal.stdin && !has(...READING)),
+      mayChangeData:
+        hasAction(connects.writes) ||
+        (connects.writes !== undefined && io.terminal.stdin && !has(...READ_ONLY_ACTIONS)),
       destroys,
-      isAssumed: !inSettings && !getsAddress && !isNamed && (hasZookeeper || connects.hasDefaultAddress === true),
+      isDefaultAddress:
+        !configuredAddress &&
+        !injectsAddress &&
+        !hasExplicitTarget &&
+        (hasZookeeper || connects.hasDefaultAddress === true),
       usesControllers: isController || has('bootstrap-controller'),
-      imitatesKafka: !isOurs,
+      isKafkaTool: !usesOttlaSyntax,
     };
-    const isUnused = !inSettings && !getsAddress && !isNamed && !purpose.isAssumed;
-    const target = await settleTarget(
-      { ...given, bootstrapServer },
+    const isUnused = !configuredAddress && !injectsAddress && !hasExplicitTarget && !purpose.isDefaultAddress;
+    const target = await resolveAndAnnounceTarget(
+      { ...targetOptions, bootstrapServer },
       { ...purpose, mayChangeData: purpose.mayChangeData && !isUnused },
       io,
     );
     if (purpose.usesControllers) io.target.addressOption = '--bootstrap-controller';
     run.settings = () => {
       // jopt-simple rejects a repeated option only when its value is read.
-      for (const name of ['command-config', oldConfig])
+      for (const name of ['command-config', deprecatedConfigOption])
         if (tool.options !== undefined) new ParsedOptions(tool.options, line).valueOf(name);
       return settingsOf(target, io.cwd);
     };
-    if (isOurs || io.terminal.stderr) run.checkSettings = (used) => warnAboutReplaced(target, used, io);
-    return withAddress(isClassic ? runningAddresses(target, io.env) : target.bootstrapServers);
+    if (usesOttlaSyntax || io.terminal.stderr)
+      run.checkSettings = (effective) => warnAboutOverriddenSettings(target, effective, io);
+    return withAddress(isFromZooKeeper ? runningAddresses(target, io.env) : target.bootstrapServers);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     // Each tool reports an unreadable file in its own way, and then connects to nothing.

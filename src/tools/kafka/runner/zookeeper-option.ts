@@ -32,7 +32,7 @@ export interface ZooKeeperOwner {
   readonly compose?: { readonly isFirst: boolean };
 }
 
-const USE_BROKER = 'name a broker with --bootstrap-server';
+const BOOTSTRAP_SERVER_HINT = 'name a broker with --bootstrap-server';
 
 /**
  * A host without a dot is treated as a compose service. Loopback addresses other than 127.0.0.1 may be aliases for
@@ -61,7 +61,9 @@ function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
 export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
   return localInstances(env).flatMap((instance) => {
     if (instance.kind === 'compose') return composeOwners(instance);
-    const nodes = instance.nodes.flatMap((own) => (own.entry ? { node: own.entry, isRunning: isAlive(own) } : []));
+    const nodes = instance.nodes.flatMap((instanceNode) =>
+      instanceNode.entry ? { node: instanceNode.entry, isRunning: isAlive(instanceNode) } : [],
+    );
     const controller = nodes.find(({ node }) => isZooKeeperNode(node));
     const running = nodes.filter((each) => each !== controller && each.isRunning);
     return {
@@ -80,17 +82,20 @@ export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
 function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot = false): ZooKeeperOwner[] {
   const { servers, chroot } = parseConnect(connect);
   const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));
-  const isNamed = (own: Address): boolean =>
-    ports.includes(own.port) || servers.some((server) => server.host === own.host && server.port === own.port);
+  const matchesAddress = (address: Address): boolean =>
+    ports.includes(address.port) ||
+    servers.some((server) => server.host === address.host && server.port === address.port);
   const isOwner = ({ controllerPort, keys, isBrokerRunning }: ZooKeeperOwner): boolean => {
-    const own = keys.map(parseConnect);
+    const configured = keys.map(parseConnect);
     if (controllerPort !== undefined)
-      return ports.includes(controllerPort) || own.some((each) => each.servers.some(isNamed));
+      return ports.includes(controllerPort) || configured.some((each) => each.servers.some(matchesAddress));
     // Nearly every server.properties has the default ZooKeeper address, so it does not identify a stopped standalone
     // broker.
-    const claims = ({ port }: Address): boolean =>
+    const identifiesInstance = ({ port }: Address): boolean =>
       isBrokerRunning || port !== ZOOKEEPER_PORT || (chroot !== '' && !isAnyChroot);
-    return own.some((each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(claims).some(isNamed));
+    return configured.some(
+      (each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(identifiesInstance).some(matchesAddress),
+    );
   };
   return all.filter(isOwner).sort((a, b) => rankOf(b) - rankOf(a));
 }
@@ -106,7 +111,7 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
   const mismatch = ({ name, keys }: ZooKeeperOwner): TargetError =>
     new TargetError(
       `no local cluster has the ZooKeeper address ${connect}; "${name}" has ${keys[0]}`,
-      `Correct the address, or ${USE_BROKER}.`,
+      `Correct the address, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
   const [owner, second] = ownersOf(connect, all);
   if (owner === undefined) {
@@ -121,24 +126,24 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
   if (keys.length === 0)
     throw new TargetError(
       `no broker has joined the cluster "${name}" at ${connect}`,
-      `Start one with kafka-server-start, or ${USE_BROKER}.`,
+      `Start one with kafka-server-start, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
   if (!keys.some((key) => parseConnect(key).chroot === parseConnect(connect).chroot)) throw mismatch(owner);
   if (!owner.isBrokerRunning)
     throw new TargetError(
       `--zookeeper ${connect} belongs to "${name}", which has no running broker`,
-      `For another cluster, ${USE_BROKER}. To start this one, run: ottla start ${name}`,
+      `For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start this one, run: ottla start ${name}`,
     );
   if (second !== undefined && rankOf(second) === rankOf(owner))
     throw new TargetError(
       `"${name}" and "${second.name}" are separate clusters with the ZooKeeper address ${connect}`,
-      `Select one with --profile, or ${USE_BROKER}.`,
+      `Select one with --profile, or ${BOOTSTRAP_SERVER_HINT}.`,
     );
   if (owner.controllerPort === undefined && owner.hasDefaultPort) return undefined;
   if (owner.compose?.isFirst === false)
     throw new TargetError(
       `--zookeeper ${connect} belongs to "${name}", which has several clusters`,
-      `To select one, ${USE_BROKER}.`,
+      `To select one, ${BOOTSTRAP_SERVER_HINT}.`,
     );
   return name;
 }
@@ -184,6 +189,6 @@ export async function checkLocalBroker(): Promise<void> {
   if (await hasLocalBroker()) return;
   throw new TargetError(
     `a ZooKeeper address stands for a local cluster, but no broker runs at ${LOCAL_BROKER}`,
-    `For another cluster, ${USE_BROKER}. To start a broker, run: ottla start`,
+    `For another cluster, ${BOOTSTRAP_SERVER_HINT}. To start a broker, run: ottla start`,
   );
 }

@@ -3,7 +3,7 @@
 import { FORMATS } from '../console/schema-formats.ts';
 import { SPEC as CONSUMER, runConsumer } from '../console-consumer/command.ts';
 import { SPEC as PRODUCER, runProducer } from '../console-producer/command.ts';
-import type { TokenizedLine } from '../parsers/jopt-tokens.ts';
+import type { TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { joptTool } from '../parsers/jopt-tool.ts';
 import type { Tool } from '../runner/tool.ts';
 
@@ -16,7 +16,7 @@ function withCurrentNames(client: 'producer' | 'consumer', property: string) {
     [`${client}-property`, 'command-property'],
     [`${client}.config`, 'command-config'],
   ]);
-  return (line: TokenizedLine): TokenizedLine => ({
+  return (line: TokenizedCommandLine): TokenizedCommandLine => ({
     ...line,
     options: line.options.map((option) => ({ ...option, name: names.get(option.name) ?? option.name })),
   });
@@ -31,7 +31,7 @@ export function producer(format: keyof typeof FORMATS): Tool {
     summary: `Send lines of JSON as ${title} records`,
     options: { ...options, 'line-reader': { ...options['line-reader'], defaults: [`${classPrefix}Reader`] } },
     connects: { ...connects, readsSchemas: true },
-    respell: withCurrentNames('producer', 'reader-property'),
+    rewriteArgs: withCurrentNames('producer', 'reader-property'),
     examples: {
       [`${TOPIC} --property value.schema.file=${file}`]: 'Register a schema, and send each line with it',
       [`${TOPIC} --property use.latest.version=true`]: "Use the latest version of the topic's subject",
@@ -49,7 +49,7 @@ export function consumer(format: keyof typeof FORMATS): Tool {
     summary: `Print ${title} records as JSON`,
     options: { ...options, formatter: { ...options.formatter, defaults: [`${classPrefix}Formatter`] } },
     connects: { ...connects, readsSchemas: true },
-    respell: withCurrentNames('consumer', 'formatter-property'),
+    rewriteArgs: withCurrentNames('consumer', 'formatter-property'),
     examples: {
       [`${TOPIC} --from-beginning`]: "Print a whole topic with the broker's schema registry",
       [`${TOPIC} --property schema.registry.url=http://localhost:8081`]: 'Use another registry',

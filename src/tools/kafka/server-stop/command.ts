@@ -6,15 +6,15 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { STOP_TIMEOUT_MS, shutDownNode } from '../../../cluster/processes/termination.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { titleOf } from '../../../instances/instance.ts';
-import { recordOf } from '../../../instances/instance-records.ts';
-import { provenNode } from '../../../instances/lifecycle/stop.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
+import { findInstanceRecord } from '../../../instances/instance-records.ts';
+import { verifiedNode } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
-import { pastedWordIn, strayWordIn, strayWordMessage } from '../../framework/options/stray-words.ts';
+import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-words.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { tokenize } from '../parsers/jopt-tokens.ts';
@@ -37,7 +37,7 @@ Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>]
 
 const OPTIONS = { 'process-role': text('', ''), 'node-id': text('', '') };
 
-interface Choice {
+interface NodeFilter {
   readonly role: string | undefined;
   readonly nodeId: string | undefined;
   /** The real paths of properties files. */
@@ -46,38 +46,40 @@ interface Choice {
 
 /** A node started by ottla 0.5.0 has its config file only in the record of its last start. */
 function configFileOf({ configFile, dataDir }: RunningNode, { env }: CommandContext): string | undefined {
-  const path = configFile ?? (dataDir && recordOf(realDirectory(dataDir), env)?.start?.options.configFile);
+  const path = configFile ?? (dataDir && findInstanceRecord(realDirectory(dataDir), env)?.start?.options.configFile);
   return path && realDirectory(path);
 }
 
 /** Kafka's script ignores what it does not know. It would then stop all nodes for a misspelt `--node-id`, so this one rejects. */
-function choiceOf(argv: readonly string[], io: CommandContext): Choice {
+function parseNodeFilter(argv: readonly string[], io: CommandContext): NodeFilter {
   // Scripts often repeat the arguments of kafka-server-start.
-  const words = argv.filter((word) => word !== '-daemon');
-  const refuse = (sentence: string): never => {
-    throw usageError(strayWordMessage(sentence));
+  const args = argv.filter((arg) => arg !== '-daemon');
+  const reject = (problem: string): never => {
+    throw usageError(strayArgMessage(problem));
   };
   try {
-    const { options, words: leftOver } = tokenize(OPTIONS, words);
-    const given = (option: string): string | undefined => options.find(({ name }) => name === option)?.value;
-    const absentOptions = Object.keys(OPTIONS).filter((name) => given(name) === undefined);
-    const isFile = (word: string): boolean => /[./\\]/.test(word) || (word !== '' && existsSync(resolve(io.cwd, word)));
-    const files = leftOver.filter(isFile).map((word) => realDirectory(resolve(io.cwd, word)));
-    const strays = leftOver.filter((word) => !isFile(word));
-    const [role, nodeId] = [given('process-role'), given('node-id')];
-    const strayWord = strayWordIn({ words, leftOver: nodeId === undefined ? strays : [], absentOptions });
+    const { options, args: positionals } = tokenize(OPTIONS, args);
+    const optionValue = (option: string): string | undefined => options.find(({ name }) => name === option)?.value;
+    const absentOptions = Object.keys(OPTIONS).filter((name) => optionValue(name) === undefined);
+    const isFile = (arg: string): boolean => /[./\\]/.test(arg) || (arg !== '' && existsSync(resolve(io.cwd, arg)));
+    const files = positionals.filter(isFile).map((arg) => realDirectory(resolve(io.cwd, arg)));
+    const strays = positionals.filter((arg) => !isFile(arg));
+    const [role, nodeId] = [optionValue('process-role'), optionValue('node-id')];
+    const strayArgProblem = findStrayArg({ args, unconsumed: nodeId === undefined ? strays : [], absentOptions });
     // With --node-id, other arguments are ignored, for backward compatibility.
-    return strayWord === undefined ? { role, nodeId, files: nodeId === undefined ? files : [] } : refuse(strayWord);
+    return strayArgProblem === undefined
+      ? { role, nodeId, files: nodeId === undefined ? files : [] }
+      : reject(strayArgProblem);
   } catch (error) {
     if (!(error instanceof JoptError)) throw error;
-    return refuse(pastedWordIn(words) ?? error.message);
+    return reject(findPastedArg(args) ?? error.message);
   }
 }
 
 /** Like Kafka's script, it never kills. Returns false when the node is still running. */
 async function stop(node: RunningNode, io: CommandContext): Promise<boolean> {
   try {
-    return await shutDownNode(provenNode(node), io.clock);
+    return await shutDownNode(verifiedNode(node), io.clock);
   } catch (error) {
     io.stderr.write(`kafka-server-stop: ${messageOf(error)}\n`);
     return false;
@@ -91,7 +93,9 @@ function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalI
   const owners = nodes.map(({ pid }) => instances.find((instance) => instance.nodes.some((node) => node.pid === pid)));
   for (const [i, { nodeId, pid }] of nodes.entries()) {
     const owner = owners[i];
-    io.stderr.write(`Stopped node ${nodeId} (process ${pid})${owner === undefined ? '' : ` of ${titleOf(owner)}`}.\n`);
+    io.stderr.write(
+      `Stopped node ${nodeId} (process ${pid})${owner === undefined ? '' : ` of ${instanceLabel(owner)}`}.\n`,
+    );
   }
   if (new Set(owners).size > 1) io.stderr.write('ottla stop NAME stops only one of them; ottla ps lists the names.\n');
 }
@@ -106,7 +110,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     io.stdout.write(`${KAFKA_VERSION}\n`);
     return 0;
   }
-  const { role, nodeId, files } = choiceOf(argv, io);
+  const { role, nodeId, files } = parseNodeFilter(argv, io);
   const candidates = startedNodes(io.env).filter(
     (node) =>
       (role === undefined || node.roles.includes(role)) &&

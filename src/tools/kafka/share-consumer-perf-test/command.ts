@@ -1,7 +1,7 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_MS, EndRequest } from '../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/end-request.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { constructionFailure, illegalArgument } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
@@ -13,26 +13,26 @@ import {
   commonProperties,
   type Limits,
   limitsOf,
-  NOTHING,
   POLL_MS,
   perSecond,
   printTotalsAsMetrics,
   showProgress,
   type Totals,
   warnIfIncomplete,
+  ZERO_TOTALS,
 } from '../perf-test/measuring.ts';
 import { messageAndTrace } from '../runner/failures.ts';
 import { SHARE_CONSUMER_PERF_TEST_OPTIONS } from './options.ts';
 
-type Line = CommandLine<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS>;
+type PerfCommandLine = CommandLine<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS> = {
   name: 'kafka-share-consumer-perf-test',
   summary: 'Measure how fast a share group consumes records',
   options: SHARE_CONSUMER_PERF_TEST_OPTIONS,
-  helpSentence: 'This tool is used to verify the share consumer performance.',
+  helpMessage: 'This tool is used to verify the share consumer performance.',
   parserErrors: 'message and usage',
-  connects: { uses: ['consumer', 'group'], writes: true, oldConfig: 'consumer.config' },
+  connects: { clientKinds: ['consumer', 'group'], writes: true, deprecatedConfigOption: 'consumer.config' },
   examples: {
     '--bootstrap-server localhost:9092 --topic t --num-records 1000000 --threads 10':
       'Ten members share the next million records',
@@ -40,7 +40,7 @@ const SPEC: CommandLineSpec<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS> = {
 };
 
 const HEADER = 'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms\n';
-const NOTHING_READ =
+const NO_RECORDS_HINT =
   'A new share group reads only records that arrive after it has joined. kafka-share-groups --reset-offsets changes that.\n';
 
 /** One of the consumers. Kafka's tool has a thread for each; here they share the event loop. */
@@ -51,7 +51,7 @@ interface Member extends Totals {
 }
 
 class SharePerfRun {
-  readonly #line: Line;
+  readonly #line: PerfCommandLine;
   readonly #io: CommandContext;
   readonly #limits: Limits;
   readonly #format: (timeMs: number) => string;
@@ -59,7 +59,7 @@ class SharePerfRun {
   #recordCount = 0;
   #isClosed = false;
 
-  constructor(line: Line, io: CommandContext) {
+  constructor(line: PerfCommandLine, io: CommandContext) {
     this.#line = line;
     this.#io = io;
     this.#limits = limitsOf(line);
@@ -90,9 +90,9 @@ class SharePerfRun {
     const environment = clientEnvironment(this.#io);
     for (let number = 1; number <= count && !this.#isClosed; number++) {
       const clientId = count === 1 ? name : `${name}-${number}`;
-      const own = new Map(properties).set('client.id', clientId);
-      const consumer = await ShareConsumer.create(own, [line.valueOf('topic') ?? ''], { environment });
-      this.#members.push({ number, clientId, consumer, ...NOTHING });
+      const memberProperties = new Map(properties).set('client.id', clientId);
+      const consumer = await ShareConsumer.create(memberProperties, [line.valueOf('topic') ?? ''], { environment });
+      this.#members.push({ number, clientId, consumer, ...ZERO_TOTALS });
     }
   }
 
@@ -101,7 +101,7 @@ class SharePerfRun {
     const { recordLimit, timeoutMs, intervalMs } = this.#limits;
     const isDetailed = this.#line.has('show-detailed-stats') && this.#line.output === 'text';
     let lastMs = clock.nowMs();
-    let reported = { ...NOTHING, atMs: lastMs };
+    let reported = { ...ZERO_TOTALS, atMs: lastMs };
     while (this.#recordCount < recordLimit && clock.nowMs() - lastMs <= timeoutMs && !this.#isClosed) {
       const count = await member.consumer.poll(POLL_MS, (cursor) => {
         member.bytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
@@ -113,13 +113,15 @@ class SharePerfRun {
       this.#recordCount += count;
       progress.advanceTo(Math.min(this.#recordCount, recordLimit));
       if (!isDetailed || lastMs - reported.atMs < intervalMs) continue;
-      stdout.write(`${this.#figures(member, reported.atMs, lastMs, reported)} for share consumer ${member.number}\n`);
+      stdout.write(
+        `${this.#formatStats(member, reported.atMs, lastMs, reported)} for share consumer ${member.number}\n`,
+      );
       reported = { records: member.records, bytes: member.bytes, atMs: lastMs };
     }
   }
 
   /** Formats the columns of the header. The rates count only what came after `before`. */
-  #figures({ records, bytes }: Totals, startMs: number, endMs: number, before = NOTHING): string {
+  #formatStats({ records, bytes }: Totals, startMs: number, endMs: number, before = ZERO_TOTALS): string {
     const elapsedMs = endMs - startMs;
     const rates = [(bytes - before.bytes) / BYTES_PER_MB, records - before.records].map((value) =>
       perSecond(value, elapsedMs),
@@ -137,7 +139,7 @@ class SharePerfRun {
   #printResults(startMs: number, endMs: number): void {
     const io = this.#io;
     const total = { records: this.#recordCount, bytes: this.#members.reduce((sum, { bytes }) => sum + bytes, 0) };
-    if (total.records === 0 && io.terminal.stderr) io.stderr.write(NOTHING_READ);
+    if (total.records === 0 && io.terminal.stderr) io.stderr.write(NO_RECORDS_HINT);
     if (this.#line.output === 'json') {
       const consumers = this.#members.map(({ clientId, records, bytes }) => ({ clientId, records, bytes }));
       io.stdout.write(`${JSON.stringify({ ...total, elapsedMs: endMs - startMs, consumers })}\n`);
@@ -145,10 +147,10 @@ class SharePerfRun {
     }
     for (const member of this.#line.has('show-consumer-stats') ? this.#members : []) {
       const name = `Share consumer ${member.number} having client id ${member.clientId}`;
-      io.stdout.write(`${name} consumption metrics- ${this.#figures(member, startMs, endMs)}\n`);
+      io.stdout.write(`${name} consumption metrics- ${this.#formatStats(member, startMs, endMs)}\n`);
     }
     warnIfIncomplete(io, total, this.#limits);
-    io.stdout.write(`${this.#figures(total, startMs, endMs)}\n`);
+    io.stdout.write(`${this.#formatStats(total, startMs, endMs)}\n`);
     if (!this.#line.has('print-metrics')) return;
     for (const member of this.#members)
       printTotalsAsMetrics(io, 'consumer-share-fetch-manager-metrics', member.clientId, member);
@@ -160,9 +162,9 @@ export const tool = joptTool(SPEC, async (line, io) => {
   checkCommonOptions(line, io);
   let run: SharePerfRun | undefined;
   // Members that do not leave would keep their partitions from the next run until their sessions end.
-  const endRequest = new EndRequest(
+  const shutdown = new GracefulShutdown(
     io,
-    () => void run?.close(CLOSE_MS),
+    () => void run?.close(CLOSE_TIMEOUT_MS),
     () => void run?.close(0),
   );
   try {
@@ -171,8 +173,8 @@ export const tool = joptTool(SPEC, async (line, io) => {
   } catch (error) {
     throw messageAndTrace(constructionFailure('share consumer', error));
   } finally {
-    await run?.close(CLOSE_MS);
-    endRequest.release();
+    await run?.close(CLOSE_TIMEOUT_MS);
+    shutdown.release();
   }
-  return endRequest.exitCode ?? 0;
+  return shutdown.exitCode ?? 0;
 });

@@ -10,7 +10,7 @@ import {
 import { resultsFor } from '../../../client/results.ts';
 import { nameOfPartition, partitionName } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
-import { isWatched } from '../../terminal/terminal.ts';
+import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroup } from '../admin/wrong-names.ts';
 import { type Column, printColumns } from '../group-tools/columns.ts';
 import { type GroupsContext, printError, throwableText } from '../group-tools/context.ts';
@@ -18,13 +18,13 @@ import type { PlannedOffset } from '../group-tools/csv.ts';
 import { deletionPlan, GROUP_ERRORS, printDeletions } from '../group-tools/delete.ts';
 import {
   checkPartitions,
+  confirmAndSetOffsets,
   partitionsOfTopics,
   planOffsets,
   printPlans,
   type ResetScenario,
-  setAfterAsking,
 } from '../group-tools/reset.ts';
-import { javaFailure, printProblem, terse } from '../runner/failures.ts';
+import { javaFailure, printProblem, terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 
 /** Runs `--delete` for some groups, or for all. */
@@ -45,8 +45,8 @@ export async function deleteShareGroups(
 
 const TOPIC_ERRORS = ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'];
 const STATUS_COLUMNS: readonly Column<{ topic: string; status: string }>[] = [
-  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
-  { piped: ['STATUS', 0], shown: 'Status', cell: (row) => row.status },
+  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
+  { piped: ['STATUS', 0], terminal: 'Status', cell: (row) => row.status },
 ];
 
 /** Runs `--delete-offsets`. */
@@ -65,8 +65,8 @@ export async function deleteOffsets(
   const error = [...results.values()].find((result) => result !== undefined);
   if (context.json) return printJson(io, { group, error: error?.errorName, topics: rows });
   if (error !== undefined && !TOPIC_ERRORS.includes(error.errorName)) {
-    const isOfGroup = GROUP_ERRORS.some((name) => name === error.errorName);
-    printError(io, isOfGroup ? error.message : `Encounter some unknown error: ${throwableText(error)}`);
+    const isGroupError = GROUP_ERRORS.some((name) => name === error.errorName);
+    printError(io, isGroupError ? error.message : `Encounter some unknown error: ${throwableText(error)}`);
   }
   await printColumns(io, STATUS_COLUMNS, rows);
 }
@@ -79,21 +79,21 @@ interface ShareReset {
   readonly execute: boolean;
   readonly exportCsv: boolean;
   /** True to prompt for executing the plan after it was shown. */
-  readonly asksBack: boolean;
+  readonly promptsToExecute: boolean;
 }
 
 /** Runs `--reset-offsets`. It creates a group that does not exist. */
 export async function resetOffsets(context: GroupsContext, request: ShareReset): Promise<void> {
   const { client, io, timeoutMs } = context;
   const { group, topics, scenario, exportCsv } = request;
-  const known = (await existsWithoutMembers(context, group))
+  const groupOffsets = (await existsWithoutMembers(context, group))
     ? await listShareGroupOffsets(client, group, { timeoutMs })
     : [];
   const before = new Map<string, number>();
-  for (const { topic, partition, startOffset } of known) {
+  for (const { topic, partition, startOffset } of groupOffsets) {
     if (startOffset !== undefined) before.set(partitionName(topic, partition), startOffset);
   }
-  const partitions = topics.length > 0 ? await partitionsOfTopics(context, topics) : known;
+  const partitions = topics.length > 0 ? await partitionsOfTopics(context, topics) : groupOffsets;
   await checkPartitions(context, partitions);
   const groupOptions = [group];
   const offsets = await planOffsets(context, {
@@ -103,7 +103,7 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
     partitions,
     currentOffsets: async () => before,
   });
-  const missing = isWatched(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
+  const missing = isTerminalOutput(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
   if (request.execute) await setOffsets(context, group, offsets);
   const plans = offsets.length === 0 ? [] : [{ group, before, offsets }];
   await printPlans(context, { groupOptions, exportCsv }, plans);
@@ -114,7 +114,7 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
       : `there is no share group ${name}, so this reset would create it`;
     printProblem(io, text + missing.suggestion);
   }
-  if (request.asksBack) await setAfterAsking(context, plans, setOffsets);
+  if (request.promptsToExecute) await confirmAndSetOffsets(context, plans, setOffsets);
 }
 
 /** False when there is no such share group. Ends the tool when the group has members or cannot be described. */
@@ -126,7 +126,7 @@ async function existsWithoutMembers({ client, timeoutMs }: GroupsContext, group:
   }
   if (description?.state === 'Empty' || description?.state === 'Dead') return true;
   const reason = `the share group ${safeLine(group)} has members; stop them before its offsets are reset`;
-  throw terse(`Share group '${group}' is not empty.`, 'NON_EMPTY_GROUP', reason);
+  throw terseError(`Share group '${group}' is not empty.`, 'NON_EMPTY_GROUP', reason);
 }
 
 async function setOffsets(

@@ -1,25 +1,25 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { canAsk } from '../../terminal/terminal.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { clusterNames } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/cluster-names.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import { checkDeleteOffsets, checkDescribe, readScenario, runGroupsCommand } from '../group-tools/group-command.ts';
 import { groupsOfKind, printGroupsOfKind } from '../group-tools/list.ts';
-import { timeProblem } from '../group-tools/times.ts';
+import { timeFormatError } from '../group-tools/times.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { deleteOffsets, deleteShareGroups, resetOffsets } from './changes.ts';
 import { describeMembers, describeOffsets, describeStates } from './describe.ts';
 import { SHARE_GROUPS_OPTIONS } from './options.ts';
 
-type Line = CommandLine<typeof SHARE_GROUPS_OPTIONS>;
+type GroupsCommandLine = CommandLine<typeof SHARE_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof SHARE_GROUPS_OPTIONS> = {
   name: 'kafka-share-groups',
   summary: 'List, describe and delete share groups, reset or delete their offsets',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: SHARE_GROUPS_OPTIONS,
-  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of share groups.',
+  helpMessage: 'This tool helps to list, describe, delete and manage the offsets of share groups.',
   parserErrors: 'uncaught',
   connects: { writes: ['delete', 'delete-offsets', 'execute'], destroys: ['delete', 'delete-offsets', 'execute'] },
   promptedActions: { delete: ['group', 'all-groups'], 'delete-offsets': ['group', 'topic'] },
@@ -35,52 +35,58 @@ const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'
 const SCOPES = ['topic', 'all-topics', 'from-file'] as const;
 const SCENARIOS = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-current', 'from-file'] as const;
 
-function namesFor(line: Line, io: CommandContext) {
-  const names = clusterNames(io, addressOf(line));
+function promptChoices(line: GroupsCommandLine, io: CommandContext) {
+  const names = resourceNameLookup(io, addressOf(line));
   return { group: () => names.group(['share']), topic: names.topic };
 }
 
-function checkDelete(line: Line, io: CommandContext): void {
+function checkDelete(line: GroupsCommandLine, io: CommandContext): void {
   const scopes = line.count('group', 'all-groups');
   if (scopes === 0) {
     const message = 'Option [delete] takes the options [group] or [all-groups].';
-    line.rejectOrAsk(message, ['group', 'all-groups'], namesFor(line, io), { deletes: 'group' });
+    line.rejectOrPrompt(message, ['group', 'all-groups'], promptChoices(line, io), { deletes: 'group' });
   }
   if (scopes > 1) line.reject('Option [delete] takes either [group] or [all-groups], not both.');
   if (line.count('topic', 'all-topics') > 0)
     line.reject('Option [delete] does not take the options [topic] or [all-topics].');
 }
 
-function checkReset(line: Line, io: CommandContext): void {
+function checkReset(line: GroupsCommandLine, io: CommandContext): void {
   const option = 'Option [reset-offsets]';
   const modes = line.count('dry-run', 'execute');
   if (modes > 1) line.reject(`${option} only accepts one of [execute] and [dry-run]`);
   // At a terminal, the plan is shown with a prompt to execute it.
-  if (modes === 0 && !canAsk(io)) line.reject(`${option} takes the option: [execute] or [dry-run]`);
-  const how = { acceptsOthers: true, problemOf: timeProblem };
-  if (!line.has('group')) line.rejectOrAsk(`${option} takes the option: [group]`, ['group'], namesFor(line, io), how);
+  if (modes === 0 && !canPrompt(io)) line.reject(`${option} takes the option: [execute] or [dry-run]`);
+  const promptOptions = { allowsCustomValue: true, validate: timeFormatError };
+  if (!line.has('group'))
+    line.rejectOrPrompt(`${option} takes the option: [group]`, ['group'], promptChoices(line, io), promptOptions);
   for (const names of [SCOPES, SCENARIOS]) {
     if (line.count(...names) === 0) {
       const list = names.toSorted().map((name) => `[${name}]`);
-      line.rejectOrAsk(`${option} takes one of these options: ${list.join(', ')}`, names, namesFor(line, io), how);
+      line.rejectOrPrompt(
+        `${option} takes one of these options: ${list.join(', ')}`,
+        names,
+        promptChoices(line, io),
+        promptOptions,
+      );
     }
     for (const name of names) line.forbidWith(name, ...names.filter((other) => other !== name));
   }
 }
 
 /** Makes the checks of Kafka's tool in the same order. */
-function checkLine(line: Line, io: CommandContext): void {
+function checkArgs(line: GroupsCommandLine, io: CommandContext): void {
   line.require('bootstrap-server');
-  if (line.has('describe')) checkDescribe(line, namesFor(line, io));
+  if (line.has('describe')) checkDescribe(line, promptChoices(line, io));
   if (line.has('delete')) checkDelete(line, io);
-  if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
+  if (line.has('delete-offsets')) checkDeleteOffsets(line, promptChoices(line, io));
   if (line.has('reset-offsets')) checkReset(line, io);
   line.forbidWith('group', 'all-groups', 'list');
   line.forbidWith('topic', 'list', 'describe');
-  line.oneAction(ACTIONS, `${ACTIONS.map((action) => `--${action}`).join(', ')}.`);
+  line.requireOneAction(ACTIONS, `${ACTIONS.map((action) => `--${action}`).join(', ')}.`);
 }
 
-async function describe(context: GroupsContext, line: Line): Promise<void> {
+async function describe(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   const groupIds = line.has('all-groups')
     ? (await groupsOfKind(context, 'share')).map(({ groupId }) => groupId)
     : line.valuesOf('group');
@@ -91,7 +97,7 @@ async function describe(context: GroupsContext, line: Line): Promise<void> {
   else await describeOffsets(context, groupIds, verbose);
 }
 
-function runAction(context: GroupsContext, line: Line): Promise<void> {
+function runAction(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   if (line.has('list'))
     return printGroupsOfKind(context, 'share', line.has('state') ? (line.valueOf('state') ?? '') : undefined);
   if (line.has('describe')) return describe(context, line);
@@ -105,12 +111,12 @@ function runAction(context: GroupsContext, line: Line): Promise<void> {
     scenario: readScenario(line, SCENARIOS.find((name) => line.has(name)) ?? 'to-current'),
     execute: line.has('execute'),
     exportCsv: line.has('export'),
-    asksBack: line.count('dry-run', 'execute', 'export') === 0,
+    promptsToExecute: line.count('dry-run', 'execute', 'export') === 0,
   });
 }
 
 /** kafka-share-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
 export const tool = joptTool(SPEC, async (line, io) => {
-  checkLine(line, io);
+  checkArgs(line, io);
   await runGroupsCommand('share', line, io, (context) => runAction(context, line));
 });

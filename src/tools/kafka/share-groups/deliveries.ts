@@ -2,7 +2,7 @@
  * Shows a share group's in-flight records (acquired, or waiting for delivery). Kafka has no API for them, so they are
  * read over HTTP from local ottla brokers.
  */
-import { count, counted } from '../../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../../base/text/counts.ts';
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { partitionName } from '../../../client/types.ts';
 import type { ExplainedDeliveries } from '../../../doctor/types.ts';
@@ -12,22 +12,22 @@ import type { GroupsContext } from '../group-tools/context.ts';
 
 const MAX_ROWS = 30;
 /** The lookup is optional, so it gets only this fraction of `--timeout`. */
-const TIMEOUT_SHARE = 0.1;
+const TIMEOUT_FRACTION = 0.1;
 
 /** The records that a group has in flight at ottla's brokers on this machine; undefined when none of them knows any. */
 export async function readDeliveries(
   { client, io, timeoutMs }: GroupsContext,
   { groupId, members }: GroupDescription,
 ): Promise<ExplainedDeliveries | undefined> {
-  const [{ localBrokers }, { askForDeliveries, explainDeliveries }] = await Promise.all([
+  const [{ localBrokerHttpTargets }, { fetchDeliveries, explainDeliveries }] = await Promise.all([
     import('../../instances/local-pages.ts'),
     import('../../../doctor/share-deliveries.ts'),
   ]);
   // The offsets are printed even when the cluster cannot be described.
-  const found = await askForDeliveries(
-    await localBrokers(client, io).catch(() => []),
+  const found = await fetchDeliveries(
+    await localBrokerHttpTargets(client, io).catch(() => []),
     groupId,
-    timeoutMs * TIMEOUT_SHARE,
+    timeoutMs * TIMEOUT_FRACTION,
   );
   return found.length === 0 ? undefined : explainDeliveries(found, members);
 }
@@ -39,10 +39,11 @@ export async function printDeliveries(
   partitionCount: number,
 ): Promise<void> {
   const { partitions, rows, notes } = deliveries;
-  const sum = (field: 'lockedCount' | 'waitingCount') => partitions.reduce((total, live) => total + live[field], 0);
+  const sum = (field: 'lockedCount' | 'waitingCount') =>
+    partitions.reduce((total, partition) => total + partition[field], 0);
   const scope = partitions.length < partitionCount ? ` in ${partitions.length} of ${partitionCount} partitions` : '';
   io.stdout.write(
-    `\n${counted(sum('lockedCount'), 'record')} locked and ${count(sum('waitingCount'))} waiting${scope}.\n`,
+    `\n${pluralize(sum('lockedCount'), 'record')} locked and ${formatCount(sum('waitingCount'))} waiting${scope}.\n`,
   );
   const lines = rows
     .slice(0, MAX_ROWS)
@@ -51,6 +52,6 @@ export async function printDeliveries(
     await writeTable(io, ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }], lines);
   }
   if (rows.length > MAX_ROWS)
-    io.stdout.write(`--output json shows ${counted(rows.length - MAX_ROWS, 'more range')}.\n`);
+    io.stdout.write(`--output json shows ${pluralize(rows.length - MAX_ROWS, 'more range')}.\n`);
   for (const note of notes) io.stdout.write(`${note}\n`);
 }

@@ -11,7 +11,7 @@ import type { ExplainedDeliveries } from '../../../doctor/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printParagraph } from '../../framework/render.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';
-import { LOOKUP } from '../admin/wrong-names.ts';
+import { LOOKUP_OPTIONS } from '../admin/wrong-names.ts';
 import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
 import { type GroupsContext, printError } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson, statesAsJson } from '../group-tools/describe.ts';
@@ -19,45 +19,45 @@ import { printJson } from '../runner/json-output.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
-  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
-  { piped: ['PARTITION', 10], shown: 'Partition', cell: (row) => row.partition },
-  { piped: ['LEADER-EPOCH', 13], shown: 'Epoch', isVerbose: true, cell: (row) => row.leaderEpoch },
-  { piped: ['START-OFFSET', 13], shown: 'Start offset', cell: (row) => row.startOffset },
-  { piped: ['LAG', 0], shown: 'Lag', cell: (row) => row.lag },
+  { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
+  { piped: ['LEADER-EPOCH', 13], terminal: 'Epoch', isVerbose: true, cell: (row) => row.leaderEpoch },
+  { piped: ['START-OFFSET', 13], terminal: 'Start offset', cell: (row) => row.startOffset },
+  { piped: ['LAG', 0], terminal: 'Lag', cell: (row) => row.lag },
 ];
 
 const MEMBER_COLUMNS: readonly Column<GroupMember>[] = [
-  { piped: ['CONSUMER-ID', 15], shown: { title: 'Consumer', shorten: 'middle' }, cell: (member) => member.memberId },
-  { piped: ['HOST', 15], shown: { title: 'Host', leaveOut: 1 }, cell: (member) => member.host },
-  { piped: ['CLIENT-ID', 15], shown: { title: 'Client', leaveOut: 2 }, cell: (member) => member.clientId },
+  { piped: ['CONSUMER-ID', 15], terminal: { title: 'Consumer', shorten: 'middle' }, cell: (member) => member.memberId },
+  { piped: ['HOST', 15], terminal: { title: 'Host', dropOrder: 1 }, cell: (member) => member.host },
+  { piped: ['CLIENT-ID', 15], terminal: { title: 'Client', dropOrder: 2 }, cell: (member) => member.clientId },
   { piped: ['#PARTITIONS', 12], cell: (member) => member.assignment.length },
-  { piped: ['MEMBER-EPOCH', 13], shown: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
+  { piped: ['MEMBER-EPOCH', 13], terminal: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
   {
     piped: ['ASSIGNMENT', 0],
-    shown: { title: 'Partitions', shorten: 'end' },
+    terminal: { title: 'Partitions', shorten: 'end' },
     cell: ({ assignment }) => (assignment.length === 0 ? '' : assignmentText(assignment)),
   },
 ];
 
 const STATE_COLUMNS: readonly Column<GroupDescription>[] = [
-  { piped: ['GROUP', 15], shown: 'Group', cell: (group) => group.groupId },
+  { piped: ['GROUP', 15], terminal: 'Group', cell: (group) => group.groupId },
   {
     piped: ['COORDINATOR (ID)', 25],
-    shown: { title: 'Coordinator', leaveOut: 1 },
+    terminal: { title: 'Coordinator', dropOrder: 1 },
     cell: ({ coordinator: { host, port, id } }) => `${host}:${port}  (${id})`,
   },
-  { piped: ['STATE', 15], shown: 'State', cell: (group) => group.state },
-  { piped: ['GROUP-EPOCH', 12], shown: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+  { piped: ['STATE', 15], terminal: 'State', cell: (group) => group.state },
+  { piped: ['GROUP-EPOCH', 12], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
   {
     piped: ['ASSIGNMENT-EPOCH', 17],
-    shown: { title: 'Target epoch', leaveOut: 2 },
+    terminal: { title: 'Target epoch', dropOrder: 2 },
     isVerbose: true,
     cell: (group) => group.targetAssignmentEpoch,
   },
-  { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
+  { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
 ];
 
-function noteState(io: CommandContext, { groupId, state }: GroupDescription): void {
+function printStateNotice(io: CommandContext, { groupId, state }: GroupDescription): void {
   if (state === 'Dead') printError(io, `Share group '${groupId}' does not exist.`);
   if (state === 'Empty') printParagraph(io, `Share group '${groupId}' has no active members.`, 'stderr');
 }
@@ -66,8 +66,10 @@ function noteState(io: CommandContext, { groupId, state }: GroupDescription): vo
 function progressText({ members }: GroupDescription, offsets: readonly ShareOffset[]): string {
   const lag = offsets.reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
   if (lag > 0) {
-    const left = lag === 1 ? '1 record is not finished' : `${lag} records are not finished`;
-    return members.length === 0 ? `${left}, and the group has no members.` : `${left}: waiting, or locked by a member.`;
+    const backlogText = lag === 1 ? '1 record is not finished' : `${lag} records are not finished`;
+    return members.length === 0
+      ? `${backlogText}, and the group has no members.`
+      : `${backlogText}: waiting, or locked by a member.`;
   }
   if (offsets.some(({ startOffset }) => startOffset === undefined))
     return 'A partition gets its start offset when a member first reads it.';
@@ -75,13 +77,13 @@ function progressText({ members }: GroupDescription, offsets: readonly ShareOffs
 }
 
 /** Names the open transaction that a read_committed group waits for; undefined when there is none. */
-async function holdUpText(
+async function blockingTransactionText(
   { client, io }: GroupsContext,
   { groupId }: GroupDescription,
   offsets: readonly ShareOffset[],
 ): Promise<string | undefined> {
   const resource = { type: ConfigResourceType.GROUP, name: groupId };
-  const [configs] = await describeConfigs(client, [resource], LOOKUP);
+  const [configs] = await describeConfigs(client, [resource], LOOKUP_OPTIONS);
   const isolationLevel = configs?.entries.find(({ name }) => name === 'share.isolation.level')?.value;
   return isolationLevel === 'read_committed' ? openTransactionsText(client, offsets, io) : undefined;
 }
@@ -124,10 +126,10 @@ export async function describeOffsets(
     await printGroupTable(io, group, OFFSET_COLUMNS, offsets, verbose);
     if (!io.terminal.stdout) continue;
     // The offsets are worth showing without this explanation, too.
-    const holdUp = await holdUpText(context, group, offsets).catch(() => undefined);
+    const blockedReason = await blockingTransactionText(context, group, offsets).catch(() => undefined);
     if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
-    else if (holdUp === undefined) io.stdout.write(`\n${safeLine(progressText(group, offsets))}\n`);
-    if (holdUp !== undefined) io.stdout.write(`\n${safeLine(group.groupId)}: ${safeLine(holdUp)}\n`);
+    else if (blockedReason === undefined) io.stdout.write(`\n${safeLine(progressText(group, offsets))}\n`);
+    if (blockedReason !== undefined) io.stdout.write(`\n${safeLine(group.groupId)}: ${safeLine(blockedReason)}\n`);
   }
 }
 
@@ -140,7 +142,7 @@ export async function describeMembers(
   const groups = await describeGroups(context, groupIds, describeShareGroups);
   if (context.json) return printJson(context.io, membersAsJson(groups));
   for (const group of groups) {
-    noteState(context.io, group);
+    printStateNotice(context.io, group);
     const members = group.members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1));
     if (members.length > 0) await printGroupTable(context.io, group, MEMBER_COLUMNS, members, verbose);
   }
@@ -157,7 +159,7 @@ export async function describeStates(
   if (context.json) return printJson(io, statesAsJson(groups));
   if (io.terminal.stdout) return printColumns(io, STATE_COLUMNS, groups, verbose);
   for (const group of groups) {
-    noteState(io, group);
+    printStateNotice(io, group);
     await printColumns(io, STATE_COLUMNS, [group], verbose);
   }
 }

@@ -7,7 +7,7 @@ import { STORAGE_PARSER } from './options.ts';
 const SPEC: ArgparseSpec = {
   name: 'kafka-storage',
   summary: "Prepare and inspect a node's log directories",
-  answersInJson: true,
+  supportsJsonOutput: true,
   parser: STORAGE_PARSER,
   helpExitCode: 0,
   examples: {

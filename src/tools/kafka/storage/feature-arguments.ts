@@ -8,7 +8,7 @@ import {
   metadataVersionName,
 } from '../../../configs/features.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { parseLevel, releaseLevel } from '../versions/feature-commands.ts';
 
 /** The feature levels of a new directory, sorted by name; metadata.version and kraft.version are included. */
@@ -16,37 +16,38 @@ export type FeatureLevels = ReadonlyMap<string, number>;
 
 function metadataLevel(
   release: string | undefined,
-  given: ReadonlyMap<string, number>,
+  requested: ReadonlyMap<string, number>,
   allowsUnstable: boolean,
 ): number {
-  const released = release === undefined ? undefined : releaseLevel(release, allowsUnstable);
-  const level = given.get(METADATA_VERSION);
-  if (level === undefined) return released ?? LATEST_METADATA_VERSION;
-  if (released !== undefined) {
-    throw terse('Use --release-version instead of --feature metadata.version=X to avoid ambiguity.');
+  const releaseMetadataLevel = release === undefined ? undefined : releaseLevel(release, allowsUnstable);
+  const level = requested.get(METADATA_VERSION);
+  if (level === undefined) return releaseMetadataLevel ?? LATEST_METADATA_VERSION;
+  if (releaseMetadataLevel !== undefined) {
+    throw terseError('Use --release-version instead of --feature metadata.version=X to avoid ambiguity.');
   }
   const name = metadataVersionName(level);
   if (name === undefined) throw illegalArgument(`No MetadataVersion with feature level ${level}`);
-  if (level > LATEST_METADATA_VERSION && !allowsUnstable) throw terse(`metadata.version ${name} is not yet stable.`);
+  if (level > LATEST_METADATA_VERSION && !allowsUnstable)
+    throw terseError(`metadata.version ${name} is not yet stable.`);
   return level;
 }
 
-function kraftLevel(given: number | undefined, isDynamic: boolean): number {
-  if (given === undefined) return isDynamic ? 1 : 0;
+function kraftLevel(requested: number | undefined, isDynamic: boolean): number {
+  if (requested === undefined) return isDynamic ? 1 : 0;
   const flags = '--standalone, --initial-controllers, or --no-initial-controllers';
-  if (given === 0 && isDynamic) {
-    throw terse(
+  if (requested === 0 && isDynamic) {
+    throw terseError(
       `Cannot set kraft.version to 0 if controller.quorum.voters is empty and one of the flags ${flags} is used. ` +
         'For dynamic controllers support, try removing the --feature flag for kraft.version.',
     );
   }
-  if (given !== 0 && !isDynamic) {
-    throw terse(
-      `Cannot set kraft.version to ${given} unless controller.quorum.voters is empty and one of the flags ${flags} ` +
+  if (requested !== 0 && !isDynamic) {
+    throw terseError(
+      `Cannot set kraft.version to ${requested} unless controller.quorum.voters is empty and one of the flags ${flags} ` +
         `is used. For dynamic controllers support, try using one of ${flags} and removing controller.quorum.voters.`,
     );
   }
-  return given;
+  return requested;
 }
 
 function checkLevel(name: string, level: number, all: FeatureLevels): void {
@@ -68,20 +69,22 @@ export function featureLevels(
   allowsUnstable: boolean,
 ): FeatureLevels {
   const failure = (message: string) => new JavaException('java.lang.RuntimeException', message);
-  const given = new Map(features.map((text) => parseLevel(text, failure)));
-  const metadataVersion = metadataLevel(release, given, allowsUnstable);
+  const requested = new Map(features.map((text) => parseLevel(text, failure)));
+  const metadataVersion = metadataLevel(release, requested, allowsUnstable);
   const known = FEATURES.map(({ name }) => name).sort();
-  for (const name of [...given.keys()].sort()) {
+  for (const name of [...requested.keys()].sort()) {
     if (name === METADATA_VERSION || known.includes(name)) continue;
-    throw terse(`Unsupported feature: ${name}. Supported features are: ${known.join(', ')}`);
+    throw terseError(`Unsupported feature: ${name}. Supported features are: ${known.join(', ')}`);
   }
   const levels = new Map([[METADATA_VERSION, metadataVersion]]);
   for (const feature of FEATURES) {
-    const own = given.get(feature.name);
+    const requestedLevel = requested.get(feature.name);
     const isKraft = feature.name === KRAFT_VERSION;
     levels.set(
       feature.name,
-      isKraft ? kraftLevel(own, isDynamicQuorum) : (own ?? defaultLevel(feature, metadataVersion)),
+      isKraft
+        ? kraftLevel(requestedLevel, isDynamicQuorum)
+        : (requestedLevel ?? defaultLevel(feature, metadataVersion)),
     );
   }
   const sorted = new Map([...levels].sort(([a], [b]) => (a < b ? -1 : 1)));

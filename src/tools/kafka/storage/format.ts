@@ -10,7 +10,7 @@ import { writeBootstrapCheckpoint } from '../../../raft/storage/bootstrap-checkp
 import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../java/errors.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 import { type FeatureLevels, featureLevels } from './feature-arguments.ts';
 import { readMetaPropertiesFile } from './meta-properties.ts';
@@ -19,7 +19,7 @@ import { parseScramArgument, type ScramCredential } from './scram-argument.ts';
 import { parseVoters, type VoterArgument } from './voters-argument.ts';
 
 /** The checked arguments of a format run. */
-interface Plan {
+interface FormatPlan {
   readonly config: NodeConfig;
   readonly clusterId: string;
   readonly levels: FeatureLevels;
@@ -29,7 +29,7 @@ interface Plan {
 }
 
 function standaloneVoter(config: NodeConfig, io: CommandContext): VoterArgument[] {
-  if (!config.isController) throw terse('You can only use --standalone on a controller.');
+  if (!config.isController) throw terseError('You can only use --standalone on a controller.');
   const { nodeId, controllerAddress } = config;
   if (controllerAddress === undefined) {
     throw new JavaException('java.lang.RuntimeException', 'No controller listeners found.');
@@ -42,7 +42,7 @@ function votersOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContex
   const initialControllers = parsed.valueOf('initial-controllers');
   const isStandalone = parsed.has('standalone');
   if (config.hasStaticVoters && (initialControllers !== undefined || isStandalone)) {
-    throw terse(
+    throw terseError(
       'You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. ' +
         'If you want to use dynamic quorum, please remove controller.quorum.voters and specify ' +
         'controller.quorum.bootstrap.servers instead.',
@@ -53,7 +53,7 @@ function votersOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContex
   if (isStandalone) voters = standaloneVoter(config, io);
   const needsChoice = config.isController && !config.hasStaticVoters && !parsed.has('no-initial-controllers');
   if (needsChoice && voters === undefined) {
-    throw terse(
+    throw terseError(
       'Because controller.quorum.voters is not set on this controller, you must specify one of the following: ' +
         '--standalone, --initial-controllers, or --no-initial-controllers.',
     );
@@ -61,7 +61,7 @@ function votersOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContex
   return voters;
 }
 
-function planOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContext): Plan {
+function planOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContext): FormatPlan {
   const voters = votersOf(parsed, config, io);
   const levels = featureLevels(
     parsed.valueOf('release-version'),
@@ -71,14 +71,14 @@ function planOf(parsed: ParsedArguments, config: NodeConfig, io: CommandContext)
   );
   const scramArguments = parsed.valuesOf('add-scram');
   if (scramArguments.length > 0 && !isScramSupported(levels.get(METADATA_VERSION) ?? 0)) {
-    throw terse('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+    throw terseError('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
   const scram = scramArguments.map((argument) => parseScramArgument(argument, io.random));
   return { config, clusterId: parsed.valueOf('cluster-id') ?? '', levels, scram, voters };
 }
 
 /** Returns the directories that are formatted already. Throws when one of them belongs to another node or cluster. */
-function formattedDirectories({ config, clusterId }: Plan): string[] {
+function formattedDirectories({ config, clusterId }: FormatPlan): string[] {
   return directoriesOf(config).filter((directory) => {
     const properties = readMetaPropertiesFile(directory);
     if (properties === undefined) return false;
@@ -112,7 +112,7 @@ function featureRecords(levels: FeatureLevels): MetadataRecord[] {
   });
 }
 
-function bootstrapRecords({ levels, scram }: Plan): MetadataRecord[] {
+function bootstrapRecords({ levels, scram }: FormatPlan): MetadataRecord[] {
   return [
     ...featureRecords(levels),
     ...scram.map((credential) => metadataRecord('UserScramCredentialRecord', { ...credential })),
@@ -120,7 +120,7 @@ function bootstrapRecords({ levels, scram }: Plan): MetadataRecord[] {
 }
 
 /** Prints a record like Java's toString; bytes are signed. */
-function printedRecord(record: MetadataRecord): string {
+function recordToString(record: MetadataRecord): string {
   const fields = Object.entries(record.body).map(([name, value]) => {
     if (typeof value === 'string') return `${name}='${value}'`;
     if (Buffer.isBuffer(value)) return `${name}=[${[...new Int8Array(value)].join(', ')}]`;
@@ -129,14 +129,19 @@ function printedRecord(record: MetadataRecord): string {
   return `ApiMessageAndVersion(${record.type}(${fields.join(', ')}) at version ${record.version})`;
 }
 
-function directoryKind({ config, voters }: Plan, directory: string): string {
+function directoryKind({ config, voters }: FormatPlan, directory: string): string {
   if (directory !== config.metadataLogDir) return 'data directory';
   if (voters === undefined) return 'metadata directory';
   const isVoter = voters.some(({ id }) => id === config.nodeId);
   return isVoter ? 'dynamic metadata voter directory' : 'dynamic metadata directory';
 }
 
-function writeDirectory(plan: Plan, directory: string, records: readonly MetadataRecord[], io: CommandContext): void {
+function writeDirectory(
+  plan: FormatPlan,
+  directory: string,
+  records: readonly MetadataRecord[],
+  io: CommandContext,
+): void {
   const { config, clusterId, voters, levels } = plan;
   const holdsMetadata = directory === config.metadataLogDir;
   const ownVoter = holdsMetadata ? voters?.find(({ id }) => id === config.nodeId) : undefined;
@@ -173,7 +178,7 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
   const formatted = formattedDirectories(plan);
   const [first] = formatted;
   if (first !== undefined && !parsed.has('ignore-formatted')) {
-    throw terse(
+    throw terseError(
       `Log directory ${first} is already formatted. ` +
         'Use --ignore-formatted to ignore this directory and format the others.',
     );
@@ -187,7 +192,7 @@ export function format(parsed: ParsedArguments, io: CommandContext): number {
   if (parsed.output === 'text') {
     if (missing.length === 0) io.stdout.write('All of the log directories are already formatted.\n');
     else {
-      const printed = records.map(printedRecord).join(', ');
+      const printed = records.map(recordToString).join(', ');
       io.stdout.write(
         `Bootstrap metadata: BootstrapMetadata(records=[${printed}], metadataVersionLevel=${metadataVersion}, ` +
           'source=format command)\n',

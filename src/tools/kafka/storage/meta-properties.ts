@@ -13,7 +13,7 @@ export function readMetaPropertiesFile(directory: string): Properties | undefine
 }
 
 /** Returns Kafka's error text for an invalid meta.properties; undefined when it is valid. */
-export function problemOf(properties: Properties): string | undefined {
+export function validateMetaProperties(properties: Properties): string | undefined {
   const version = properties.get('version');
   if (version !== undefined && version !== '0' && version !== '1') {
     return `Unable to parse meta.properties version '${version}'`;

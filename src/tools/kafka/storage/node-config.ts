@@ -1,6 +1,6 @@
 import { logDirPath } from '../../../configs/log-dirs.ts';
 import { listOf, type Properties } from '../../../configs/properties.ts';
-import { reportWrongSettings } from '../../../network/errors.ts';
+import { reportInvalidSettings } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
@@ -73,7 +73,7 @@ export function readNodeConfig(path: string, io: CommandContext): NodeConfig {
   } catch (error) {
     // The file is the only source, also of a property that is missing.
     io.target.origins.set(WHOLE_FILE, path);
-    reportWrongSettings([WHOLE_FILE]);
+    reportInvalidSettings([WHOLE_FILE]);
     throw error;
   }
 }

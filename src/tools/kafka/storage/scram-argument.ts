@@ -7,7 +7,7 @@ import {
   signature,
   storedKeyOf,
 } from '../../../security/sasl/scram-keys.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 
 /** A SCRAM credential, as stored in the metadata log. */
 export interface ScramCredential {
@@ -32,9 +32,9 @@ function randomSalt(random: Random): Buffer {
   return Buffer.from(number.toString(36));
 }
 
-function decodeBase64(text: string, what: string): Buffer {
+function decodeBase64(text: string, fieldName: string): Buffer {
   const isBase64 = /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.replace(/(?<!=)=+$/, '').length % 4 !== 1;
-  if (!isBase64) throw terse(`Failed to decode given ${what}: ${what === 'salt' ? text : '[hidden]'}`);
+  if (!isBase64) throw terseError(`Failed to decode given ${fieldName}: ${fieldName === 'salt' ? text : '[hidden]'}`);
   return Buffer.from(text, 'base64');
 }
 
@@ -44,7 +44,8 @@ function components(text: string): Map<string, string> {
   for (const part of text.split(text.includes(',') ? ',' : / (?=(?:name|password|salt|saltedpassword|iterations)=)/)) {
     const at = part.indexOf('=');
     // After a password, this may be the rest of a password with a comma.
-    if (at < 0) throw terse(`No equals sign found in SCRAM component: ${parts.has('password') ? '[hidden]' : part}`);
+    if (at < 0)
+      throw terseError(`No equals sign found in SCRAM component: ${parts.has('password') ? '[hidden]' : part}`);
     const value = part.slice(at + 1);
     parts.set(part.slice(0, at), /^".*"$/s.test(value) ? value.slice(1, -1) : value);
   }
@@ -58,14 +59,14 @@ function take(parts: Map<string, string>, name: string): string | undefined {
 }
 
 function iterationsOf(text: string | undefined, mechanismName: string): number {
-  if (text !== undefined && !/^[+-]?\d+$/.test(text)) throw terse(`Failed to parse iterations count: ${text}`);
+  if (text !== undefined && !/^[+-]?\d+$/.test(text)) throw terseError(`Failed to parse iterations count: ${text}`);
   const iterations = text === undefined ? DEFAULT_ITERATIONS : Number(text);
-  const printed = mechanismName.replaceAll('-', '_');
+  const enumName = mechanismName.replaceAll('-', '_');
   if (iterations < MIN_ITERATIONS) {
-    throw terse(`The 'iterations' value must be >= ${MIN_ITERATIONS} for add-scram using ${printed}`);
+    throw terseError(`The 'iterations' value must be >= ${MIN_ITERATIONS} for add-scram using ${enumName}`);
   }
   if (iterations > MAX_ITERATIONS) {
-    throw terse(`The 'iterations' value must be <= ${MAX_ITERATIONS} for add-scram using ${printed}`);
+    throw terseError(`The 'iterations' value must be <= ${MAX_ITERATIONS} for add-scram using ${enumName}`);
   }
   return iterations;
 }
@@ -73,13 +74,13 @@ function iterationsOf(text: string | undefined, mechanismName: string): number {
 function split(argument: string): { mechanismName: string; mechanism: ScramHash; settings: string } {
   const text = argument.trim();
   const at = text.indexOf('=');
-  if (at < 0) throw terse(`Failed to find equals sign in SCRAM argument '${text}'`);
+  if (at < 0) throw terseError(`Failed to find equals sign in SCRAM argument '${text}'`);
   const mechanismName = text.slice(0, at);
   const settings = text.slice(at + 1);
   const mechanism = Object.hasOwn(MECHANISMS, mechanismName) ? MECHANISMS[mechanismName] : undefined;
-  if (mechanism === undefined) throw terse(`The add-scram mechanism ${mechanismName} is not supported.`);
-  if (!settings.startsWith('[')) throw terse('Expected configuration string to start with [');
-  if (!settings.endsWith(']')) throw terse('Expected configuration string to end with ]');
+  if (mechanism === undefined) throw terseError(`The add-scram mechanism ${mechanismName} is not supported.`);
+  if (!settings.startsWith('[')) throw terseError('Expected configuration string to start with [');
+  if (!settings.endsWith(']')) throw terseError('Expected configuration string to end with ]');
   return { mechanismName, mechanism, settings: settings.slice(1, -1) };
 }
 
@@ -88,19 +89,19 @@ export function parseScramArgument(argument: string, random: Random): ScramCrede
   const { mechanismName, mechanism, settings } = split(argument);
   const parts = components(settings);
   const name = take(parts, 'name');
-  if (name === undefined) throw terse("You must supply 'name' to add-scram");
+  if (name === undefined) throw terseError("You must supply 'name' to add-scram");
   const saltText = take(parts, 'salt');
   const givenSalt = saltText === undefined ? undefined : decodeBase64(saltText, 'salt');
   const iterationsText = take(parts, 'iterations');
   const password = take(parts, 'password');
   const saltedText = take(parts, 'saltedpassword');
   if (password === undefined && saltedText === undefined) {
-    throw terse("You must supply one of 'password' or 'saltedpassword' to add-scram");
+    throw terseError("You must supply one of 'password' or 'saltedpassword' to add-scram");
   }
   if (password === undefined && givenSalt === undefined) {
-    throw terse("You must supply 'salt' with 'saltedpassword' to add-scram");
+    throw terseError("You must supply 'salt' with 'saltedpassword' to add-scram");
   }
-  if (parts.size > 0) throw terse(`Unknown SCRAM configurations: ${[...parts.keys()].sort().join(', ')}`);
+  if (parts.size > 0) throw terseError(`Unknown SCRAM configurations: ${[...parts.keys()].sort().join(', ')}`);
   const iterations = iterationsOf(iterationsText, mechanismName);
   const salt = givenSalt ?? randomSalt(random);
   const salted =

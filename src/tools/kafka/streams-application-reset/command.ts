@@ -14,14 +14,14 @@ import { resetApplication } from './reset.ts';
 const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
   name: 'kafka-streams-application-reset',
   summary: 'Reset a streams application, so that it processes its input again',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: STREAMS_APPLICATION_RESET_OPTIONS,
-  helpSentence:
+  helpMessage:
     'This tool helps to quickly reset an application in order to reprocess its data from scratch.\n* This tool resets offsets of input topics to the earliest available offset (by default), or to a specific defined position* This tool deletes the internal topics that were created by Kafka Streams (topics starting with "<application.id>-").\nThe tool finds these internal topics automatically. If the topics flagged automatically for deletion by the dry-run are unsuitable, you can specify a subset with the "--internal-topics" option.\n* This tool will not delete output topics (if you want to delete them, you need to do it yourself with the bin/kafka-topics.sh command).\n* This tool will not clean up the local state on the stream application instances (the persisted stores used to cache aggregation results).\nYou need to call KafkaStreams#cleanUp() in your application or manually delete them from the directory specified by "state.dir" configuration ($' +
     '{java.io.tmpdir}/kafka-streams/<application.id> by default).\n* When long session timeout has been configured, active members could take longer to get expired on the broker thus blocking the reset job to complete. Use the "--force" option could remove those left-over members immediately. Make sure to stop all stream applications when this option is specified to avoid unexpected disruptions.\n\n*** Important! You will get wrong output if you don\'t clean up the local stores after running the reset tool!\n\n*** Warning! This tool makes irreversible changes to your application. It is strongly recommended that you run this once with "--dry-run" to preview your changes before making them.\n\n',
   parserErrors: 'message and usage',
   runsWithoutArguments: true,
-  connects: { writes: true, destroys: true, oldConfig: 'config-file', hasDefaultAddress: true },
+  connects: { writes: true, destroys: true, deprecatedConfigOption: 'config-file', hasDefaultAddress: true },
   failure,
   examples: {
     '--bootstrap-server localhost:9092 --application-id my-app --input-topics t --dry-run':
@@ -30,7 +30,7 @@ const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
   },
 };
 
-type Line = CommandLine<typeof STREAMS_APPLICATION_RESET_OPTIONS>;
+type ResetCommandLine = CommandLine<typeof STREAMS_APPLICATION_RESET_OPTIONS>;
 
 const RESET_FAILED = 'Resetting offsets failed.';
 const SCENARIOS = [
@@ -43,7 +43,7 @@ const SCENARIOS = [
   'shift-by',
 ] as const;
 
-async function reset(line: Line, io: CommandContext): Promise<number> {
+async function reset(line: ResetCommandLine, io: CommandContext): Promise<number> {
   if (line.has('config-file')) printDeprecation(io, 'config-file', 'command-config');
   const topicsOf = (kind: 'input' | 'intermediate' | 'internal') =>
     line.valuesOf(`${kind}-topics`).flatMap((list) => list.split(',').filter((topic) => topic !== ''));
@@ -69,11 +69,11 @@ async function reset(line: Line, io: CommandContext): Promise<number> {
 function failure(thrown: unknown): CommandError {
   // The group tools wrap the exception of a wrong time; this tool does not.
   const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
-  const lead = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? `ERROR: ${RESET_FAILED}\n` : '';
+  const prefix = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? `ERROR: ${RESET_FAILED}\n` : '';
   const text = javaToString(error);
   return javaFailure(error, {
-    stderr: `${lead}ERROR: ${text}\n${javaTrace(error, text)}\n`,
-    reason: lead === '' ? text : RESET_FAILED,
+    stderr: `${prefix}ERROR: ${text}\n${javaTrace(error, text)}\n`,
+    reason: prefix === '' ? text : RESET_FAILED,
   });
 }
 

@@ -7,13 +7,13 @@ import { removeGroupMembers } from '../../../client/admin/groups/group-changes.t
 import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { printLine } from '../../framework/render.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { futureException, type GroupsContext } from '../group-tools/context.ts';
 import { JavaException } from '../java/errors.ts';
 import { describeGroup } from '../streams-groups/describe.ts';
 
 const DESCRIBE_TIMEOUT_MS = 10_000;
-const STOP_THEM = 'Make sure to stop all running application instances before running the reset tool.';
+const STOP_INSTANCES_HINT = 'Make sure to stop all running application instances before running the reset tool.';
 
 function stillActive(message: string, reason = message): JavaException {
   return new JavaException('java.lang.IllegalStateException', message, { cause: new Error(reason) });
@@ -27,7 +27,7 @@ export async function requireStopped(
 ): Promise<void> {
   const { client, io } = context;
   const timeoutMs = Math.min(context.timeoutMs, DESCRIBE_TIMEOUT_MS);
-  const group = (await asExecution(describeConsumerGroups(client, [groupId], { timeoutMs }))).get(groupId);
+  const group = (await withExecutionException(describeConsumerGroups(client, [groupId], { timeoutMs }))).get(groupId);
   if (group instanceof KafkaError) {
     if (group.errorName !== 'GROUP_ID_NOT_FOUND') throw futureException(group);
     return isDryRun ? undefined : requireNoStreamsMembers(context, groupId);
@@ -36,13 +36,13 @@ export async function requireStopped(
   if (!force) {
     throw stillActive(
       `Consumer group '${groupId}' is still active and has following members: [${group.members.map(memberText).join(', ')}]. ` +
-        `${STOP_THEM} You can use option '--force' to remove active members from the group.`,
+        `${STOP_INSTANCES_HINT} You can use option '--force' to remove active members from the group.`,
       `the application ${safeLine(groupId)} still has members. Stop its instances; if they have stopped, --force removes them`,
     );
   }
   printLine(io, `Force deleting all active members in the group: ${groupId}`);
   if (isDryRun) return;
-  for (const error of (await asExecution(removeGroupMembers(client, groupId, group.members))).values()) {
+  for (const error of (await withExecutionException(removeGroupMembers(client, groupId, group.members))).values()) {
     // A member may have left in the meantime.
     if (error !== undefined && error.errorName !== 'UNKNOWN_MEMBER_ID') throw futureException(error);
   }
@@ -52,7 +52,8 @@ export async function requireStopped(
 async function requireNoStreamsMembers(context: GroupsContext, groupId: string): Promise<void> {
   const group = await describeGroup(context, groupId);
   if (!(group instanceof KafkaError)) {
-    if (group.members.length > 0) throw stillActive(`Streams group '${groupId}' is still active. ${STOP_THEM}`);
+    if (group.members.length > 0)
+      throw stillActive(`Streams group '${groupId}' is still active. ${STOP_INSTANCES_HINT}`);
   } else if (group.errorName !== 'GROUP_ID_NOT_FOUND' && group.errorName !== 'UNSUPPORTED_VERSION') {
     throw futureException(group);
   }

@@ -7,7 +7,7 @@ import type { GroupsContext } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
 import { logOffsets } from '../group-tools/offsets.ts';
 import { currentOffsets, type ResetScenario, timeOf } from '../group-tools/reset.ts';
-import { illegalArgument, JavaException, numberFormat } from '../java/errors.ts';
+import { illegalArgument, JavaException, numberFormatException } from '../java/errors.ts';
 
 export const PARSE_EXCEPTION = 'java.text.ParseException';
 export const IO_EXCEPTION = 'java.io.IOException';
@@ -25,7 +25,7 @@ export async function planInputOffsets(
   partitions: readonly TopicPartition[],
   scenario: ResetScenario,
 ): Promise<PlannedOffset[]> {
-  const offsetOf = await ruleOf(context, group, partitions, scenario);
+  const offsetOf = await offsetResolver(context, group, partitions, scenario);
   const starts = await logOffsets(context, partitions, OffsetSpec.EARLIEST);
   const ends = await logOffsets(context, partitions, OffsetSpec.LATEST);
   return partitions.map(({ topic, partition }) => {
@@ -35,14 +35,14 @@ export async function planInputOffsets(
   });
 }
 
-async function ruleOf(
+async function offsetResolver(
   context: GroupsContext,
   group: string,
   partitions: readonly TopicPartition[],
   scenario: ResetScenario,
 ): Promise<(range: PartitionRange) => number> {
   const { io } = context;
-  const within = ({ start, end }: PartitionRange, offset: number): number => {
+  const clamp = ({ start, end }: PartitionRange, offset: number): number => {
     if (offset > start && offset < end) return offset;
     const [side, limit] = offset >= end ? ['higher than latest', end] : ['lower than earliest', start];
     // Kafka's tool also reports an offset that equals the limit.
@@ -52,17 +52,17 @@ async function ruleOf(
   };
   switch (scenario.kind) {
     case 'to-offset':
-      return (range) => within(range, scenario.offset);
+      return (range) => clamp(range, scenario.offset);
     case 'shift-by': {
       const committed = await currentOffsets(context, group);
-      return (range) => within(range, (committed.get(range.name) ?? range.end) + scenario.count);
+      return (range) => clamp(range, (committed.get(range.name) ?? range.end) + scenario.count);
     }
     case 'from-file': {
       const plan = readPlan(context, scenario.text);
       return (range) => {
         const offset = plan.get(range.name);
         if (offset === undefined) throw illegalArgument(`The reset plan has no offset for partition ${range.name}.`);
-        return within(range, offset);
+        return clamp(range, offset);
       };
     }
     case 'to-datetime':
@@ -76,8 +76,8 @@ async function ruleOf(
       return ({ name, topic, partition, end }) => {
         const offset = found.get(name) ?? -1;
         if (offset >= 0) return offset;
-        const what = `Partition ${partition} from topic ${topic} is empty, without a committed record.`;
-        io.stdout.write(`${what} Falling back to latest known offset.\n`);
+        const message = `Partition ${partition} from topic ${topic} is empty, without a committed record.`;
+        io.stdout.write(`${message} Falling back to latest known offset.\n`);
         return end;
       };
     }
@@ -98,7 +98,7 @@ function readPlan({ io }: GroupsContext, path: string): Map<string, number> {
         'Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`.',
       );
     }
-    for (const number of numbers) if (!/^[+-]?\d+$/.test(number)) throw numberFormat(number);
+    for (const number of numbers) if (!/^[+-]?\d+$/.test(number)) throw numberFormatException(number);
     plan.set(partitionName(topic, Number(numbers[0])), Number(numbers[1]));
   }
   return plan;

@@ -2,8 +2,8 @@ import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
-import { isWatched } from '../../terminal/terminal.ts';
-import { asExecution } from '../admin/admin-session.ts';
+import { isTerminalOutput } from '../../terminal/terminal.ts';
+import { withExecutionException } from '../admin/admin-session.ts';
 import { missingGroup } from '../admin/wrong-names.ts';
 import { futureException, type GroupsContext } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
@@ -46,15 +46,15 @@ function printLines({ io, json }: GroupsContext, ...lines: string[]): void {
 export async function resetApplication(context: GroupsContext, request: ApplicationReset): Promise<number> {
   const { applicationId, inputTopics, intermediateTopics, isDryRun } = request;
   await requireStopped(context, applicationId, request);
-  const listed = await asExecution(listTopics(context.client));
-  const existing = inHashMapOrder(listed, ({ name }) => name).map(({ name }) => name);
-  const named = [...inputTopics, ...intermediateTopics];
-  const missingTopics = named.filter((topic) => !existing.includes(topic));
+  const listings = await withExecutionException(listTopics(context.client));
+  const existing = inHashMapOrder(listings, ({ name }) => name).map(({ name }) => name);
+  const userTopics = [...inputTopics, ...intermediateTopics];
+  const missingTopics = userTopics.filter((topic) => !existing.includes(topic));
   const { client, io } = context;
-  const missing = isWatched(io) ? await missingGroup(client, applicationId, ['streams', 'consumer']) : undefined;
-  announce(context, request, missingTopics);
-  const offsets = named.length > missingTopics.length ? await resetOffsets(context, request, existing) : [];
-  const inferred = existing.filter((topic) => looksInternal(topic, applicationId) && !named.includes(topic));
+  const missing = isTerminalOutput(io) ? await missingGroup(client, applicationId, ['streams', 'consumer']) : undefined;
+  printPreamble(context, request, missingTopics);
+  const offsets = userTopics.length > missingTopics.length ? await resetOffsets(context, request, existing) : [];
+  const inferred = existing.filter((topic) => looksInternal(topic, applicationId) && !userTopics.includes(topic));
   const internalTopics = await deleteTopicsOf(context, request, inferred);
   if (context.json) printJson(context.io, { applicationId, isDryRun, offsets, internalTopics, missingTopics });
   if (missing !== undefined) {
@@ -66,7 +66,7 @@ export async function resetApplication(context: GroupsContext, request: Applicat
   return missingTopics.length > 0 ? 1 : 0;
 }
 
-function announce(context: GroupsContext, request: ApplicationReset, missingTopics: readonly string[]): void {
+function printPreamble(context: GroupsContext, request: ApplicationReset, missingTopics: readonly string[]): void {
   const { inputTopics, intermediateTopics } = request;
   const print = (line: string) => printLines(context, line);
   if (request.isDryRun)

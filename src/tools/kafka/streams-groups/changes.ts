@@ -7,7 +7,7 @@ import { deleteTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { printLine } from '../../framework/render.ts';
-import { isWatched } from '../../terminal/terminal.ts';
+import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroupText } from '../admin/wrong-names.ts';
 import {
   futureException,
@@ -16,10 +16,11 @@ import {
   runtimeException,
   throwableText,
 } from '../group-tools/context.ts';
-import { deletionPlan, printDeletions, quoted } from '../group-tools/delete.ts';
+import { deletionPlan, printDeletions, quoteGroupIds } from '../group-tools/delete.ts';
 import { committedOffsets } from '../group-tools/offsets.ts';
 import {
   checkPartitions,
+  confirmAndSetOffsets,
   currentOffsets,
   type GroupPlan,
   NO_SCENARIO,
@@ -27,7 +28,6 @@ import {
   planOffsets,
   printPlans,
   type ResetRequest,
-  setAfterAsking,
   setOffsets,
 } from '../group-tools/reset.ts';
 import { illegalArgument } from '../java/errors.ts';
@@ -93,9 +93,11 @@ export async function deleteStreamsGroups(
   for (const group of withTopics ? empty : [])
     topics.set(group, deletableTopics(context, await requireGroup(context, group)));
   const results = await deleteGroups(client, empty, { timeoutMs, callName: 'deleteConsumerGroups' });
-  const cleaned = [...topics].filter(([group, names]) => names.length > 0 && results.get(group) === undefined);
+  const topicsOfDeletedGroups = [...topics].filter(
+    ([group, names]) => names.length > 0 && results.get(group) === undefined,
+  );
   let failuresText = '';
-  for (const [group, names] of cleaned) {
+  for (const [group, names] of topicsOfDeletedGroups) {
     const failures = await deleteInternalTopics(context, names);
     for (const { topic } of failures) printLine(io, `Failed to delete internal topic: ${topic}`);
     if (failures[0] === undefined) continue;
@@ -108,8 +110,8 @@ export async function deleteStreamsGroups(
   };
   await printDeletions(context, 'streams', new Map(requested.map((group) => [group, resultOf(group)])));
   if (failuresText !== '') io.stdout.write(`Deletion of some associated internal topics failed:\n${failuresText}`);
-  else if (cleaned.length > 0) {
-    const groups = quoted(cleaned.map(([group]) => group));
+  else if (topicsOfDeletedGroups.length > 0) {
+    const groups = quoteGroupIds(topicsOfDeletedGroups.map(([group]) => group));
     printLine(io, `Deletion of associated internal topics of the streams groups (${groups}) was successful.`);
   }
 }
@@ -125,7 +127,7 @@ export async function resetOffsets(context: GroupsContext, request: StreamsReset
   for (const group of inHashMapOrder([...new Set(request.groups)], (name) => name))
     plans.push(await resetGroup(context, request, group));
   await printPlans(context, request, plans, PLAN_WIDTHS);
-  if (request.asksBack) await setAfterAsking(context, plans);
+  if (request.promptsToExecute) await confirmAndSetOffsets(context, plans);
 }
 
 async function resetGroup(context: GroupsContext, request: StreamsReset, group: string): Promise<GroupPlan> {
@@ -133,13 +135,13 @@ async function resetGroup(context: GroupsContext, request: StreamsReset, group: 
   const isUnknown = description instanceof KafkaError;
   if (isUnknown && description.errorName !== 'GROUP_ID_NOT_FOUND') throw runtimeException(futureException(description));
   if (!isUnknown && description.members.length > 0) {
-    const rule = `Assignments can only be reset if the group '${group}' is inactive`;
-    printError(context.io, `${rule}, but the current state is ${description.groupState}.`);
+    const requirement = `Assignments can only be reset if the group '${group}' is inactive`;
+    printError(context.io, `${requirement}, but the current state is ${description.groupState}.`);
     return { group, before: new Map(), offsets: [] };
   }
   const before = await currentOffsets(context, group);
   const partitions = await scopeOf(context, request, group, before);
-  const scenario = request.scenario ?? request.rejectOrAsk(NO_SCENARIO, 'scenario');
+  const scenario = request.scenario ?? request.rejectOrPrompt(NO_SCENARIO, 'scenario');
   // Kafka's tool goes on and deletes the state of an application whose offsets it has not reset.
   if (partitions === undefined) return { group, before, offsets: [] };
   const { groupOptions, internalTopics } = request;
@@ -169,15 +171,15 @@ async function resetGroup(context: GroupsContext, request: StreamsReset, group: 
 async function scopeOf(context: GroupsContext, request: StreamsReset, group: string, committed: GroupPlan['before']) {
   if (request.allTopics) return inputPartitions(context, group);
   if (request.topics.length === 0 && request.scenario?.kind !== 'from-file') {
-    request.rejectOrAsk('One of the reset scopes should be defined: --all-input-topics, --input-topic.', 'scope');
+    request.rejectOrPrompt('One of the reset scopes should be defined: --all-input-topics, --input-topic.', 'scope');
   }
   const partitions = await partitionsOfTopics(context, request.topics);
   await checkPartitions(context, partitions);
   const { client, io } = context;
-  const foreign = partitions.map(nameOfPartition).filter((name) => !committed.has(name));
-  if (foreign.length === 0) return partitions;
-  if (isWatched(io)) {
-    const withoutOffsets = `the group ${safeLine(group)} has no offsets for ${foreign.join(', ')}, so nothing was reset`;
+  const uncommitted = partitions.map(nameOfPartition).filter((name) => !committed.has(name));
+  if (uncommitted.length === 0) return partitions;
+  if (isTerminalOutput(io)) {
+    const withoutOffsets = `the group ${safeLine(group)} has no offsets for ${uncommitted.join(', ')}, so nothing was reset`;
     printError(io, (await missingGroupText(client, group, 'streams')) ?? withoutOffsets);
   } else printError(io, `One or more topics are not part of the group '${group}'.`);
   return undefined;

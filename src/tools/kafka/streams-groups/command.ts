@@ -1,8 +1,8 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { canAsk } from '../../terminal/terminal.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { clusterNames } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/cluster-names.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import { deleteOffsets } from '../group-tools/delete.ts';
 import {
@@ -15,21 +15,21 @@ import {
 } from '../group-tools/group-command.ts';
 import { groupsOfKind, printGroupsOfKind } from '../group-tools/list.ts';
 import { orRuntimeException } from '../group-tools/offsets.ts';
-import { timeProblem } from '../group-tools/times.ts';
+import { timeFormatError } from '../group-tools/times.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { deleteStreamsGroups, inputPartitions, resetOffsets } from './changes.ts';
 import { describeGroups, VIEWS } from './describe.ts';
 import { STREAMS_GROUPS_OPTIONS } from './options.ts';
 
-type Line = CommandLine<typeof STREAMS_GROUPS_OPTIONS>;
+type GroupsCommandLine = CommandLine<typeof STREAMS_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
   name: 'kafka-streams-groups',
   summary: 'List, describe and delete streams groups, reset or delete their offsets',
-  answersInJson: true,
+  supportsJsonOutput: true,
   options: STREAMS_GROUPS_OPTIONS,
-  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
+  helpMessage: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
   parserErrors: 'message',
   connects: { writes: ['delete', 'delete-offsets', 'execute'], destroys: ['delete', 'delete-offsets', 'execute'] },
   promptedActions: {
@@ -46,19 +46,19 @@ const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 const SCOPES = ['input-topic', 'all-input-topics'] as const;
 
-function namesFor(line: Line, io: CommandContext) {
-  const names = clusterNames(io, addressOf(line));
+function promptChoices(line: GroupsCommandLine, io: CommandContext) {
+  const names = resourceNameLookup(io, addressOf(line));
   return { group: () => names.group(['streams']), 'input-topic': names.topic };
 }
 
-function checkDelete(line: Line, io: CommandContext): void {
-  requireGroups(line, 'delete', namesFor(line, io), { deletes: 'group' });
+function checkDelete(line: GroupsCommandLine, io: CommandContext): void {
+  requireGroups(line, 'delete', promptChoices(line, io), { deletes: 'group' });
   if (line.count(...SCOPES) > 0) {
     line.reject('Kafka Streams does not support topic-specific offset deletion from a streams group.');
   }
 }
 
-function checkDeleteOffsets(line: Line): void {
+function checkDeleteOffsets(line: GroupsCommandLine): void {
   const groups = line.valuesOf('group');
   if (groups.length === 0 || line.count(...SCOPES) === 0) {
     line.reject(
@@ -70,16 +70,16 @@ function checkDeleteOffsets(line: Line): void {
   }
 }
 
-function checkReset(line: Line, io: CommandContext): void {
+function checkReset(line: GroupsCommandLine, io: CommandContext): void {
   const modes = line.count('dry-run', 'execute');
   if (modes > 1) line.reject('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   // At a terminal, the plan is shown with a prompt to execute it.
-  if (modes === 0 && !canAsk(io)) line.reject('Option [reset-offsets] takes the option: [execute] or [dry-run]');
-  requireGroups(line, 'reset-offsets', namesFor(line, io));
+  if (modes === 0 && !canPrompt(io)) line.reject('Option [reset-offsets] takes the option: [execute] or [dry-run]');
+  requireGroups(line, 'reset-offsets', promptChoices(line, io));
   checkOneScenario(line);
 }
 
-function checkInternalTopics(line: Line): void {
+function checkInternalTopics(line: GroupsCommandLine): void {
   if (line.has('delete-all-internal-topics')) {
     const option = 'Option [delete-all-internal-topics]';
     if (line.count('reset-offsets', 'delete') === 0)
@@ -92,9 +92,9 @@ function checkInternalTopics(line: Line): void {
 }
 
 /** Makes the checks of Kafka's tool in the same order. */
-function checkLine(line: Line, io: CommandContext): void {
+function checkArgs(line: GroupsCommandLine, io: CommandContext): void {
   line.require('bootstrap-server');
-  if (line.has('describe')) checkDescribe(line, namesFor(line, io), VIEWS);
+  if (line.has('describe')) checkDescribe(line, promptChoices(line, io), VIEWS);
   if (line.has('delete')) checkDelete(line, io);
   if (line.has('delete-offsets')) checkDeleteOffsets(line);
   if (line.has('reset-offsets')) checkReset(line, io);
@@ -105,17 +105,17 @@ function checkLine(line: Line, io: CommandContext): void {
   line.forbidWith('list', 'members', 'offsets', 'topology');
   line.forbidWith('group', 'all-groups', 'list');
   line.forbidWith('input-topic', 'list', 'describe');
-  line.oneAction(ACTIONS, '--list, --describe, --delete, --reset-offsets, or --delete-offsets.');
+  line.requireOneAction(ACTIONS, '--list, --describe, --delete, --reset-offsets, or --delete-offsets.');
 }
 
-async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
+async function groupIdsOf(context: GroupsContext, line: GroupsCommandLine): Promise<readonly string[]> {
   if (!line.has('all-groups')) return line.valuesOf('group');
   const groups = await orRuntimeException(groupsOfKind(context, 'streams'));
   return groups.map(({ groupId }) => groupId);
 }
 
-function reset(context: GroupsContext, line: Line, groups: readonly string[]): Promise<void> {
-  const how = { acceptsOthers: true, problemOf: timeProblem };
+function reset(context: GroupsContext, line: GroupsCommandLine, groups: readonly string[]): Promise<void> {
+  const promptOptions = { allowsCustomValue: true, validate: timeFormatError };
   return resetOffsets(context, {
     groups,
     groupOptions: line.valuesOf('group'),
@@ -125,13 +125,18 @@ function reset(context: GroupsContext, line: Line, groups: readonly string[]): P
     internalTopics: line.has('delete-all-internal-topics') ? 'all' : line.valuesOf('delete-internal-topic'),
     execute: line.has('execute'),
     exportCsv: line.has('export'),
-    asksBack: line.count('dry-run', 'execute', 'export') === 0,
-    rejectOrAsk: (message, kind) =>
-      line.rejectOrAsk(message, kind === 'scope' ? SCOPES : SCENARIOS, namesFor(line, context.io), how),
+    promptsToExecute: line.count('dry-run', 'execute', 'export') === 0,
+    rejectOrPrompt: (message, kind) =>
+      line.rejectOrPrompt(
+        message,
+        kind === 'scope' ? SCOPES : SCENARIOS,
+        promptChoices(line, context.io),
+        promptOptions,
+      ),
   });
 }
 
-async function runAction(context: GroupsContext, line: Line): Promise<void> {
+async function runAction(context: GroupsContext, line: GroupsCommandLine): Promise<void> {
   const { io } = context;
   if (line.has('list'))
     return printGroupsOfKind(context, 'streams', line.has('state') ? (line.valueOf('state') ?? '') : undefined);
@@ -154,7 +159,7 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 
 /** kafka-streams-groups. Unlike the tools for other groups, it ends with exit code 1 when its action fails. */
 export const tool = joptTool(SPEC, async (line, io) => {
-  checkLine(line, io);
+  checkArgs(line, io);
   let exitCode = 1;
   await runGroupsCommand('streams', line, io, async (context) => {
     await runAction(context, line);

@@ -88,7 +88,7 @@ async function printView(context: GroupsContext, group: Group, view: View, verbo
   const { groupId, members } = group;
   const groupColumn: Column<unknown> = {
     piped: ['GROUP', 15],
-    shown: { title: 'Group', leaveOut: 3 },
+    terminal: { title: 'Group', dropOrder: 3 },
     cell: () => groupId,
   };
   const print = async <T>(columns: readonly Column<T>[], rows: readonly T[]) => {
@@ -127,19 +127,19 @@ async function explainState({ client, io, timeoutMs }: GroupsContext, group: Gro
 const STATE_COLUMNS: readonly Column<Group>[] = [
   {
     piped: ['COORDINATOR (ID)', 25],
-    shown: { title: 'Coordinator', leaveOut: 2 },
+    terminal: { title: 'Coordinator', dropOrder: 2 },
     cell: ({ coordinator: { host, port, id } }) => `${host}:${port} (${id})`,
   },
-  { piped: ['ASSIGNOR', 15], shown: { title: 'Assignor', leaveOut: 1 }, cell: (group) => group.assignorName ?? '' },
-  { piped: ['STATE', 25], shown: 'State', cell: (group) => group.groupState },
-  { piped: ['GROUP-EPOCH', 15], shown: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+  { piped: ['ASSIGNOR', 15], terminal: { title: 'Assignor', dropOrder: 1 }, cell: (group) => group.assignorName ?? '' },
+  { piped: ['STATE', 25], terminal: 'State', cell: (group) => group.groupState },
+  { piped: ['GROUP-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
   {
     piped: ['TARGET-ASSIGNMENT-EPOCH', 25],
-    shown: 'Target epoch',
+    terminal: 'Target epoch',
     isVerbose: true,
     cell: (group) => group.assignmentEpoch,
   },
-  { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
+  { piped: ['#MEMBERS', 0], terminal: 'Members', cell: (group) => group.members.length },
 ];
 
 function memberColumns(group: Group, verbose: boolean, isTerminal: boolean): Column<Member>[] {
@@ -148,14 +148,14 @@ function memberColumns(group: Group, verbose: boolean, isTerminal: boolean): Col
   return [
     { piped: ['TARGET-ASSIGNMENT-EPOCH', 25], isVerbose: true, cell: () => group.assignmentEpoch },
     { piped: ['TOPOLOGY-EPOCH', 14], isVerbose: true, cell: () => group.topology?.epoch },
-    { piped: ['MEMBER', 15], shown: 'Member', cell: (member) => member.memberId },
+    { piped: ['MEMBER', 15], terminal: 'Member', cell: (member) => member.memberId },
     { piped: ['MEMBER-PROTOCOL', 15], isVerbose: true, cell: (member) => (member.isClassic ? 'classic' : 'streams') },
-    { piped: ['MEMBER-EPOCH', 15], shown: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
-    { piped: ['PROCESS', 15], shown: { title: 'Process', leaveOut: 2 }, cell: (member) => member.processId },
-    { piped: ['CLIENT-ID', 15], shown: { title: 'Client', leaveOut: 1 }, cell: (member) => member.clientId },
+    { piped: ['MEMBER-EPOCH', 15], terminal: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
+    { piped: ['PROCESS', 15], terminal: { title: 'Process', dropOrder: 2 }, cell: (member) => member.processId },
+    { piped: ['CLIENT-ID', 15], terminal: { title: 'Client', dropOrder: 1 }, cell: (member) => member.clientId },
     {
       piped: ['ASSIGNMENTS', 0],
-      shown: 'Tasks',
+      terminal: 'Tasks',
       cell: (member) => (isTerminal ? tasksOf(member).replace(/; $/, '') || MISSING : tasksOf(member)),
     },
   ];
@@ -183,17 +183,22 @@ function offsetColumns(withOffsets: boolean, lagWidth: number): Column<OffsetRow
   const offsets: Column<OffsetRow>[] = [
     {
       piped: ['CURRENT-OFFSET', 15],
-      shown: { title: 'Offset', leaveOut: 2 },
+      terminal: { title: 'Offset', dropOrder: 2 },
       cell: (row) => row.currentOffset ?? MISSING,
     },
-    { piped: ['LEADER-EPOCH', 15], shown: 'Leader epoch', isVerbose: true, cell: (row) => row.leaderEpoch ?? MISSING },
-    { piped: ['LOG-END-OFFSET', 15], shown: { title: 'Log end', leaveOut: 1 }, cell: (row) => row.logEndOffset },
+    {
+      piped: ['LEADER-EPOCH', 15],
+      terminal: 'Leader epoch',
+      isVerbose: true,
+      cell: (row) => row.leaderEpoch ?? MISSING,
+    },
+    { piped: ['LOG-END-OFFSET', 15], terminal: { title: 'Log end', dropOrder: 1 }, cell: (row) => row.logEndOffset },
   ];
   return [
-    { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
-    { piped: ['PARTITION', 10], shown: 'Partition', cell: (row) => row.partition },
+    { piped: ['TOPIC', 15], terminal: 'Topic', cell: (row) => row.topic },
+    { piped: ['PARTITION', 10], terminal: 'Partition', cell: (row) => row.partition },
     ...(withOffsets ? offsets : []),
-    { piped: ['OFFSET-LAG'.padEnd(lagWidth), 0], shown: 'Lag', cell: (row) => String(row.lag).padEnd(lagWidth) },
+    { piped: ['OFFSET-LAG'.padEnd(lagWidth), 0], terminal: 'Lag', cell: (row) => String(row.lag).padEnd(lagWidth) },
   ];
 }
 
@@ -203,16 +208,16 @@ function offsetColumns(withOffsets: boolean, lagWidth: number): Column<OffsetRow
  */
 async function offsetsOf(context: GroupsContext, group: Group): Promise<OffsetRow[]> {
   const committed = await committedOffsets(context, group.groupId);
-  const named = new Map<string, TopicPartition>(context.json || context.io.terminal.stdout ? committed : []);
+  const partitionsByName = new Map<string, TopicPartition>(context.json || context.io.terminal.stdout ? committed : []);
   const topics = new Map(subtopologiesOf(group).map((sub) => [sub.subtopologyId, topicsReadBy(sub)]));
   for (const { subtopologyId, partitions } of group.members.flatMap((member) => member.assignment.activeTasks)) {
     for (const topic of topics.get(subtopologyId) ?? []) {
-      for (const partition of partitions) named.set(partitionName(topic, partition), { topic, partition });
+      for (const partition of partitions) partitionsByName.set(partitionName(topic, partition), { topic, partition });
     }
   }
   // A subtopology can have more tasks than one of its topics has partitions.
-  const { all } = partitionNames(await topicsOf(context, [...named.values()]));
-  const partitions = [...named]
+  const { all } = partitionNames(await topicsOf(context, [...partitionsByName.values()]));
+  const partitions = [...partitionsByName]
     .flatMap(([name, partition]) => (all.has(name) ? partition : []))
     .sort(comparePartitions);
   const starts = await logOffsets(context, partitions, OffsetSpec.EARLIEST);

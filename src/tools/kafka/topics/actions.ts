@@ -14,12 +14,12 @@ import {
   deleteTopics,
   type NewPartitions,
 } from '../../../client/admin/topics/topic-changes.ts';
-import { allSucceeded } from '../../../client/results.ts';
+import { unwrapResults } from '../../../client/results.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { type AdminRun, addressOf, runAdminCommand } from '../admin/admin-session.ts';
+import { type AdminActionContext, addressOf, runAdminCommand } from '../admin/admin-session.ts';
 import { checkTopicConfigNames, checkTopicConfigs } from '../admin/topic-config-check.ts';
 import { TopicFilter } from '../admin/topic-filter.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
@@ -27,23 +27,23 @@ import { uuidFromJavaText } from '../java/uuid.ts';
 import { printJson } from '../runner/json-output.ts';
 import type { TopicsAction } from './command.ts';
 import { printDescriptions } from './describe.ts';
-import { altersConfigs, type TopicsLine } from './options.ts';
+import { altersConfigs, type TopicsCommandLine } from './options.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from './values.ts';
 
 /** Kafka's tool reports an exceeded `controller_mutation_rate` at once. */
 const NO_QUOTA_RETRY = { retryOnQuotaViolation: false };
 
-type Run = AdminRun<TopicsLine>;
+type ActionContext = AdminActionContext<TopicsCommandLine>;
 
 const COLLISION_WARNING =
   "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
   'To avoid issues it is best to use either, but not both.\n';
 
-function countOf(names: readonly string[]): string {
+function topicsLabel(names: readonly string[]): string {
   return names.length === 1 ? `topic ${names[0]}` : `${names.length} topics`;
 }
 
-async function matchingTopics({ line, admin }: Run): Promise<TopicListing[]> {
+async function matchingTopics({ line, admin }: ActionContext): Promise<TopicListing[]> {
   const excludeInternal = line.has('exclude-internal');
   const pattern = line.valueOf('topic');
   const topics = await listTopics(admin, { listInternal: !excludeInternal });
@@ -54,32 +54,32 @@ async function matchingTopics({ line, admin }: Run): Promise<TopicListing[]> {
 }
 
 /** Builds Kafka's error. Its cause is a simpler message that suggests a topic with a similar name. */
-async function missingTopic({ admin, io }: Run, pattern: string): Promise<JavaException> {
+async function missingTopic({ admin, io }: ActionContext, pattern: string): Promise<JavaException> {
   const topics = io.terminal.stderr ? await listTopics(admin, { listInternal: false }) : [];
   const similar = closestName(
     pattern,
     topics.map(({ name }) => name),
   );
   const hint = similar === undefined ? '' : ` Did you mean ${similar}?`;
-  const hidden = io.terminal.stderr
-    ? await (await import('../../connection/security/hidden-topics.ts')).orHidden(admin)
+  const aclSuffix = io.terminal.stderr
+    ? await (await import('../../connection/security/hidden-topics.ts')).hiddenByAclsSuffix(admin)
     : '';
   return new JavaException('java.lang.IllegalArgumentException', `Topic '${pattern}' does not exist as expected`, {
-    cause: new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${pattern}${hidden}.${hint}`),
+    cause: new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${pattern}${aclSuffix}.${hint}`),
   });
 }
 
 /** Returns the topics that match the pattern. Throws when there is none, unless `--if-exists` is set. */
-async function requiredTopics(run: Run): Promise<string[]> {
-  const names = (await matchingTopics(run)).map(({ name }) => name);
-  const pattern = run.line.valueOf('topic');
-  if (names.length === 0 && pattern !== undefined && !run.line.has('if-exists')) {
-    throw await missingTopic(run, pattern);
+async function requiredTopics(context: ActionContext): Promise<string[]> {
+  const names = (await matchingTopics(context)).map(({ name }) => name);
+  const pattern = context.line.valueOf('topic');
+  if (names.length === 0 && pattern !== undefined && !context.line.has('if-exists')) {
+    throw await missingTopic(context, pattern);
   }
   return names;
 }
 
-async function create({ line, admin, io }: Run): Promise<void> {
+async function create({ line, admin, io }: ActionContext): Promise<void> {
   const name = line.valueOf('topic') ?? '';
   const numPartitions = line.integerOf('partitions');
   const replicationFactor = line.integerOf('replication-factor');
@@ -96,7 +96,7 @@ async function create({ line, admin, io }: Run): Promise<void> {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `The given topic name '' cannot be represented in a request.`);
   }
   const topic = { name, numPartitions, replicationFactor, replicaAssignments, configs };
-  const results = await withProgress(io, { what: `Creating topic ${name}` }, () =>
+  const results = await withProgress(io, { label: `Creating topic ${name}` }, () =>
     createTopics(admin, [topic], NO_QUOTA_RETRY),
   );
   const result = results.get(name);
@@ -108,23 +108,23 @@ async function create({ line, admin, io }: Run): Promise<void> {
   else io.stdout.write(`Created topic ${name}.\n`);
 }
 
-async function emptyListSentence({ admin, line, io }: Run): Promise<string> {
-  const { mayMissTopics, noTopicsSentence } = await import('../../connection/security/hidden-topics.ts');
-  if (!line.has('topic')) return noTopicsSentence(admin, io.calledAs, io.env);
-  return `No topic ${(await mayMissTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;
+async function emptyListMessage({ admin, line, io }: ActionContext): Promise<string> {
+  const { aclsMayHideTopics, noTopicsMessage } = await import('../../connection/security/hidden-topics.ts');
+  if (!line.has('topic')) return noTopicsMessage(admin, io.calledAs, io.env);
+  return `No topic ${(await aclsMayHideTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;
 }
 
-async function list(run: Run): Promise<void> {
-  const topics = await matchingTopics(run);
-  if (run.line.output === 'json') printJson(run.io, topics);
-  else if (run.io.terminal.stdout) {
+async function list(context: ActionContext): Promise<void> {
+  const topics = await matchingTopics(context);
+  if (context.line.output === 'json') printJson(context.io, topics);
+  else if (context.io.terminal.stdout) {
     const rows = topics.map(({ name, topicId, isInternal }) => [name, topicId, isInternal ? 'yes' : '']);
-    const head = ['Topic', { title: 'Id', leaveOut: 1 }, { title: 'Internal', leaveOut: 2 }];
-    await writeTable(run.io, head, rows, rows.length === 0 ? await emptyListSentence(run) : '');
-  } else run.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
+    const headers = ['Topic', { title: 'Id', dropOrder: 1 }, { title: 'Internal', dropOrder: 2 }];
+    await writeTable(context.io, headers, rows, rows.length === 0 ? await emptyListMessage(context) : '');
+  } else context.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
 }
 
-async function alterConfigs({ line, admin, io }: Run, topics: readonly string[]): Promise<void> {
+async function alterConfigs({ line, admin, io }: ActionContext, topics: readonly string[]): Promise<void> {
   const added = parseTopicConfigs(line.valuesGiven('config'));
   const deleted = new Set(line.valuesGiven('delete-config').map((name) => name.trim()));
   checkTopicConfigs(added);
@@ -140,68 +140,70 @@ async function alterConfigs({ line, admin, io }: Run, topics: readonly string[])
   }
 }
 
-async function alter(run: Run): Promise<void> {
-  const { line, admin, io } = run;
+async function alter(context: ActionContext): Promise<void> {
+  const { line, admin, io } = context;
   const totalCount = line.integerOf('partitions');
   const assignment = line.valueOf('replica-assignment');
   const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
-  const names = await requiredTopics(run);
+  const names = await requiredTopics(context);
   if (names.length === 0) return;
-  if (altersConfigs(line, io)) await alterConfigs(run, names);
+  if (altersConfigs(line, io)) await alterConfigs(context, names);
   if (totalCount === undefined) {
     if (line.output === 'json') printJson(io, { altered: names });
     return;
   }
   const changes = new Map<string, NewPartitions>();
-  const described = [...allSucceeded(await describeTopics(admin, names)).values()];
+  const described = [...unwrapResults(await describeTopics(admin, names)).values()];
   for (const { name, partitions } of described) {
     const added =
       replicaAssignments === undefined ? undefined : [...replicaAssignments.values()].slice(partitions.length);
     changes.set(name, { totalCount, newAssignments: added });
   }
-  allSucceeded(
-    await withProgress(io, { what: `Extending ${countOf(names)}` }, () =>
+  unwrapResults(
+    await withProgress(io, { label: `Extending ${topicsLabel(names)}` }, () =>
       createPartitions(admin, changes, NO_QUOTA_RETRY),
     ),
   );
   if (line.output === 'json') printJson(io, { altered: names, partitions: totalCount });
 }
 
-async function remove(run: Run): Promise<void> {
-  const { line, admin, io } = run;
-  const names = await requiredTopics(run);
+async function remove(context: ActionContext): Promise<void> {
+  const { line, admin, io } = context;
+  const names = await requiredTopics(context);
   if (names.length === 0) return;
-  allSucceeded(
-    await withProgress(io, { what: `Deleting ${countOf(names)}` }, () => deleteTopics(admin, names, NO_QUOTA_RETRY)),
+  unwrapResults(
+    await withProgress(io, { label: `Deleting ${topicsLabel(names)}` }, () =>
+      deleteTopics(admin, names, NO_QUOTA_RETRY),
+    ),
   );
   if (line.output === 'json') printJson(io, { deleted: names });
 }
 
-async function describeOne(run: Run, topicId: string): Promise<TopicDescription[]> {
-  const listings = await listTopics(run.admin, { listInternal: !run.line.has('exclude-internal') });
+async function describeById(context: ActionContext, topicId: string): Promise<TopicDescription[]> {
+  const listings = await listTopics(context.admin, { listInternal: !context.line.has('exclude-internal') });
   if (!listings.some((listing) => listing.topicId === topicId)) {
-    if (run.line.has('if-exists')) return [];
+    if (context.line.has('if-exists')) return [];
     throw illegalArgument(`TopicId '${topicId}' does not exist as expected`);
   }
-  return [...allSucceeded(await describeTopicsById(run.admin, [topicId])).values()];
+  return [...unwrapResults(await describeTopicsById(context.admin, [topicId])).values()];
 }
 
-async function describe(run: Run): Promise<void> {
-  const { line, admin } = run;
+async function describe(context: ActionContext): Promise<void> {
+  const { line, admin } = context;
   const idText = line.valueOf('topic-id');
   const topicId = idText === undefined ? ZERO_UUID : isUuid(idText) ? idText : uuidFromJavaText(idText);
   let descriptions: TopicDescription[];
-  if (topicId !== ZERO_UUID) descriptions = await describeOne(run, topicId);
+  if (topicId !== ZERO_UUID) descriptions = await describeById(context, topicId);
   else {
-    const names = await requiredTopics(run);
+    const names = await requiredTopics(context);
     const partitionSizeLimit = line.integerOf('partition-size-limit-per-response') ?? 2000;
     descriptions =
-      names.length === 0 ? [] : [...allSucceeded(await describeTopics(admin, names, { partitionSizeLimit })).values()];
+      names.length === 0 ? [] : [...unwrapResults(await describeTopics(admin, names, { partitionSizeLimit })).values()];
   }
-  await printDescriptions(run, descriptions);
+  await printDescriptions(context, descriptions);
 }
 
-const RUN: Readonly<Record<TopicsAction, (run: Run) => Promise<void>>> = {
+const HANDLERS: Readonly<Record<TopicsAction, (context: ActionContext) => Promise<void>>> = {
   create,
   list,
   alter,
@@ -210,8 +212,8 @@ const RUN: Readonly<Record<TopicsAction, (run: Run) => Promise<void>>> = {
 };
 
 /** Runs the action. An error is printed on stdout and logged on stderr, like in Kafka's tool. */
-export async function runAction(action: TopicsAction, line: TopicsLine, io: CommandContext): Promise<void> {
+export async function runAction(action: TopicsAction, line: TopicsCommandLine, io: CommandContext): Promise<void> {
   return runAdminCommand(io, addressOf(line), 'topic command', 'org.apache.kafka.tools.TopicCommand', async (admin) => {
-    await RUN[action]({ line, admin, io });
+    await HANDLERS[action]({ line, admin, io });
   });
 }

@@ -1,12 +1,12 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { canAsk } from '../../terminal/terminal.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import { illegalArgument } from '../java/errors.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { messageAndTrace } from '../runner/failures.ts';
-import { ACTIONS, altersConfigs, TOPICS_OPTIONS, type TopicsLine } from './options.ts';
-import { withoutSubcommand } from './subcommands.ts';
+import { ACTIONS, altersConfigs, TOPICS_OPTIONS, type TopicsCommandLine } from './options.ts';
+import { translateSubcommand } from './subcommands.ts';
 
 const REPORTS = [
   'under-replicated-partitions',
@@ -22,17 +22,17 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
   name: 'kafka-topics',
   summary: 'Create, list, describe, extend and delete topics',
   options: TOPICS_OPTIONS,
-  helpSentence: 'This tool helps to create, delete, describe, or change a topic.',
-  noArgumentsSentence: 'Create, delete, describe, or change a topic.',
+  helpMessage: 'This tool helps to create, delete, describe, or change a topic.',
+  noArgumentsMessage: 'Create, delete, describe, or change a topic.',
   parserErrors: 'message and trace',
   connects: { writes: ['create', 'alter', 'delete'], destroys: ['delete'] },
-  answersInJson: true,
+  supportsJsonOutput: true,
   promptedActions: {
     create: ['topic', 'partitions', 'replication-factor', 'replica-assignment', 'config', 'if-not-exists'],
     alter: ['topic', 'partitions', 'if-exists'],
     delete: ['topic', 'if-exists'],
   },
-  respell: withoutSubcommand,
+  rewriteArgs: translateSubcommand,
   examples: {
     '--bootstrap-server localhost:9092 --create --topic orders --partitions 3': 'Create a topic',
     '--bootstrap-server localhost:9092 --list': 'List all topics',
@@ -42,12 +42,12 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
   },
 };
 
-const SHOULD_EXIST_REPORTS = [...REPORTS, 'topics-with-overrides'] as const;
+const DESCRIBE_ONLY_OPTIONS = [...REPORTS, 'topics-with-overrides'] as const;
 
 /** Checks the options that an action does not accept, in the order of Kafka's error messages. */
-function checkForbidden(line: TopicsLine, io: CommandContext): void {
+function checkForbidden(line: TopicsCommandLine, io: CommandContext): void {
   const allExcept = (...allowed: TopicsAction[]) => ACTIONS.filter((action) => !allowed.includes(action));
-  const refuse = (option: keyof typeof TOPICS_OPTIONS & string, actions: readonly TopicsAction[]) => {
+  const forbid = (option: keyof typeof TOPICS_OPTIONS & string, actions: readonly TopicsAction[]) => {
     line.forbidWith(option, ...actions);
   };
   if (line.has('create')) line.forbidWith('replica-assignment', 'partitions', 'replication-factor');
@@ -58,21 +58,21 @@ function checkForbidden(line: TopicsLine, io: CommandContext): void {
     line.forbidCombination(['bootstrap-server', 'config'], ['alter'], hint);
     line.require('partitions');
   }
-  refuse('config', allExcept('create', 'alter'));
-  refuse('partitions', allExcept('create', 'alter'));
-  refuse('replication-factor', allExcept('create'));
-  refuse('replica-assignment', allExcept('create', 'alter'));
+  forbid('config', allExcept('create', 'alter'));
+  forbid('partitions', allExcept('create', 'alter'));
+  forbid('replication-factor', allExcept('create'));
+  forbid('replica-assignment', allExcept('create', 'alter'));
   for (const report of REPORTS) line.forbidWith(report, 'topics-with-overrides');
-  for (const report of SHOULD_EXIST_REPORTS) refuse(report, allExcept('describe'));
-  refuse('if-exists', allExcept('alter', 'delete', 'describe'));
-  refuse('if-not-exists', allExcept('create'));
-  refuse('exclude-internal', allExcept('list', 'describe'));
+  for (const report of DESCRIBE_ONLY_OPTIONS) forbid(report, allExcept('describe'));
+  forbid('if-exists', allExcept('alter', 'delete', 'describe'));
+  forbid('if-not-exists', allExcept('create'));
+  forbid('exclude-internal', allExcept('list', 'describe'));
 }
 
-function checkLine(line: TopicsLine, io: CommandContext): TopicsAction {
-  line.oneAction(ACTIONS, '--list, --describe, --create, --alter or --delete');
+function checkArgs(line: TopicsCommandLine, io: CommandContext): TopicsAction {
+  line.requireOneAction(ACTIONS, '--list, --describe, --create, --alter or --delete');
   // Kafka 2 rejected these lines, where Kafka 4 would delete the whole topic.
-  if (io.tool?.oldSpellings.has('--zookeeper') || io.tool?.oldSpellings.has('--deleteConfig'))
+  if (io.tool?.legacyUsages.has('--zookeeper') || io.tool?.legacyUsages.has('--deleteConfig'))
     line.forbidWith('delete-config', 'delete');
   if (line.has('delete-config') && !altersConfigs(line, io)) {
     io.stderr.write(
@@ -97,27 +97,27 @@ function checkLine(line: TopicsLine, io: CommandContext): TopicsAction {
 }
 
 /** Suggests the kafka-configs command for a user who typed `--alter` with configs. */
-function configsAdvice(line: TopicsLine, io: CommandContext): CommandError {
+function useKafkaConfigsError(line: TopicsCommandLine, io: CommandContext): CommandError {
   const topic = line.valuesGiven('topic')[0] ?? 'TOPIC';
   const added = line.valuesGiven('config').map((config) => config.replace(/=([^=[]*,[^=]*)$/, '=[$1]'));
   const changes = Object.entries({ '--add-config': added, '--delete-config': line.valuesGiven('delete-config') });
-  const words = changes.flatMap(([option, values]) => (values.length > 0 ? [option, values.join(',')] : []));
+  const args = changes.flatMap(([option, values]) => (values.length > 0 ? [option, values.join(',')] : []));
   const command = suggestOnTarget(io, io.calledAs.replace(/topics?/, 'configs'), [
     '--alter',
     '--topic',
     topic,
-    ...words,
+    ...args,
   ]);
   return usageError(`the configs of a topic are changed by another tool:\n  ${command}`);
 }
 
-export const tool = joptTool(SPEC, async (given, io) => {
+export const tool = joptTool(SPEC, async (parsed, io) => {
   // Beside --partitions, Kafka 4 accepts and ignores --delete-config.
-  const meansConfigs = given.has('config') || (given.has('delete-config') && !given.has('partitions'));
-  if (io.terminal.stderr && given.has('alter') && meansConfigs && !altersConfigs(given, io))
-    throw configsAdvice(given, io);
-  const prompts = canAsk(io) && given.count(...ACTIONS) === 1;
-  const line = prompts ? await (await import('./questions.ts')).completeLine(given, io) : given;
-  const action = checkLine(line, io);
+  const changesConfigs = parsed.has('config') || (parsed.has('delete-config') && !parsed.has('partitions'));
+  if (io.terminal.stderr && parsed.has('alter') && changesConfigs && !altersConfigs(parsed, io))
+    throw useKafkaConfigsError(parsed, io);
+  const prompts = canPrompt(io) && parsed.count(...ACTIONS) === 1;
+  const line = prompts ? await (await import('./questions.ts')).promptForMissingArgs(parsed, io) : parsed;
+  const action = checkArgs(line, io);
   await (await import('./actions.ts')).runAction(action, line, io);
 });

@@ -7,12 +7,12 @@ import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } f
 import type { TopicDescription, TopicPartitionInfo } from '../../../client/admin/topics/describe-topics.ts';
 import { listPartitionReassignments, type PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, type Node, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { allowedTo } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { shownWidth } from '../../terminal/table-width.ts';
+import { displayWidth } from '../../terminal/table-width.ts';
 import { type Cell, draw, loadChalk, terminalTable } from '../../terminal/terminal.ts';
 import { printJson } from '../runner/json-output.ts';
-import type { TopicsLine } from './options.ts';
+import type { TopicsCommandLine } from './options.ts';
 
 interface DescribedTopic {
   readonly description: TopicDescription;
@@ -80,7 +80,7 @@ function partitionLine(topic: string, { info, reassignment }: DescribedPartition
 
 /** Returns the filter for the report options; undefined when none of them is set. */
 function reportFilter(
-  line: TopicsLine,
+  line: TopicsCommandLine,
   liveBrokers: ReadonlySet<number>,
 ): ((topic: DescribedTopic, partition: DescribedPartition) => boolean) | undefined {
   const minIsr = (topic: DescribedTopic) =>
@@ -106,16 +106,21 @@ async function reassignmentsOf(
   partitions: readonly TopicPartition[],
 ): Promise<PartitionReassignment[]> {
   try {
-    return (await allowedTo(admin)).onCluster('DESCRIBE') ? await listPartitionReassignments(admin, partitions) : [];
+    return (await getAuthorizedOperations(admin)).onCluster('DESCRIBE')
+      ? await listPartitionReassignments(admin, partitions)
+      : [];
   } catch (error) {
-    const isNoAnswer =
+    const isUnavailable =
       error instanceof KafkaError && ['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'].includes(error.errorName);
-    if (isNoAnswer) return [];
+    if (isUnavailable) return [];
     throw error;
   }
 }
 
-async function completed(admin: KafkaClient, descriptions: readonly TopicDescription[]): Promise<DescribedTopic[]> {
+async function withConfigsAndReassignments(
+  admin: KafkaClient,
+  descriptions: readonly TopicDescription[],
+): Promise<DescribedTopic[]> {
   const ordered = inHashMapOrder(descriptions, ({ name }) => name);
   const resources = ordered.map(({ name }) => ({ type: ConfigResourceType.TOPIC, name }));
   const partitions = ordered.flatMap((topic) =>
@@ -160,20 +165,20 @@ function asJson(topics: readonly DescribedTopic[]): unknown {
 }
 
 /** A topic and its selected partitions. */
-interface ShownTopic {
+interface SelectedTopic {
   readonly topic: DescribedTopic;
   readonly partitions: readonly DescribedPartition[];
 }
 
-async function asTable(shown: readonly ShownTopic[], columns: number): Promise<string> {
+async function asTable(selected: readonly SelectedTopic[], columns: number): Promise<string> {
   const chalk = await loadChalk();
   let text = '';
-  for (const { topic, partitions } of shown.toSorted((a, b) =>
+  for (const { topic, partitions } of selected.toSorted((a, b) =>
     a.topic.description.name < b.topic.description.name ? -1 : 1,
   )) {
     const { name, topicId } = topic.description;
     const configs = overrides(topic).map((config) => safeLine(`${config.name}=${config.value}`));
-    const isNarrow = shownWidth(`${name}  (${topicId})`) > columns;
+    const isNarrow = displayWidth(`${name}  (${topicId})`) > columns;
     text += `${chalk.bold(safeLine(name))}${isNarrow ? '\n  ' : '  '}(${topicId})${configs.length === 0 ? '' : `\n  ${configs.join('\n  ')}`}\n`;
     if (partitions.length === 0) continue;
     const rows = partitions.map(({ info }): Cell[] => [
@@ -189,26 +194,29 @@ async function asTable(shown: readonly ShownTopic[], columns: number): Promise<s
 
 /** Prints topics for `--describe`: lines for a pipe, a table for a terminal, a document for JSON. */
 export async function printDescriptions(
-  { line, admin, io }: { readonly line: TopicsLine; readonly admin: KafkaClient; readonly io: CommandContext },
+  { line, admin, io }: { readonly line: TopicsCommandLine; readonly admin: KafkaClient; readonly io: CommandContext },
   descriptions: readonly TopicDescription[],
 ): Promise<void> {
-  const [topics, cluster] = await Promise.all([completed(admin, descriptions), describeCluster(admin)]);
+  const [topics, cluster] = await Promise.all([
+    withConfigsAndReassignments(admin, descriptions),
+    describeCluster(admin),
+  ]);
   const filter = reportFilter(line, new Set(cluster.nodes.map(({ id }) => id)));
   const onlyOverridden = line.has('topics-with-overrides');
-  const shown = topics
+  const selected = topics
     .filter((topic) => !onlyOverridden || filter !== undefined || overrides(topic).length > 0)
     .map((topic) => ({
       topic,
       partitions: onlyOverridden ? [] : topic.partitions.filter((partition) => filter?.(topic, partition) ?? true),
     }));
   if (line.output === 'json') {
-    printJson(io, asJson(shown.map(({ topic, partitions }) => ({ ...topic, partitions }))));
+    printJson(io, asJson(selected.map(({ topic, partitions }) => ({ ...topic, partitions }))));
   } else if (io.terminal.stdout) {
-    const found = filter === undefined ? shown : shown.filter(({ partitions }) => partitions.length > 0);
-    const none = filter === undefined ? 'There are no such topics.\n' : 'No partition matches.\n';
-    draw(io, found.length === 0 ? none : await asTable(found, io.columns));
+    const found = filter === undefined ? selected : selected.filter(({ partitions }) => partitions.length > 0);
+    const emptyMessage = filter === undefined ? 'There are no such topics.\n' : 'No partition matches.\n';
+    draw(io, found.length === 0 ? emptyMessage : await asTable(found, io.columns));
   } else {
-    for (const { topic, partitions } of shown) {
+    for (const { topic, partitions } of selected) {
       if (filter === undefined) io.stdout.write(topicLine(topic));
       for (const partition of partitions) io.stdout.write(partitionLine(topic.description.name, partition));
     }

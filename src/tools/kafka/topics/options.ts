@@ -67,13 +67,13 @@ export const TOPICS_OPTIONS = {
   ),
 } satisfies OptionDeclarations;
 
-export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;
+export type TopicsCommandLine = CommandLine<typeof TOPICS_OPTIONS>;
 
 export const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;
 
 /** True for `--alter` with `--config` or `--delete-config`, which worked only with `--zookeeper`. */
-export function altersConfigs(line: TopicsLine, io: CommandContext): boolean {
+export function altersConfigs(line: TopicsCommandLine, io: CommandContext): boolean {
   return (
-    io.tool?.oldSpellings.has('--zookeeper') === true && line.has('alter') && line.count('config', 'delete-config') > 0
+    io.tool?.legacyUsages.has('--zookeeper') === true && line.has('alter') && line.count('config', 'delete-config') > 0
   );
 }

@@ -5,55 +5,64 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { askForNewTopic, MOST_ASKED_PARTITIONS } from '../../terminal/new-topic.ts';
-import { askBeforeDeletion, askName, askText, numberProblem } from '../../terminal/terminal.ts';
+import { MAX_PROMPTED_PARTITIONS, promptForNewTopic } from '../../terminal/new-topic.ts';
+import { confirmDeletion, integerValidator, promptName, promptText } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { QUICK } from '../admin/cluster-names.ts';
+import { SHORT_TIMEOUTS } from '../admin/cluster-names.ts';
 import { messageAndTrace } from '../runner/failures.ts';
-import type { TopicsLine } from './options.ts';
+import type { TopicsCommandLine } from './options.ts';
 
-async function newTopicWords(line: TopicsLine, admin: KafkaClient, names: readonly string[]): Promise<string[]> {
-  const given = (name: 'partitions' | 'replication-factor') =>
+async function promptForCreateArgs(
+  line: TopicsCommandLine,
+  admin: KafkaClient,
+  names: readonly string[],
+): Promise<string[]> {
+  const isSpecified = (name: 'partitions' | 'replication-factor') =>
     line.has('replica-assignment') || line.has(name) || undefined;
-  const known = { partitions: given('partitions'), replicationFactor: given('replication-factor') };
-  const { name, partitions, replicationFactor } = await askForNewTopic(admin, names, known);
+  const specified = { partitions: isSpecified('partitions'), replicationFactor: isSpecified('replication-factor') };
+  const { name, partitions, replicationFactor } = await promptForNewTopic(admin, names, specified);
   const answers = { '--topic': name, '--partitions': partitions, '--replication-factor': replicationFactor };
   return Object.entries(answers).flatMap(([option, value]) => (value === undefined ? [] : [option, String(value)]));
 }
 
-async function askForMorePartitions(admin: KafkaClient, topic: string): Promise<string[]> {
+async function promptForPartitionCount(admin: KafkaClient, topic: string): Promise<string[]> {
   const described = (await describeTopics(admin, [topic])).get(topic);
   // The topic is a pattern or does not exist. The tool itself reports this later.
-  const now = described === undefined || described instanceof KafkaError ? 0 : described.partitions.length;
-  const question = now === 0 ? 'Number of partitions:' : `Number of partitions (${now} now):`;
-  return ['--partitions', await askText(question, undefined, numberProblem(now + 1, MOST_ASKED_PARTITIONS))];
+  const currentCount = described === undefined || described instanceof KafkaError ? 0 : described.partitions.length;
+  const question = currentCount === 0 ? 'Number of partitions:' : `Number of partitions (${currentCount} now):`;
+  return [
+    '--partitions',
+    await promptText(question, undefined, integerValidator(currentCount + 1, MAX_PROMPTED_PARTITIONS)),
+  ];
 }
 
-async function askWith(line: TopicsLine, admin: KafkaClient, io: CommandContext): Promise<string[]> {
+async function promptForArgs(line: TopicsCommandLine, admin: KafkaClient, io: CommandContext): Promise<string[]> {
   let topic = line.valueOf('topic');
-  const words: string[] = [];
+  const args: string[] = [];
   if (topic === undefined) {
     const names = (await listTopics(admin, { listInternal: false })).map(({ name }) => name).sort();
-    if (line.has('create')) return newTopicWords(line, admin, names);
+    if (line.has('create')) return promptForCreateArgs(line, admin, names);
     if (names.length === 0) throw new CommandError('FAILED', 'there are no topics');
-    topic = await askName(`Topic to ${line.has('delete') ? 'delete' : 'extend'}:`, names);
-    words.push('--topic', topic);
-    if (line.has('delete')) await askBeforeDeletion(io, `Delete topic ${topic} with all its records?`);
+    topic = await promptName(`Topic to ${line.has('delete') ? 'delete' : 'extend'}:`, names);
+    args.push('--topic', topic);
+    if (line.has('delete')) await confirmDeletion(io, `Delete topic ${topic} with all its records?`);
   }
-  if (line.has('alter') && !line.has('partitions')) words.push(...(await askForMorePartitions(admin, topic)));
-  return words;
+  if (line.has('alter') && !line.has('partitions')) args.push(...(await promptForPartitionCount(admin, topic)));
+  return args;
 }
 
 /** Prompts for the missing arguments, and returns the complete line. */
-export async function completeLine(given: TopicsLine, io: CommandContext): Promise<TopicsLine> {
-  const line = given.has('bootstrap-server')
-    ? given
-    : given.with(['--bootstrap-server', await askText('Broker:', LOCAL_BROKER)]);
+export async function promptForMissingArgs(parsed: TopicsCommandLine, io: CommandContext): Promise<TopicsCommandLine> {
+  const line = parsed.has('bootstrap-server')
+    ? parsed
+    : parsed.with(['--bootstrap-server', await promptText('Broker:', LOCAL_BROKER)]);
   if (line.count('create', 'alter', 'delete') === 0) return line;
   if (line.has('topic') && (!line.has('alter') || line.has('partitions'))) return line;
   try {
     return line.with(
-      await withAdmin(io, { ...addressOf(line), properties: QUICK }, (admin) => askWith(line, admin, io)),
+      await withAdmin(io, { ...addressOf(line), properties: SHORT_TIMEOUTS }, (admin) =>
+        promptForArgs(line, admin, io),
+      ),
     );
   } catch (error) {
     throw messageAndTrace(error);

@@ -8,27 +8,27 @@ import { type KafkaClient, partitionName, type TopicPartition } from '../../../c
 import { transactionalIds } from '../../../inspect/transactions.ts';
 import { CommandError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { askYesNo, canAsk, isWatched } from '../../terminal/terminal.ts';
-import type { SubcommandRun } from '../admin/admin-session.ts';
-import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../admin/wrong-names.ts';
+import { canPrompt, isTerminalOutput, promptYesNo } from '../../terminal/terminal.ts';
+import type { SubcommandContext } from '../admin/admin-session.ts';
+import { didYouMean, LOOKUP_OPTIONS, unavailableBrokerMessage, unknownTopicMessage } from '../admin/wrong-names.ts';
 
 /** Ends the tool when its topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
-export async function checkNames({ admin, parsed, io }: SubcommandRun): Promise<void> {
-  if (!isWatched(io)) return;
+export async function checkResourcesExist({ admin, parsed, io }: SubcommandContext): Promise<void> {
+  if (!isTerminalOutput(io)) return;
   const topic = parsed.valueOf('topic');
   const brokerId = parsed.numberOf('broker-id');
   const reason =
-    (topic === undefined ? undefined : await wrongTopicText(admin, topic, parsed.numberOf('partition'))) ??
-    (brokerId === undefined ? undefined : await wrongBrokerText(admin, brokerId));
+    (topic === undefined ? undefined : await unknownTopicMessage(admin, topic, parsed.numberOf('partition'))) ??
+    (brokerId === undefined ? undefined : await unavailableBrokerMessage(admin, brokerId));
   if (reason !== undefined) throw new CommandError('NOT_FOUND', reason);
 }
 
 /** Ends the tool because a transactional id does not exist. */
-export async function rejectUnknownId({ admin }: SubcommandRun, id: string): Promise<never> {
-  const ids = await transactionalIds(admin, LOOKUP).catch(() => []);
+export async function rejectUnknownId({ admin }: SubcommandContext, id: string): Promise<never> {
+  const ids = await transactionalIds(admin, LOOKUP_OPTIONS).catch(() => []);
   throw new CommandError(
     'TRANSACTIONAL_ID_NOT_FOUND',
-    `there is no transactional id ${JSON.stringify(id)}${suggestion(id, ids)}`,
+    `there is no transactional id ${JSON.stringify(id)}${didYouMean(id, ids)}`,
   );
 }
 
@@ -37,9 +37,9 @@ export function isUnknownId(result: unknown): boolean {
 }
 
 /** The state of a transactional id; undefined when the request fails. Throws when the id does not exist. */
-export async function stateOfExistingId(run: SubcommandRun, id: string): Promise<string | undefined> {
-  const result = (await describeTransactions(run.admin, [id]).catch(() => undefined))?.get(id);
-  if (isUnknownId(result)) await rejectUnknownId(run, id);
+export async function stateOfExistingId(context: SubcommandContext, id: string): Promise<string | undefined> {
+  const result = (await describeTransactions(context.admin, [id]).catch(() => undefined))?.get(id);
+  if (isUnknownId(result)) await rejectUnknownId(context, id);
   return result instanceof KafkaError ? undefined : result?.state;
 }
 
@@ -47,38 +47,38 @@ export async function stateOfExistingId(run: SubcommandRun, id: string): Promise
  * The transactional id under which a coordinator tracks a producer's transaction in a partition; undefined for a
  * hanging transaction. Rejects when a coordinator that may track it fails to respond.
  */
-async function coordinatedId(
+async function findTransactionalId(
   admin: KafkaClient,
-  at: TopicPartition,
+  topicPartition: TopicPartition,
   producerId: ExactInt64,
 ): Promise<string | undefined> {
-  const results = [...(await listTransactions(admin, { ...LOOKUP, producerIds: [producerId] })).values()];
+  const results = [...(await listTransactions(admin, { ...LOOKUP_OPTIONS, producerIds: [producerId] })).values()];
   const [listing] = results.flatMap((result) => (result instanceof KafkaError ? [] : result));
   if (listing === undefined) {
     for (const result of results) if (result instanceof KafkaError) throw result;
     return undefined;
   }
   const id = listing.transactionalId;
-  const found = (await describeTransactions(admin, [id], LOOKUP)).get(id);
+  const found = (await describeTransactions(admin, [id], LOOKUP_OPTIONS)).get(id);
   if (found instanceof KafkaError) throw found;
   const isKnown = found?.topicPartitions.some(
-    ({ topic, partition }) => topic === at.topic && partition === at.partition,
+    ({ topic, partition }) => topic === topicPartition.topic && partition === topicPartition.partition,
   );
   return isKnown === true ? id : undefined;
 }
 
 async function abortWarning(
-  run: SubcommandRun,
-  at: TopicPartition,
+  context: SubcommandContext,
+  topicPartition: TopicPartition,
   producerId: ExactInt64,
 ): Promise<string | undefined> {
-  const danger = `its producer can still commit it, but its records in ${partitionName(at.topic, at.partition)} are lost`;
+  const danger = `its producer can still commit it, but its records in ${partitionName(topicPartition.topic, topicPartition.partition)} are lost`;
   try {
-    const id = await coordinatedId(run.admin, at, producerId);
+    const id = await findTransactionalId(context.admin, topicPartition, producerId);
     if (id === undefined) return undefined;
     return (
       `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
-      `To abort the whole transaction safely, run\n  ${suggestOnTarget(run.io, run.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
+      `To abort the whole transaction safely, run\n  ${suggestOnTarget(context.io, context.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
     );
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
@@ -87,12 +87,16 @@ async function abortWarning(
 }
 
 /** Warns and prompts before aborting a transaction that may not be hanging. Declining throws CANCELLED. */
-export async function askBeforeAbort(run: SubcommandRun, at: TopicPartition, producerId: ExactInt64): Promise<void> {
-  const { io } = run;
-  const warning = io.terminal.stderr ? await abortWarning(run, at, producerId) : undefined;
+export async function confirmAbort(
+  context: SubcommandContext,
+  topicPartition: TopicPartition,
+  producerId: ExactInt64,
+): Promise<void> {
+  const { io } = context;
+  const warning = io.terminal.stderr ? await abortWarning(context, topicPartition, producerId) : undefined;
   if (warning === undefined) return;
   io.stderr.write(`${warning}\n`);
-  if (canAsk(io) && !(await askYesNo(io, 'Abort it in this partition anyway?'))) {
+  if (canPrompt(io) && !(await promptYesNo(io, 'Abort it in this partition anyway?'))) {
     throw new CommandError('CANCELLED', 'nothing was aborted');
   }
 }

@@ -5,13 +5,13 @@ import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../java/kafka-version.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { messageAndTrace } from '../runner/failures.ts';
-import { failure } from './failure.ts';
+import { requestFailure } from './failure.ts';
 import { TRANSACTIONS_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
   name: 'kafka-transactions',
   summary: 'Show transactions and end those that hang',
-  answersInJson: true,
+  supportsJsonOutput: true,
   parser: TRANSACTIONS_PARSER,
   helpExitCode: 1,
   reasonFor: ({ subcommand, unknownFlag = '' }) =>
@@ -35,15 +35,18 @@ function adminProperties(io: CommandContext): Properties {
   try {
     return clientSettings(io);
   } catch (error) {
-    throw failure('Failed to load admin client properties', error);
+    throw requestFailure('Failed to load admin client properties', error);
   }
 }
 
 export const tool = argparseTool(SPEC, async (parsed, io) => {
   const address = { ...addressOf(parsed), properties: adminProperties(io) };
-  const [{ SUBCOMMANDS }, { checkNames }] = await Promise.all([import('./subcommands.ts'), import('./checks.ts')]);
+  const [{ SUBCOMMANDS }, { checkResourcesExist }] = await Promise.all([
+    import('./subcommands.ts'),
+    import('./checks.ts'),
+  ]);
   await withAdmin(io, address, async (admin) => {
-    await checkNames({ admin, parsed, io });
+    await checkResourcesExist({ admin, parsed, io });
     await SUBCOMMANDS[parsed.subcommand ?? '']?.({ admin, parsed, io });
   });
 });

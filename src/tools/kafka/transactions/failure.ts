@@ -2,16 +2,16 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { hasReason } from '../../../network/errors.ts';
 import type { CommandError } from '../../framework/error.ts';
-import type { SubcommandRun } from '../admin/admin-session.ts';
-import { javaMessageOf, reasonOf } from '../java/errors.ts';
-import { logTwin } from '../java/log-line.ts';
+import type { SubcommandContext } from '../admin/admin-session.ts';
+import { javaMessageOf, rootCauseMessage } from '../java/errors.ts';
+import { logErrorUnlessTerminal } from '../java/log-line.ts';
 import { javaFailure } from '../runner/failures.ts';
 
 /** Formats a broker's error like Java's admin client. A terminal gets the broker's own message. */
-type Wording = (error: KafkaError) => string;
+type ErrorFormatter = (error: KafkaError) => string;
 
 /** Client-side errors, which already have Java's message. */
-const OF_THE_CLIENT = new Set([
+const CLIENT_ERRORS = new Set([
   'REQUEST_TIMED_OUT',
   'NETWORK_EXCEPTION',
   'UNSUPPORTED_VERSION',
@@ -19,20 +19,24 @@ const OF_THE_CLIENT = new Set([
 ]);
 
 /** The error with which kafka-transactions exits after a failed request. */
-export function failure(what: string, error: unknown, wording: Wording = javaMessageOf): CommandError {
+export function requestFailure(
+  errorPrefix: string,
+  error: unknown,
+  formatError: ErrorFormatter = javaMessageOf,
+): CommandError {
   const text =
-    error instanceof KafkaError && !OF_THE_CLIENT.has(error.errorName) ? wording(error) : javaMessageOf(error);
-  const stderr = `${what}: ${text}. Enable debug logging for additional detail.\n`;
-  return javaFailure(error, { stderr }, `${safeLine(what)}: ${reasonOf(error)}`);
+    error instanceof KafkaError && !CLIENT_ERRORS.has(error.errorName) ? formatError(error) : javaMessageOf(error);
+  const stderr = `${errorPrefix}: ${text}. Enable debug logging for additional detail.\n`;
+  return javaFailure(error, { stderr }, `${safeLine(errorPrefix)}: ${rootCauseMessage(error)}`);
 }
 
-export function valueOrFailure<T>(what: string, result: T | KafkaError, wording?: Wording): T {
-  if (result instanceof KafkaError) throw failure(what, result, wording);
+export function valueOrThrow<T>(errorPrefix: string, result: T | KafkaError, formatError?: ErrorFormatter): T {
+  if (result instanceof KafkaError) throw requestFailure(errorPrefix, result, formatError);
   return result;
 }
 
-function logRefusal({ admin, io }: SubcommandRun, handler: string, text: string): void {
-  logTwin(io, admin.config.logPrefix + text, `org.apache.kafka.clients.admin.internals.${handler}`);
+function logHandlerError({ admin, io }: SubcommandContext, handler: string, text: string): void {
+  logErrorUnlessTerminal(io, admin.config.logPrefix + text, `org.apache.kafka.clients.admin.internals.${handler}`);
 }
 
 const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -46,7 +50,7 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId', id: string): Wording {
+export function coordinatorErrorFormatter(api: 'DescribeTransactions' | 'InitProducerId', id: string): ErrorFormatter {
   return (error) =>
     hasReason(error, 'coordinator-lookup-denied')
       ? error.message
@@ -54,11 +58,11 @@ export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId
 }
 
 /** Also logs the error, like Java's admin client. */
-export function listWording(run: SubcommandRun, brokerId: number): Wording {
+export function listErrorFormatter(context: SubcommandContext, brokerId: number): ErrorFormatter {
   return ({ errorName }) => {
     const failed = `request sent to broker ${brokerId} failed`;
-    logRefusal(
-      run,
+    logHandlerError(
+      context,
       'ListTransactionsHandler',
       `The \`ListTransactions\` ${failed} because of an unexpected error ${errorName}`,
     );
@@ -67,7 +71,11 @@ export function listWording(run: SubcommandRun, brokerId: number): Wording {
 }
 
 /** Also logs the error, like Java's admin client. */
-export function abortWording(run: SubcommandRun, spec: string, coordinatorEpoch: number): Wording {
+export function abortErrorFormatter(
+  context: SubcommandContext,
+  spec: string,
+  coordinatorEpoch: number,
+): ErrorFormatter {
   const reasons: Readonly<Record<string, readonly [logged: string, printed: string]>> = {
     CLUSTER_AUTHORIZATION_FAILED: ['cluster authorization', 'due to cluster authorization error'],
     INVALID_PRODUCER_EPOCH: ['due to an invalid producer epoch', 'due an invalid producer epoch'],
@@ -81,7 +89,11 @@ export function abortWording(run: SubcommandRun, spec: string, coordinatorEpoch:
       `due to an unexpected error ${errorName}`,
       `due to unexpected error: ${message}`,
     ];
-    logRefusal(run, 'AbortTransactionHandler', `WriteTxnMarkers request for abort spec ${spec} failed ${logged}`);
+    logHandlerError(
+      context,
+      'AbortTransactionHandler',
+      `WriteTxnMarkers request for abort spec ${spec} failed ${logged}`,
+    );
     return `WriteTxnMarkers request with ${spec} failed ${printed}`;
   };
 }

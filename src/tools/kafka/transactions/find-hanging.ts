@@ -9,9 +9,9 @@ import {
   type TransactionDescription,
 } from '../../../client/admin/transactions.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
-import type { SubcommandRun } from '../admin/admin-session.ts';
-import { terse } from '../runner/failures.ts';
-import { failure, valueOrFailure } from './failure.ts';
+import type { SubcommandContext } from '../admin/admin-session.ts';
+import { terseError } from '../runner/failures.ts';
+import { requestFailure, valueOrThrow } from './failure.ts';
 
 /** The number of partitions in one request, so that a broker with many partitions is not overloaded. */
 const BATCH_SIZE = 500;
@@ -38,7 +38,7 @@ function batches<T>(items: readonly T[]): T[][] {
   );
 }
 
-async function partitionsToSearch({ admin, parsed }: SubcommandRun): Promise<TopicPartition[]> {
+async function partitionsToSearch({ admin, parsed }: SubcommandContext): Promise<TopicPartition[]> {
   const topic = parsed.valueOf('topic');
   const brokerId = parsed.numberOf('broker-id');
   const partition = parsed.numberOf('partition');
@@ -47,36 +47,39 @@ async function partitionsToSearch({ admin, parsed }: SubcommandRun): Promise<Top
     topic === undefined
       ? (
           await listTopics(admin, { listInternal: true }).catch((error: unknown) => {
-            throw failure('Failed to list topics', error);
+            throw requestFailure('Failed to list topics', error);
           })
         ).map(({ name }) => name)
       : [topic];
   const found: TopicPartition[] = [];
   for (const batch of batches(topics)) {
-    const what = `Failed to describe ${batch.length} topics`;
+    const errorPrefix = `Failed to describe ${batch.length} topics`;
     for (const [name, result] of await describeTopics(admin, batch)) {
-      for (const info of valueOrFailure(what, result).partitions) {
-        const isThere = brokerId === undefined || info.replicas.some(({ id }) => id === brokerId);
-        if (isThere) found.push({ topic: name, partition: info.partition });
+      for (const info of valueOrThrow(errorPrefix, result).partitions) {
+        const isOnBroker = brokerId === undefined || info.replicas.some(({ id }) => id === brokerId);
+        if (isOnBroker) found.push({ topic: name, partition: info.partition });
       }
     }
   }
   return found;
 }
 
-async function findOverdue(run: SubcommandRun, partitions: readonly TopicPartition[]): Promise<OpenTransaction[]> {
-  const { admin, parsed, io } = run;
+async function findOverdue(
+  context: SubcommandContext,
+  partitions: readonly TopicPartition[],
+): Promise<OpenTransaction[]> {
+  const { admin, parsed, io } = context;
   const brokerId = parsed.numberOf('broker-id');
   const maxMs = (parsed.numberOf('max-transaction-timeout') ?? 0) * MINUTE_MS;
   const open: OpenTransaction[] = [];
   for (const batch of batches(partitions)) {
-    const where = brokerId === undefined ? 'Optional.empty' : `Optional[${brokerId}]`;
-    const what = `Failed to describe producers for ${batch.length} partitions on broker ${where}`;
+    const brokerText = brokerId === undefined ? 'Optional.empty' : `Optional[${brokerId}]`;
+    const errorPrefix = `Failed to describe producers for ${batch.length} partitions on broker ${brokerText}`;
     const results = await describeProducers(admin, batch, { brokerId }).catch((error: unknown) => {
-      throw failure(what, error);
+      throw requestFailure(errorPrefix, error);
     });
     for (const { topic, partition } of batch) {
-      for (const producer of valueOrFailure(what, results.get(partitionName(topic, partition)) ?? [])) {
+      for (const producer of valueOrThrow(errorPrefix, results.get(partitionName(topic, partition)) ?? [])) {
         const isOpen = producer.currentTransactionStartOffset !== -1;
         if (isOpen && io.clock.nowMs() - producer.lastTimestamp > maxMs) open.push({ topic, partition, producer });
       }
@@ -87,20 +90,21 @@ async function findOverdue(run: SubcommandRun, partitions: readonly TopicPartiti
 
 /** Returns the transactions by producer id. A producer that no coordinator knows is missing. */
 async function transactionsOf(
-  { admin }: SubcommandRun,
+  { admin }: SubcommandContext,
   producerIds: readonly ExactInt64[],
 ): Promise<Map<ExactInt64, TransactionDescription>> {
-  const what = `Failed to list transactions for ${producerIds.length} producers`;
+  const errorPrefix = `Failed to list transactions for ${producerIds.length} producers`;
   const ids = new Map<string, ExactInt64>();
   for (const result of (await listTransactions(admin, { producerIds })).values()) {
-    for (const { transactionalId, producerId } of valueOrFailure(what, result)) ids.set(transactionalId, producerId);
+    for (const { transactionalId, producerId } of valueOrThrow(errorPrefix, result))
+      ids.set(transactionalId, producerId);
   }
   const described = new Map<ExactInt64, TransactionDescription>();
   if (ids.size === 0) return described;
   for (const [id, result] of await describeTransactions(admin, [...ids.keys()])) {
     if (result instanceof KafkaError && result.errorName === 'TRANSACTIONAL_ID_NOT_FOUND') continue;
     const producerId = ids.get(id);
-    const description = valueOrFailure(`Failed to describe ${ids.size} transactions`, result);
+    const description = valueOrThrow(`Failed to describe ${ids.size} transactions`, result);
     if (producerId !== undefined) described.set(producerId, description);
   }
   return described;
@@ -108,22 +112,24 @@ async function transactionsOf(
 
 /** `find-hanging`: finds open transactions that no coordinator will end. Ends the tool with Kafka's text on an error. */
 export async function findHanging(
-  run: SubcommandRun,
-  print: (run: SubcommandRun, headers: readonly string[], rows: string[][]) => Promise<void>,
+  context: SubcommandContext,
+  print: (context: SubcommandContext, headers: readonly string[], rows: string[][]) => Promise<void>,
 ): Promise<void> {
-  const { parsed, io } = run;
+  const { parsed, io } = context;
   if (!parsed.has('topic') && !parsed.has('broker-id')) {
-    throw terse('The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search');
+    throw terseError(
+      'The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search',
+    );
   }
   if (parsed.has('partition') && !parsed.has('topic')) {
-    throw terse('The --partition argument requires --topic to be provided');
+    throw terseError('The --partition argument requires --topic to be provided');
   }
-  const open = await findOverdue(run, await partitionsToSearch(run));
+  const open = await findOverdue(context, await partitionsToSearch(context));
   const producerIds = [...new Set(open.map(({ producer }) => producer.producerId))];
-  const known =
-    open.length === 0 ? new Map<ExactInt64, TransactionDescription>() : await transactionsOf(run, producerIds);
+  const transactions =
+    open.length === 0 ? new Map<ExactInt64, TransactionDescription>() : await transactionsOf(context, producerIds);
   const hanging = open.filter(({ topic, partition, producer }) => {
-    const partitions = known.get(producer.producerId)?.topicPartitions ?? [];
+    const partitions = transactions.get(producer.producerId)?.topicPartitions ?? [];
     return !partitions.some((other) => other.topic === topic && other.partition === partition);
   });
   const rows = hanging.map(({ topic, partition, producer }) => [
@@ -136,5 +142,5 @@ export async function findHanging(
     String(producer.lastTimestamp),
     String(Math.trunc((io.clock.nowMs() - producer.lastTimestamp) / MINUTE_MS)),
   ]);
-  await print(run, HEADERS, rows);
+  await print(context, HEADERS, rows);
 }

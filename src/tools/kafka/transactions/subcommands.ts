@@ -10,29 +10,35 @@ import {
 } from '../../../client/admin/transactions.ts';
 import { nameOfPartition, partitionName } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
-import { wrapped } from '../../terminal/table-width.ts';
-import { isWatched, writeTable } from '../../terminal/terminal.ts';
-import type { SubcommandRun } from '../admin/admin-session.ts';
+import { wrapText } from '../../terminal/table-width.ts';
+import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
+import type { SubcommandContext } from '../admin/admin-session.ts';
 import { paddedTable } from '../java/padded-table.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
-import { askBeforeAbort, isUnknownId, rejectUnknownId, stateOfExistingId } from './checks.ts';
-import { abortWording, coordinatorWording, failure, listWording, valueOrFailure } from './failure.ts';
+import { confirmAbort, isUnknownId, rejectUnknownId, stateOfExistingId } from './checks.ts';
+import {
+  abortErrorFormatter,
+  coordinatorErrorFormatter,
+  listErrorFormatter,
+  requestFailure,
+  valueOrThrow,
+} from './failure.ts';
 import { findHanging } from './find-hanging.ts';
 
 /** The columns that a narrow window omits. */
-const NARROW: Readonly<Record<string, { leaveOut: number }>> = {
-  Coordinator: { leaveOut: 1 },
-  CoordinatorEpoch: { leaveOut: 1 },
-  LatestCoordinatorEpoch: { leaveOut: 1 },
-  LastSequence: { leaveOut: 2 },
-  LastTimestamp: { leaveOut: 3 },
-  ProducerEpoch: { leaveOut: 4 },
-  ProducerId: { leaveOut: 5 },
+const OPTIONAL_COLUMNS: Readonly<Record<string, { dropOrder: number }>> = {
+  Coordinator: { dropOrder: 1 },
+  CoordinatorEpoch: { dropOrder: 1 },
+  LatestCoordinatorEpoch: { dropOrder: 1 },
+  LastSequence: { dropOrder: 2 },
+  LastTimestamp: { dropOrder: 3 },
+  ProducerEpoch: { dropOrder: 4 },
+  ProducerId: { dropOrder: 5 },
 };
 
 /** Shows the times of a row as dates. */
-function readable(headers: readonly string[], row: readonly string[]): string[] {
+function formatTimestamps(headers: readonly string[], row: readonly string[]): string[] {
   return row.map((cell, i) => {
     const isTime = /(?:Timestamp|StartTimeMs)$/.test(headers[i] ?? '') && Number(cell) > 0;
     return isTime ? new Date(Number(cell)).toLocaleString('sv') : cell;
@@ -41,7 +47,7 @@ function readable(headers: readonly string[], row: readonly string[]): string[] 
 
 /** Prints a table: padded for a pipe, drawn for a terminal, objects for JSON. */
 async function printTable(
-  { parsed, io }: SubcommandRun,
+  { parsed, io }: SubcommandContext,
   headers: readonly string[],
   rows: readonly (readonly string[])[],
 ): Promise<void> {
@@ -51,31 +57,31 @@ async function printTable(
       rows.map((row) => Object.fromEntries(row.map((cell, i) => [headers[i] ?? '', cell]))),
     );
   } else if (io.terminal.stdout) {
-    const head = headers.map((title) => ({ title, ...NARROW[title] }));
-    await writeTable(io, head, rows.map((row) => readable(headers, row)).sort(), 'Nothing was found.');
+    const columns = headers.map((title) => ({ title, ...OPTIONAL_COLUMNS[title] }));
+    await writeTable(io, columns, rows.map((row) => formatTimestamps(headers, row)).sort(), 'Nothing was found.');
   } else io.stdout.write(paddedTable(headers, rows));
 }
 
 /** Prints only at a terminal. Kafka's tool prints nothing. */
-function confirm({ io }: SubcommandRun, sentence: string): void {
-  if (io.terminal.stdout) io.stdout.write(`${sentence}\n`);
+function printSuccess({ io }: SubcommandContext, message: string): void {
+  if (io.terminal.stdout) io.stdout.write(`${message}\n`);
 }
 
-async function list(run: SubcommandRun): Promise<void> {
-  const { admin, parsed } = run;
+async function list(context: SubcommandContext): Promise<void> {
+  const { admin, parsed } = context;
   const options = {
     durationMs: parsed.numberOf('duration-filter'),
     transactionalIdPattern: parsed.valueOf('transactional-id-pattern'),
   };
   const results = await listTransactions(admin, options).catch((error: unknown) => {
-    throw failure('Failed to list transactions', error);
+    throw requestFailure('Failed to list transactions', error);
   });
   const rows = [...results].flatMap(([brokerId, result]) =>
-    valueOrFailure('Failed to list transactions', result, listWording(run, brokerId)).map(
+    valueOrThrow('Failed to list transactions', result, listErrorFormatter(context, brokerId)).map(
       ({ transactionalId, producerId, state }) => [transactionalId, String(brokerId), String(producerId), state],
     ),
   );
-  await printTable(run, ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows);
+  await printTable(context, ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows);
 }
 
 const DESCRIBE_HEADERS = [
@@ -90,16 +96,16 @@ const DESCRIBE_HEADERS = [
   'TopicPartitions',
 ] as const;
 
-async function describe(run: SubcommandRun): Promise<void> {
-  const { admin, parsed, io } = run;
+async function describe(context: SubcommandContext): Promise<void> {
+  const { admin, parsed, io } = context;
   const id = parsed.valueOf('transactional-id') ?? '';
-  const what = `Failed to describe transaction state of transactional-id \`${id}\``;
+  const errorPrefix = `Failed to describe transaction state of transactional-id \`${id}\``;
   const results = await describeTransactions(admin, [id]).catch((error: unknown) => {
-    throw failure(what, error);
+    throw requestFailure(errorPrefix, error);
   });
   const found = results.get(id) ?? new KafkaError('TRANSACTIONAL_ID_NOT_FOUND');
-  if (isWatched(io) && isUnknownId(found)) await rejectUnknownId(run, id);
-  const result = valueOrFailure(what, found, coordinatorWording('DescribeTransactions', id));
+  if (isTerminalOutput(io) && isUnknownId(found)) await rejectUnknownId(context, id);
+  const result = valueOrThrow(errorPrefix, found, coordinatorErrorFormatter('DescribeTransactions', id));
   const startMs = result.transactionStartTimeMs;
   const partitions = inHashOrder(result.topicPartitions, ({ topic, partition }) =>
     topicPartitionHash(topic, partition),
@@ -117,12 +123,15 @@ async function describe(run: SubcommandRun): Promise<void> {
   ];
   if (parsed.output === 'text' && io.terminal.stdout) {
     // One transaction with many values is printed with one line for each value.
-    const lines = readable(DESCRIBE_HEADERS, row.slice(0, -1)).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
+    const lines = formatTimestamps(DESCRIBE_HEADERS, row.slice(0, -1)).map((value, i) => [
+      DESCRIBE_HEADERS[i] ?? '',
+      value,
+    ]);
     await writeTable(io, ['What', { title: 'Value', shorten: 'end' }], lines);
     // The partitions follow the table, because a cell would cut their list.
     const names = partitions.toSorted(comparePartitions).map(nameOfPartition);
-    io.stdout.write(`\n${wrapped(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);
-  } else await printTable(run, DESCRIBE_HEADERS, [row]);
+    io.stdout.write(`\n${wrapText(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);
+  } else await printTable(context, DESCRIBE_HEADERS, [row]);
 }
 
 const PRODUCER_HEADERS = [
@@ -134,18 +143,18 @@ const PRODUCER_HEADERS = [
   'CurrentTransactionStartOffset',
 ] as const;
 
-async function describeProducersOf(run: SubcommandRun): Promise<void> {
-  const { admin, parsed } = run;
+async function describeProducersOf(context: SubcommandContext): Promise<void> {
+  const { admin, parsed } = context;
   const brokerId = parsed.numberOf('broker-id');
   const topic = parsed.valueOf('topic') ?? '';
   const partition = parsed.numberOf('partition') ?? 0;
   const name = partitionName(topic, partition);
-  const where = brokerId === undefined ? 'leader' : `broker ${brokerId}`;
-  const what = `Failed to describe producers for partition ${name} on ${where}`;
+  const brokerText = brokerId === undefined ? 'leader' : `broker ${brokerId}`;
+  const errorPrefix = `Failed to describe producers for partition ${name} on ${brokerText}`;
   const results = await describeProducers(admin, [{ topic, partition }], { brokerId }).catch((error: unknown) => {
-    throw failure(what, error);
+    throw requestFailure(errorPrefix, error);
   });
-  const producers = valueOrFailure(what, results.get(name) ?? []);
+  const producers = valueOrThrow(errorPrefix, results.get(name) ?? []);
   const rows = producers.map((producer) => [
     String(producer.producerId),
     String(producer.producerEpoch),
@@ -154,7 +163,7 @@ async function describeProducersOf(run: SubcommandRun): Promise<void> {
     String(producer.lastTimestamp),
     producer.currentTransactionStartOffset === -1 ? 'None' : String(producer.currentTransactionStartOffset),
   ]);
-  await printTable(run, PRODUCER_HEADERS, rows);
+  await printTable(context, PRODUCER_HEADERS, rows);
 }
 
 interface AbortTarget {
@@ -164,60 +173,64 @@ interface AbortTarget {
 }
 
 async function openTransactionAt(
-  { admin }: SubcommandRun,
+  { admin }: SubcommandContext,
   topic: string,
   partition: number,
   startOffset: number,
 ): Promise<AbortTarget> {
   const name = partitionName(topic, partition);
-  const what = `Failed to validate producer state for partition ${name}`;
+  const errorPrefix = `Failed to validate producer state for partition ${name}`;
   const results = await describeProducers(admin, [{ topic, partition }]).catch((error: unknown) => {
-    throw failure(what, error);
+    throw requestFailure(errorPrefix, error);
   });
-  const producers = valueOrFailure(what, results.get(name) ?? []);
+  const producers = valueOrThrow(errorPrefix, results.get(name) ?? []);
   const producer = producers.find((candidate) => candidate.currentTransactionStartOffset === startOffset);
   if (producer === undefined) {
-    throw terse(`Could not find any open transactions starting at offset ${startOffset} on partition ${name}`);
+    throw terseError(`Could not find any open transactions starting at offset ${startOffset} on partition ${name}`);
   }
   return { ...producer, coordinatorEpoch: Math.max(0, producer.coordinatorEpoch) };
 }
 
-function givenTransaction({ parsed }: SubcommandRun, producerId: ExactInt64): AbortTarget {
+function abortTargetFromArgs({ parsed }: SubcommandContext, producerId: ExactInt64): AbortTarget {
   const producerEpoch = parsed.numberOf('producer-epoch');
-  if (producerEpoch === undefined) throw terse('Missing required argument --producer-epoch');
+  if (producerEpoch === undefined) throw terseError('Missing required argument --producer-epoch');
   const coordinatorEpoch = parsed.numberOf('coordinator-epoch');
-  if (coordinatorEpoch === undefined) throw terse('Missing required argument --coordinator-epoch');
+  if (coordinatorEpoch === undefined) throw terseError('Missing required argument --coordinator-epoch');
   // A transaction that hangs before its producer's first completed one has the coordinator epoch -1. 0 is used instead, because
   // it is never higher than the epoch that a leader knows.
   return { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch) };
 }
 
-async function abort(run: SubcommandRun): Promise<void> {
-  const { admin, parsed } = run;
+async function abort(context: SubcommandContext): Promise<void> {
+  const { admin, parsed } = context;
   const topic = parsed.valueOf('topic') ?? '';
   const partition = parsed.numberOf('partition') ?? 0;
   const startOffset = parsed.numberOf('start-offset');
   const producerId = parsed.valueOf('producer-id');
   let target: AbortTarget;
-  if (startOffset !== undefined) target = await openTransactionAt(run, topic, partition, startOffset);
-  else if (producerId !== undefined) target = givenTransaction(run, toExactInt64(BigInt(producerId)));
+  if (startOffset !== undefined) target = await openTransactionAt(context, topic, partition, startOffset);
+  else if (producerId !== undefined) target = abortTargetFromArgs(context, toExactInt64(BigInt(producerId)));
   else {
-    throw terse(
+    throw terseError(
       'The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with ' +
         '--producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)',
     );
   }
   const { producerId: id, producerEpoch, coordinatorEpoch } = target;
-  await askBeforeAbort(run, { topic, partition }, id);
+  await confirmAbort(context, { topic, partition }, id);
   const spec =
     `AbortTransactionSpec(topicPartition=${partitionName(topic, partition)}, producerId=${id}, ` +
     `producerEpoch=${producerEpoch}, coordinatorEpoch=${coordinatorEpoch})`;
   await abortTransaction(admin, { topic, partition, producerId: id, producerEpoch, coordinatorEpoch }).catch(
     (error: unknown) => {
-      throw failure(`Failed to abort transaction ${spec}`, error, abortWording(run, spec, coordinatorEpoch));
+      throw requestFailure(
+        `Failed to abort transaction ${spec}`,
+        error,
+        abortErrorFormatter(context, spec, coordinatorEpoch),
+      );
     },
   );
-  confirm(run, `The transaction of producer ${id} is aborted in ${partitionName(topic, partition)}.`);
+  printSuccess(context, `The transaction of producer ${id} is aborted in ${partitionName(topic, partition)}.`);
 }
 
 /** Says what has happened to a transaction that was in the state `stateBefore`. */
@@ -236,25 +249,26 @@ function terminationText(id: string, stateBefore: string | undefined): string {
   }
 }
 
-async function forceTerminate(run: SubcommandRun): Promise<void> {
-  const { admin, parsed, io } = run;
+async function forceTerminate(context: SubcommandContext): Promise<void> {
+  const { admin, parsed, io } = context;
   const id = parsed.valueOf('transactionalId') ?? '';
-  const what = `Failed to force terminate transactionalId \`${id}\``;
+  const errorPrefix = `Failed to force terminate transactionalId \`${id}\``;
   // Fencing creates an id that does not exist.
-  const stateBefore = isWatched(io) ? await stateOfExistingId(run, id) : undefined;
+  const stateBefore = isTerminalOutput(io) ? await stateOfExistingId(context, id) : undefined;
   const results = await fenceProducers(admin, [id]).catch((error: unknown) => {
-    throw failure(what, error);
+    throw requestFailure(errorPrefix, error);
   });
-  for (const result of results.values()) valueOrFailure(what, result, coordinatorWording('InitProducerId', id));
-  confirm(run, `${terminationText(id, stateBefore)}. A producer that used this id is fenced.`);
+  for (const result of results.values())
+    valueOrThrow(errorPrefix, result, coordinatorErrorFormatter('InitProducerId', id));
+  printSuccess(context, `${terminationText(id, stateBefore)}. A producer that used this id is fenced.`);
 }
 
 /** The subcommands by name. */
-export const SUBCOMMANDS: Readonly<Record<string, (run: SubcommandRun) => Promise<void>>> = {
+export const SUBCOMMANDS: Readonly<Record<string, (context: SubcommandContext) => Promise<void>>> = {
   list,
   describe,
   'describe-producers': describeProducersOf,
   abort,
-  'find-hanging': (run) => findHanging(run, printTable),
+  'find-hanging': (context) => findHanging(context, printTable),
   forceTerminateTransaction: forceTerminate,
 };

@@ -3,14 +3,14 @@ import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts'
 import type { TopicPartition } from '../../../client/types.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { EndRequest } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/end-request.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { javaTrace } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 import { printEvent } from '../runner/json-output.ts';
-import { checkOldConfig } from '../verifiable/command-line.ts';
+import { checkDeprecatedConfigOption } from '../verifiable/command-line.ts';
 import { VERIFIABLE_CONSUMER_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -19,7 +19,7 @@ const SPEC: ArgparseSpec = {
   parser: VERIFIABLE_CONSUMER_PARSER,
   helpExitCode: 1,
   helpWithoutArguments: true,
-  connects: { uses: ['consumer', 'group'], writes: true, oldConfig: 'consumer.config' },
+  connects: { clientKinds: ['consumer', 'group'], writes: true, deprecatedConfigOption: 'consumer.config' },
   examples: {
     '--bootstrap-server localhost:9092 --topic t --group-id g --max-messages 1000':
       'Join a group and report on a thousand records',
@@ -29,7 +29,7 @@ const LOGGER = 'org.apache.kafka.tools.VerifiableConsumer';
 const POLL_MS = 1000;
 
 function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, string> {
-  checkOldConfig(VERIFIABLE_CONSUMER_PARSER, args, 'consumer.config', io);
+  checkDeprecatedConfigOption(VERIFIABLE_CONSUMER_PARSER, args, 'consumer.config', io);
   const properties = clientSettings(io);
   const set = (name: string, value: string | undefined) => {
     if (value !== undefined) properties.set(name, value);
@@ -105,12 +105,12 @@ class VerifiableRun {
         if (this.#isFinished) return;
         this.#consumed++;
         const { offset } = cursor;
-        const known = summaries.get(`${topic}-${partition}`);
-        if (known === undefined) {
+        const summary = summaries.get(`${topic}-${partition}`);
+        if (summary === undefined) {
           summaries.set(`${topic}-${partition}`, { topic, partition, count: 1, minOffset: offset, maxOffset: offset });
         } else {
-          known.count++;
-          known.maxOffset = offset;
+          summary.count++;
+          summary.maxOffset = offset;
         }
         if (!verbose) return;
         const key = cursor.key()?.toString() ?? null;
@@ -139,7 +139,7 @@ export const tool = argparseTool(SPEC, async (args, io) => {
   const properties = propertiesOf(args, io);
   const run = new VerifiableRun(args, io);
   let consumer: GroupConsumer | undefined;
-  const endRequest = new EndRequest(
+  const shutdown = new GracefulShutdown(
     io,
     () => {
       printEvent(io, 'shutdown_requested');
@@ -167,8 +167,8 @@ export const tool = argparseTool(SPEC, async (args, io) => {
   }
   await consumer.close();
   printEvent(io, 'shutdown_complete');
-  endRequest.release();
+  shutdown.release();
   // Kafka's tool prints this in its exit hook: at the very end, or earlier after a signal.
-  if (endRequest.exitCode === undefined) printEvent(io, 'shutdown_requested');
-  return endRequest.exitCode ?? 0;
+  if (shutdown.exitCode === undefined) printEvent(io, 'shutdown_requested');
+  return shutdown.exitCode ?? 0;
 });

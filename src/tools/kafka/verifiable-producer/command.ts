@@ -1,17 +1,17 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
-import { Pause } from '../../../client/timers.ts';
+import { InterruptibleSleep } from '../../../client/timers.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { addressIn } from '../../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../../security/client-settings/addresses.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { EndRequest } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/end-request.ts';
 import { Throttle } from '../../records/throttle.ts';
 import { clientSettings, fileLayer } from '../../targeting/command-config.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
 import { printEvent } from '../runner/json-output.ts';
-import { checkOldConfig } from '../verifiable/command-line.ts';
+import { checkDeprecatedConfigOption } from '../verifiable/command-line.ts';
 import { VERIFIABLE_PRODUCER_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -21,10 +21,10 @@ const SPEC: ArgparseSpec = {
   helpExitCode: 1,
   helpWithoutArguments: true,
   connects: {
-    uses: ['producer'],
+    clientKinds: ['producer'],
     writes: true,
-    oldConfig: 'producer.config',
-    addressInSettings: ({ commandConfig: path }, io) => path && addressIn(fileLayer(path, io).properties),
+    deprecatedConfigOption: 'producer.config',
+    addressInSettings: ({ commandConfig: path }, io) => path && bootstrapServersIn(fileLayer(path, io).properties),
   },
   examples: {
     '--bootstrap-server localhost:9092 --topic t --max-messages 1000': 'Produce 1,000 numbers with acks=all',
@@ -32,7 +32,7 @@ const SPEC: ArgparseSpec = {
 };
 
 /** The send loop yields to the event loop after this many records, so that network I/O can run. */
-const TURN_RECORDS = 1000;
+const YIELD_INTERVAL_RECORDS = 1000;
 
 function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, string> {
   const properties = new Map([
@@ -40,12 +40,13 @@ function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, st
     ['acks', args.valueOf('acks') ?? '-1'],
     ['retries', '0'],
   ]);
-  checkOldConfig(VERIFIABLE_PRODUCER_PARSER, args, 'producer.config', io);
+  checkDeprecatedConfigOption(VERIFIABLE_PRODUCER_PARSER, args, 'producer.config', io);
   // As in Kafka, `bootstrap.servers` in a config file on the command line overrides --bootstrap-server. That does not
   // apply to OTTLA_COMMAND_CONFIG, or when ottla's connection options are used.
-  const isKafkasLine = (args.has('command-config') || args.has('producer.config')) && io.target.options === undefined;
+  const fileOverridesAddress =
+    (args.has('command-config') || args.has('producer.config')) && io.target.options === undefined;
   for (const [name, value] of clientSettings(io)) {
-    if (isKafkasLine || name !== 'bootstrap.servers') properties.set(name, value);
+    if (fileOverridesAddress || name !== 'bootstrap.servers') properties.set(name, value);
   }
   return properties;
 }
@@ -61,12 +62,12 @@ class VerifiableRun {
   #acked = 0;
   #startedMs = 0;
   #isStopped = false;
-  readonly #pause: Pause;
+  readonly #pause: InterruptibleSleep;
 
   constructor(args: ParsedArguments, io: CommandContext) {
     this.#args = args;
     this.#io = io;
-    this.#pause = new Pause(io.clock);
+    this.#pause = new InterruptibleSleep(io.clock);
     this.#topic = args.valueOf('topic') ?? '';
     this.#maxMessages = args.numberOf('max-messages') ?? -1;
     this.#throughput = args.numberOf('throughput') ?? -1;
@@ -82,13 +83,13 @@ class VerifiableRun {
     this.#pause.wake();
   }
 
-  batchDone(result: BatchResult): void {
+  onBatchComplete(result: BatchResult): void {
     const { topic, partition, error } = result;
     result.forEachRecord((cursor) => {
       const key = cursor.key()?.toString() ?? null;
       const value = cursor.value()?.toString() ?? null;
       if (error !== undefined) {
-        this.#failed(key, value, error);
+        this.#reportError(key, value, error);
         return;
       }
       this.#acked++;
@@ -97,7 +98,7 @@ class VerifiableRun {
     });
   }
 
-  #failed(key: string | null, value: string | null, error: KafkaError): void {
+  #reportError(key: string | null, value: string | null, error: KafkaError): void {
     const exception = `class ${exceptionName(error)}`;
     printEvent(this.#io, 'producer_send_error', { exception, message: error.message, topic: this.#topic, key, value });
   }
@@ -122,11 +123,11 @@ class VerifiableRun {
         if (!producer.send(this.#topic, { ...record, timestampMs: createTimeMs })) await producer.drained();
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
-        this.#failed(key, value, error);
+        this.#reportError(key, value, error);
       }
       if (createTimeMs >= 0) createTimeMs += this.#io.clock.nowMs() - this.#startedMs;
       const delayMs = throttle.delayMs(i + 1);
-      if (delayMs > 0 || i % TURN_RECORDS === TURN_RECORDS - 1) await this.#pause.wait(delayMs);
+      if (delayMs > 0 || i % YIELD_INTERVAL_RECORDS === YIELD_INTERVAL_RECORDS - 1) await this.#pause.wait(delayMs);
     }
   }
 
@@ -142,16 +143,16 @@ export const tool = argparseTool(SPEC, async (args, io) => {
   const run = new VerifiableRun(args, io);
   const producer = await Producer.create(propertiesOf(args, io), {
     environment: clientEnvironment(io),
-    onBatch: (result) => run.batchDone(result),
+    onBatch: (result) => run.onBatchComplete(result),
   });
-  const endRequest = new EndRequest(
+  const shutdown = new GracefulShutdown(
     io,
     () => run.stop(),
     () => void producer.close(0),
   );
   await run.run(producer);
   await producer.close();
-  endRequest.release();
+  shutdown.release();
   run.printSummary();
-  return endRequest.exitCode ?? (run.isComplete ? 0 : 1);
+  return shutdown.exitCode ?? (run.isComplete ? 0 : 1);
 });

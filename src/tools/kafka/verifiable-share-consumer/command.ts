@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { EndRequest } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/end-request.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { openAdminWith } from '../admin/admin-session.ts';
 import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../java/errors.ts';
@@ -23,7 +23,7 @@ const SPEC: ArgparseSpec = {
   parser: VERIFIABLE_SHARE_CONSUMER_PARSER,
   helpExitCode: 1,
   helpWithoutArguments: true,
-  connects: { uses: ['consumer', 'group'], writes: true },
+  connects: { clientKinds: ['consumer', 'group'], writes: true },
   examples: {
     '--bootstrap-server localhost:9092 --topic t --group-id g --offset-reset-strategy earliest --max-messages 1000':
       'Report on the first thousand records of a topic',
@@ -33,7 +33,7 @@ const LOGGER = 'org.apache.kafka.tools.VerifiableShareConsumer';
 const MODES = ['AUTO', 'ASYNC', 'SYNC'] as const;
 const TYPES = ['ACCEPT', 'RELEASE', 'REJECT', 'RENEW'] as const;
 
-function refuse(message: string): never {
+function reject(message: string): never {
   throw argumentFailure(VERIFIABLE_SHARE_CONSUMER_PARSER, new ArgumentError(message, undefined));
 }
 
@@ -54,9 +54,9 @@ function settingsOf(args: ParsedArguments): ReportSettings {
     .filter((name) => name !== '');
   const pattern = names.map((name) => constantOf('org.apache.kafka.clients.consumer.AcknowledgeType', TYPES, name));
   if (pattern.length > 0 && mode === 'AUTO')
-    refuse("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'");
+    reject("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'");
   if (pattern.length > 0 && pattern.every((type) => type === 'RENEW')) {
-    refuse(
+    reject(
       "--ack-pattern must contain at least one non-RENEW type; a pattern of only 'renew' would re-deliver every record indefinitely without ever resolving it",
     );
   }
@@ -69,7 +69,7 @@ function propertiesOf(args: ParsedArguments, io: CommandContext): Properties {
     properties.set('bootstrap.servers', args.valueOf('bootstrap-server') ?? '');
     return properties.set('group.id', args.valueOf('group-id') ?? '');
   } catch (error) {
-    return refuse(javaMessageOf(error));
+    return reject(javaMessageOf(error));
   }
 }
 
@@ -97,25 +97,25 @@ export const tool = argparseTool(SPEC, async (args, io) => {
     admin.close();
     void consumer?.close();
   };
-  const endRequest = new EndRequest(io, stop, () => void consumer?.close(0));
+  const shutdown = new GracefulShutdown(io, stop, () => void consumer?.close(0));
   printEvent(io, 'startup_complete');
   try {
     await setOffsetReset(admin, args, io).finally(() => admin.close());
     consumer = await ShareConsumer.create(properties, [args.valueOf('topic') ?? ''], {
       environment: clientEnvironment(io),
-      onAcknowledged: (result) => reporter.acknowledged(result),
+      onAcknowledged: (result) => reporter.onAcknowledged(result),
     });
     await reporter.run(consumer);
   } catch (error) {
-    if (endRequest.exitCode === undefined) {
+    if (shutdown.exitCode === undefined) {
       logLine(io, 'ERROR', 'Error during processing, terminating share consumer process: ', LOGGER);
       io.stderr.write(`${javaTrace(error)}\n`);
     }
   }
   await consumer?.close();
   printEvent(io, 'shutdown_complete');
-  endRequest.release();
+  shutdown.release();
   // Kafka's tool prints this in its exit hook: at the very end, or earlier after a signal.
-  if (endRequest.exitCode === undefined) printEvent(io, 'shutdown_requested');
-  return endRequest.exitCode ?? 0;
+  if (shutdown.exitCode === undefined) printEvent(io, 'shutdown_requested');
+  return shutdown.exitCode ?? 0;
 });

@@ -50,7 +50,7 @@ export class Reporter {
     }
   }
 
-  acknowledged({ topic, partition, acknowledgements, error }: AcknowledgeResult): void {
+  onAcknowledged({ topic, partition, acknowledgements, error }: AcknowledgeResult): void {
     const offsets: number[] = [];
     const typeCounts = new Map<AcknowledgeType, number>();
     for (const { firstOffset, lastOffset, type } of acknowledgements) {
@@ -80,7 +80,7 @@ export class Reporter {
       const { offset } = cursor;
       const summary = getOrInsert(summaries, partition, () => ({ topic, partition, count: 0, offsets: [] }));
       summary.count = summary.offsets.push(offset);
-      consumer.acknowledge(this.#outcomeOf(partition, offset));
+      consumer.acknowledge(this.#acknowledgeTypeOf(partition, offset));
       if (!this.#settings.verbose) return;
       const [key, value] = [cursor.key(), cursor.value()].map((bytes) => bytes?.toString() ?? null);
       printEvent(this.#io, 'record_data', { key, value, topic, partition, offset });
@@ -89,7 +89,7 @@ export class Reporter {
   }
 
   // A renewed record is returned again, and then gets the next type of the pattern.
-  #outcomeOf(partition: number, offset: number): AcknowledgeType {
+  #acknowledgeTypeOf(partition: number, offset: number): AcknowledgeType {
     const { pattern } = this.#settings;
     if (pattern.length === 0) return 'ACCEPT';
     const key = `${partition}:${offset}`;

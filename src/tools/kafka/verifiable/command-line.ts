@@ -12,21 +12,21 @@ export const CONNECTION_GROUP: ArgumentGroup = {
   members: ['--bootstrap-server'],
 };
 
-export function connectionArguments(addressLead = ''): DeclaredArguments {
+export function connectionArguments(helpPrefix = ''): DeclaredArguments {
   return {
     '--command-config': value(
       'Config properties file (config options shared with command line parameters will be overridden).',
       { metavar: 'CONFIG-FILE' },
     ),
     '--bootstrap-server': value(
-      `${addressLead}The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...`,
+      `${helpPrefix}The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...`,
       { metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]', required: true },
     ),
   };
 }
 
 /** Prints Kafka's note about `oldName`, the deprecated name of `--command-config`. Rejects a command line with both. */
-export function checkOldConfig(
+export function checkDeprecatedConfigOption(
   parser: ArgumentParser,
   args: ParsedArguments,
   oldName: string,

@@ -31,8 +31,8 @@ function printedApi(key: number, ranges: NodeVersionRanges): PrintedApi {
 
 /** All APIs of a node, plus the client APIs that it lacks, sorted by API key. */
 export function apiVersionsOf(ranges: NodeVersionRanges): PrintedApi[] {
-  const lacking = [...KNOWN_APIS].filter(([key, { isForClients }]) => isForClients && !ranges.has(key));
-  const keys = [...ranges.keys(), ...lacking.map(([key]) => key)].sort((a, b) => a - b);
+  const unsupported = [...KNOWN_APIS].filter(([key, { isForClients }]) => isForClients && !ranges.has(key));
+  const keys = [...ranges.keys(), ...unsupported.map(([key]) => key)].sort((a, b) => a - b);
   return keys.map((key) => printedApi(key, ranges));
 }
 
@@ -48,8 +48,8 @@ export function nodeVersionsJson({ node, versions }: NodeApiVersions): unknown {
 export function nodeVersionsText({ node, versions: ranges }: NodeApiVersions): string {
   if (ranges instanceof Error) return `${nodeText(node)} -> ERROR: ${javaMessageOf(ranges)}\n`;
   const lines = apiVersionsOf(ranges).map(({ key, name, versions, usable }) => {
-    const use = usable === '' ? '' : /^\d+$/.test(usable) ? ` [usable: ${usable}]` : ` [unusable: ${usable}]`;
-    return `${name}(${key}): ${versions}${use}`;
+    const usableText = usable === '' ? '' : /^\d+$/.test(usable) ? ` [usable: ${usable}]` : ` [unusable: ${usable}]`;
+    return `${name}(${key}): ${versions}${usableText}`;
   });
   return `${nodeText(node)} -> (\n\t${lines.join(',\n\t')}\n)\n`;
 }

@@ -9,7 +9,7 @@ import {
   metadataVersionOf,
 } from '../../../configs/features.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';
 
 /** The level of metadata.version for the name of a release. Throws CommandError with Kafka's text. */
@@ -17,7 +17,7 @@ export function releaseLevel(release: string, allowsUnstable = true): number {
   try {
     return metadataVersionOf(release, allowsUnstable);
   } catch (error) {
-    throw terse(messageOf(error));
+    throw terseError(messageOf(error));
   }
 }
 
@@ -25,49 +25,49 @@ export function releaseLevel(release: string, allowsUnstable = true): number {
  * Parses `feature=level`. kafka-storage and kafka-features throw the same message with different error types, hence
  * `createError`.
  */
-export function parseLevel(text: string, failure: (message: string) => Error): [name: string, level: number] {
-  const failed = (why: string) => failure(`Can't parse feature=level string ${text}: ${why}`);
+export function parseLevel(text: string, createError: (message: string) => Error): [name: string, level: number] {
+  const parseError = (reason: string) => createError(`Can't parse feature=level string ${text}: ${reason}`);
   const at = text.indexOf('=');
-  if (at < 0) throw failed('equals sign not found.');
+  if (at < 0) throw parseError('equals sign not found.');
   const level = text.slice(at + 1).trim();
-  if (!/^[+-]?\d{1,5}$/.test(level)) throw failed(`unable to parse ${level} as a short.`);
+  if (!/^[+-]?\d{1,5}$/.test(level)) throw parseError(`unable to parse ${level} as a short.`);
   return [text.slice(0, at).trim(), Number(level)];
 }
 
 /** Prints the feature levels of a release: `version-mapping` of kafka-storage and kafka-features. */
 export function printVersionMapping(release: string | undefined, output: 'text' | 'json', io: CommandContext): void {
-  const shown = release ?? metadataVersionName(LATEST_METADATA_VERSION) ?? '';
-  const level = releaseLevel(shown);
+  const releaseName = release ?? metadataVersionName(LATEST_METADATA_VERSION) ?? '';
+  const level = releaseLevel(releaseName);
   const levels = FEATURES.map((feature) => [feature.name, defaultLevel(feature, level)] as const);
   if (output === 'json') {
     printJson(io, { [METADATA_VERSION]: level, ...Object.fromEntries(levels) });
     return;
   }
-  io.stdout.write(`${METADATA_VERSION}=${level} (${shown})\n`);
+  io.stdout.write(`${METADATA_VERSION}=${level} (${releaseName})\n`);
   for (const [name, featureLevel] of levels) io.stdout.write(`${name}=${featureLevel}\n`);
 }
 
 function parseFeature(text: string): { name: string; level: number } {
   const at = text.indexOf('=');
   if (at < 0) {
-    throw terse(`Invalid feature format: ${text}. Expected format: 'feature=version' (e.g. 'group.version=1')`);
+    throw terseError(`Invalid feature format: ${text}. Expected format: 'feature=version' (e.g. 'group.version=1')`);
   }
   const name = text.slice(0, at).trim();
   const level = text.slice(at + 1).trim();
-  if (!/^[+-]?\d+$/.test(level)) throw terse(`Invalid version format: ${level} for feature ${name}`);
+  if (!/^[+-]?\d+$/.test(level)) throw terseError(`Invalid version format: ${level} for feature ${name}`);
   return { name, level: Number(level) };
 }
 
 /** The levels of other features that a level of this feature requires. */
 function requirementsOf(name: string, level: number): Readonly<Record<string, number>> {
   if (name === METADATA_VERSION) {
-    if (metadataVersionName(level) === undefined) throw terse(`Unknown metadata.version ${level}`);
+    if (metadataVersionName(level) === undefined) throw terseError(`Unknown metadata.version ${level}`);
     return {};
   }
   const feature = FEATURES.find((candidate) => candidate.name === name);
-  if (feature === undefined) throw terse(`Unknown feature: ${name}`);
+  if (feature === undefined) throw terseError(`Unknown feature: ${name}`);
   const dependencies = dependenciesOf(feature, level);
-  if (dependencies === undefined) throw terse(`Feature level ${level} is not supported for feature ${name}`);
+  if (dependencies === undefined) throw terseError(`Feature level ${level} is not supported for feature ${name}`);
   return dependencies;
 }
 

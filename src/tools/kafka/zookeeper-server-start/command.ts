@@ -30,11 +30,16 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     io.stdout.write(io.terminal.stdout ? HELP : USAGE);
     return 1;
   }
-  if (!isDaemon && argv.some((word) => /^--?daemon$/.test(word)))
+  if (!isDaemon && argv.some((arg) => /^--?daemon$/.test(arg)))
     throw usageError('-daemon is misspelt or in the wrong place', 'Write -daemon, with one dash, before the file.');
-  const other = rest.find((word, i) => !/^--(?:override(?:=|$)|verbose$)/.test(word) && rest[i - 1] !== '--override');
-  if (other !== undefined)
-    throw usageError(`unexpected argument ${JSON.stringify(other)}`, 'Change the file, or use --override NAME=VALUE.');
+  const unexpected = rest.find(
+    (arg, i) => !/^--(?:override(?:=|$)|verbose$)/.test(arg) && rest[i - 1] !== '--override',
+  );
+  if (unexpected !== undefined)
+    throw usageError(
+      `unexpected argument ${JSON.stringify(unexpected)}`,
+      'Change the file, or use --override NAME=VALUE.',
+    );
   const { startNode } = await import('../server-start/start-node.ts');
   return startNode(['--config', file, ...rest], isDaemon, io, { isZooKeeper: true });
 }

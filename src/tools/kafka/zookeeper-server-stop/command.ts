@@ -4,11 +4,11 @@ import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { isAlive } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
-import { endNode } from '../../../instances/lifecycle/stop.ts';
+import { terminateNode } from '../../../instances/lifecycle/stop.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import type { Tool } from '../runner/tool.ts';
 
@@ -32,16 +32,14 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     return 0;
   }
   // Scripts often repeat the arguments of zookeeper-server-start.
-  const words = argv.filter((word) => word !== '-daemon');
-  const stray = words.find(
-    (word) => word.startsWith('-') || !(/[./\\]/.test(word) || existsSync(resolve(io.cwd, word))),
-  );
+  const args = argv.filter((arg) => arg !== '-daemon');
+  const stray = args.find((arg) => arg.startsWith('-') || !(/[./\\]/.test(arg) || existsSync(resolve(io.cwd, arg))));
   if (stray !== undefined)
     throw usageError(
       `unexpected argument ${JSON.stringify(stray)}`,
       'Name a zookeeper.properties, or nothing to stop all.',
     );
-  const files = words.map((word) => realDirectory(resolve(io.cwd, word)));
+  const files = args.map((arg) => realDirectory(resolve(io.cwd, arg)));
   const controllers = localInstances(io.env)
     .flatMap(({ nodes }) => nodes.filter(isAlive))
     .filter(({ entry }) => isZooKeeperNode(entry) && (files.length === 0 || files.includes(entry?.configFile ?? '')));
@@ -50,7 +48,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     return 1;
   }
   for (const controller of controllers) {
-    await endNode(controller, 'stop', lifecycleOf(io));
+    await terminateNode(controller, 'stop', createLifecycleContext(io));
     if (io.terminal.stderr) io.stderr.write(`Stopped the controller on ${controller.entry?.bootstrapServers}.\n`);
   }
   return 0;

@@ -27,10 +27,10 @@ async function runLines(connect: string, io: CommandContext): Promise<number> {
   let exitCode = 0;
   prompt();
   for await (const line of createInterface({ input: io.stdin })) {
-    const words: string[] = line.match(/[^\s"']+/g) ?? [];
-    if (words[0] === 'quit') break;
+    const args: string[] = line.match(/[^\s"']+/g) ?? [];
+    if (args[0] === 'quit') break;
     try {
-      if (words.length > 0) await execute(connect, words, io);
+      if (args.length > 0) await execute(connect, args, io);
     } catch (error) {
       exitCode = printFailure(io, messageAndTrace(error));
     }
@@ -42,8 +42,8 @@ async function runLines(connect: string, io: CommandContext): Promise<number> {
 }
 
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
-  const [connect, ...words] = argv.filter(
-    (word, i) => !IGNORED_OPTION.test(word) && !IGNORED_OPTION.test(argv[i - 1] ?? ''),
+  const [connect, ...args] = argv.filter(
+    (arg, i) => !IGNORED_OPTION.test(arg) && !IGNORED_OPTION.test(argv[i - 1] ?? ''),
   );
   if (connect === undefined || argv.includes('--help')) {
     io.stdout.write(`${examplesText(EXAMPLES, io.calledAs)}\n${SUMMARY}.\n\n${USAGE}`);
@@ -52,10 +52,9 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   if (/^-|^(?:ls|get)$/.test(connect))
     throw usageError("the first argument must be ZooKeeper's address, such as localhost:2181");
   warn(io, "ottla runs no ZooKeeper; ls and get are answered from the cluster's metadata.");
-  if (!io.terminal.stdout)
-    io.stdout.write(`Connecting to ${connect}\n${words.length === 0 ? WELCOME : ''}${CONNECTED}`);
-  if (words.length === 0) return runLines(connect, io);
-  return (await (await import('./shell.ts')).execute(connect, words, io)) ? 0 : 1;
+  if (!io.terminal.stdout) io.stdout.write(`Connecting to ${connect}\n${args.length === 0 ? WELCOME : ''}${CONNECTED}`);
+  if (args.length === 0) return runLines(connect, io);
+  return (await (await import('./shell.ts')).execute(connect, args, io)) ? 0 : 1;
 }
 
 export const tool: Tool = {

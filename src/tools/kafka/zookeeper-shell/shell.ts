@@ -4,38 +4,42 @@ import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { settleTarget } from '../../targeting/announce.ts';
+import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { settingsOf } from '../../targeting/target.ts';
 import { withAdmin } from '../admin/admin-session.ts';
-import { terse } from '../runner/failures.ts';
+import { terseError } from '../runner/failures.ts';
 import { checkLocalBroker, chooseOwner, chrootsAt, controllerOf, localOwners } from '../runner/zookeeper-option.ts';
-import { readZnodes, SERVED_PATH, withoutBrokers, type Znodes } from './znodes.ts';
+import { emptyClusterZnodes, readZnodes, SUPPORTED_PATH, type Znodes } from './znodes.ts';
 
-const SERVED =
+const SUPPORTED_HINT =
   'Only ls [-R] PATH and get PATH work, for /brokers/ids, /brokers/topics, /config/topics, /controller and /cluster/id.';
 
 /** An explicit target cluster, given before the tool's name, overrides the one at the ZooKeeper address. */
-const isNamed = ({ target: { options } }: CommandContext): boolean =>
+const hasExplicitTarget = ({ target: { options } }: CommandContext): boolean =>
   (options?.bootstrapServer ?? options?.profile) !== undefined;
 
 const isAtOrBelow = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
 
 async function znodesOfCluster(connect: string, path: string, io: CommandContext): Promise<Znodes> {
-  const owners = isNamed(io) ? [] : localOwners(io);
+  const owners = hasExplicitTarget(io) ? [] : localOwners(io);
   const controller = controllerOf(connect, owners);
   // Start scripts poll /brokers/ids. Only a broker can list the topics of a cluster that has had brokers.
   if (controller?.isBrokerRunning === false && (controller.keys.length === 0 || !/topics|cluster/.test(path)))
-    return withoutBrokers();
+    return emptyClusterZnodes();
   const profile = chooseOwner(connect, owners);
-  const isAssumed = profile === undefined && !isNamed(io);
-  if (isAssumed) await checkLocalBroker();
-  const question = {
+  const usesDefaultBroker = profile === undefined && !hasExplicitTarget(io);
+  if (usesDefaultBroker) await checkLocalBroker();
+  const targetOptions = {
     ...io.target.options,
     ...(profile && { profile }),
-    ...(isAssumed && { bootstrapServer: LOCAL_BROKER }),
+    ...(usesDefaultBroker && { bootstrapServer: LOCAL_BROKER }),
   };
-  const target = await settleTarget(question, { isAssumed, imitatesKafka: true }, io);
+  const target = await resolveAndAnnounceTarget(
+    targetOptions,
+    { isDefaultAddress: usesDefaultBroker, isKafkaTool: true },
+    io,
+  );
   const properties = settingsOf(target, io.cwd);
   const protocol = properties.get('security.protocol') ?? 'PLAINTEXT';
   return withAdmin(
@@ -47,20 +51,23 @@ async function znodesOfCluster(connect: string, path: string, io: CommandContext
 
 /** The znodes at and below `path`, by their paths from there. A cluster's chroot may be in the address, in the path, or in both. */
 async function subtree(connect: string, path: string, io: CommandContext): Promise<Znodes> {
-  const { chroot: typed } = parseConnect(connect);
-  const absolute = typed + path;
-  const known = isNamed(io) ? [] : chrootsAt(connect, localOwners(io));
-  const chroots = known.length > 0 ? known : [typed];
+  const { chroot: addressChroot } = parseConnect(connect);
+  const absolute = addressChroot + path;
+  const knownChroots = hasExplicitTarget(io) ? [] : chrootsAt(connect, localOwners(io));
+  const chroots = knownChroots.length > 0 ? knownChroots : [addressChroot];
   const all: Znodes = new Map(chroots.map((each) => [each, null]));
   const chroot = chroots.sort().findLast((each) => isAtOrBelow(absolute, each));
   if (chroot !== undefined) {
-    const inner = absolute.slice(chroot.length);
-    if (!SERVED_PATH.test(inner)) throw usageError(`the znode ${JSON.stringify(absolute)} is not served`, SERVED);
+    const relativePath = absolute.slice(chroot.length);
+    if (!SUPPORTED_PATH.test(relativePath))
+      throw usageError(`the znode ${JSON.stringify(absolute)} is not served`, SUPPORTED_HINT);
     const cluster = connect.replace(/\/.*/s, '') + chroot;
-    for (const [at, data] of await znodesOfCluster(cluster, inner, io)) all.set(chroot + at, data);
+    for (const [znodePath, data] of await znodesOfCluster(cluster, relativePath, io)) all.set(chroot + znodePath, data);
   }
   return new Map(
-    [...all].filter(([at]) => isAtOrBelow(at, absolute)).map(([at, data]) => [at.slice(absolute.length), data]),
+    [...all]
+      .filter(([znodePath]) => isAtOrBelow(znodePath, absolute))
+      .map(([znodePath, data]) => [znodePath.slice(absolute.length), data]),
   );
 }
 
@@ -76,24 +83,24 @@ function childrenOf(znodes: Znodes): (parent: string) => string[] {
 }
 
 /** Resolves to false when the znode does not exist. Throws for a command that is rejected or fails. */
-export async function execute(connect: string, words: readonly string[], io: CommandContext): Promise<boolean> {
-  const [, command, typed] = /^(ls|ls -R|get) (\S+)$/.exec(words.join(' ')) ?? [];
-  if (typed === undefined) {
-    const what = /^(?:ls|get)$/.test(words[0] ?? '') ? words.join(' ') : words[0];
-    throw usageError(`${JSON.stringify(what)} is not supported`, SERVED);
+export async function execute(connect: string, args: readonly string[], io: CommandContext): Promise<boolean> {
+  const [, command, pathArg] = /^(ls|ls -R|get) (\S+)$/.exec(args.join(' ')) ?? [];
+  if (pathArg === undefined) {
+    const commandText = /^(?:ls|get)$/.test(args[0] ?? '') ? args.join(' ') : args[0];
+    throw usageError(`${JSON.stringify(commandText)} is not supported`, SUPPORTED_HINT);
   }
-  if (!typed.startsWith('/')) throw terse('Path must start with / character', 'USAGE_ERROR');
-  if (/.\/$/.test(typed)) throw terse('Path must not end with / character', 'USAGE_ERROR');
-  const path = typed === '/' ? '' : typed;
+  if (!pathArg.startsWith('/')) throw terseError('Path must start with / character', 'USAGE_ERROR');
+  if (/.\/$/.test(pathArg)) throw terseError('Path must not end with / character', 'USAGE_ERROR');
+  const path = pathArg === '/' ? '' : pathArg;
   const znodes = await subtree(connect, path, io);
   const children = childrenOf(znodes);
   const descendants = (parent: string): string[] => {
     const paths = children(parent).map((name) => `${parent}/${name}`);
     return [...paths, ...paths.flatMap(descendants)];
   };
-  if (znodes.size === 0) printLine(io, `Node does not exist: ${typed}`, 'stderr');
+  if (znodes.size === 0) printLine(io, `Node does not exist: ${pathArg}`, 'stderr');
   else if (command === 'get') printLine(io, JSON.stringify(znodes.get('') ?? null));
   else if (command === 'ls') printLine(io, `[${children('').join(', ')}]`);
-  else for (const line of [typed, ...descendants('').map((below) => path + below)]) printLine(io, line);
+  else for (const line of [pathArg, ...descendants('').map((below) => path + below)]) printLine(io, line);
   return znodes.size > 0;
 }

@@ -8,28 +8,28 @@ import type { KafkaClient } from '../../../client/index.ts';
 export type Znodes = Map<string, unknown>;
 
 /** The supported paths, whether or not the znode exists. */
-export const SERVED_PATH =
+export const SUPPORTED_PATH =
   /^(?:\/brokers(?:\/(?:ids|topics)(?:\/.+)?)?|\/config(?:\/topics(?:\/.+)?)?|\/cluster(?:\/id)?|\/controller(?:_epoch)?)?$/;
 
-export function withoutBrokers(): Znodes {
+export function emptyClusterZnodes(): Znodes {
   return new Map(['/brokers/ids', '/brokers/topics', '/config/topics'].map((path) => [path, null]));
 }
 
 async function overridesOf(admin: KafkaClient, name: string): Promise<object> {
   const [described] = await describeConfigs(admin, [{ type: ConfigResourceType.TOPIC, name }]);
   if (described?.error !== undefined) throw described.error;
-  const own = (described?.entries ?? []).filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
-  return { version: 1, config: Object.fromEntries(own.map((entry) => [entry.name, entry.value])) };
+  const overrides = (described?.entries ?? []).filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+  return { version: 1, config: Object.fromEntries(overrides.map((entry) => [entry.name, entry.value])) };
 }
 
 /** Data that needs an extra request is complete only for the znode at `requestedPath`. */
-export async function readZnodes(admin: KafkaClient, protocol: string, wanted: string): Promise<Znodes> {
+export async function readZnodes(admin: KafkaClient, protocol: string, requestedPath: string): Promise<Znodes> {
   const { brokers, topics, clusterId } = await fullMetadata(admin);
-  const quorum = /^\/controller|\/state$/.test(wanted) ? await describeMetadataQuorum(admin) : undefined;
+  const quorum = /^\/controller|\/state$/.test(requestedPath) ? await describeMetadataQuorum(admin) : undefined;
   const ids = brokers.map(({ nodeId }) => nodeId);
   // Scripts look the controller up among the brokers, so the lowest one stands in for a dedicated controller.
   const brokerid = ids.find((id) => id === quorum?.leaderId) ?? Math.min(...ids);
-  const znodes = withoutBrokers()
+  const znodes = emptyClusterZnodes()
     .set('/cluster/id', { version: '1', id: clusterId })
     .set('/controller', { version: 1, brokerid, timestamp: '0' })
     .set('/controller_epoch', quorum?.leaderEpoch);
@@ -47,7 +47,7 @@ export async function readZnodes(admin: KafkaClient, protocol: string, wanted: s
     });
   for (const { name, topicId, partitions } of topics) {
     const configPath = `/config/topics/${name}`;
-    znodes.set(configPath, configPath === wanted ? await overridesOf(admin, name ?? '') : null);
+    znodes.set(configPath, configPath === requestedPath ? await overridesOf(admin, name ?? '') : null);
     znodes.set(`/brokers/topics/${name}`, {
       partitions: Object.fromEntries(
         partitions.map(({ partitionIndex, replicaNodes }) => [partitionIndex, replicaNodes]),

@@ -1,5 +1,5 @@
 /** `ottla acls create` and `ottla acls delete`. */
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { type Acl, keyOfAcl, operationOption } from '../../../client/admin/security/acls.ts';
 import { nameText } from '../../../inspect/words.ts';
@@ -7,18 +7,24 @@ import { type AclScope, changeAcls } from '../../../operations/change-acls.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
-import { printResult, type Result } from '../../framework/render.ts';
+import { type CommandResult, printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { resourceText } from '../../kafka/acls/acl-table.ts';
 import { aclJson } from '../../kafka/acls/acl-text.ts';
-import { slipsIn } from '../../kafka/acls/slips.ts';
+import { aclWarnings } from '../../kafka/acls/slips.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { askBeforeDeletion, canAsk } from '../../terminal/terminal.ts';
-import { applyChange, changeResult, type OutcomeFields, siteOf, unlessUnknown } from '../admin/changes.ts';
-import { reportWith } from '../admin/resources.ts';
+import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
+import {
+  adminContextOf,
+  applyChange,
+  changeResult,
+  nullIfOutcomeUnknown,
+  type OutcomeFields,
+} from '../admin/changes.ts';
+import { createItemReport } from '../admin/resources.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
 import { aclsView, existingAcls } from './existing.ts';
-import { isNarrow, scopeOf, selectAcls } from './filter.ts';
+import { hasPrincipalOrResource, scopeOf, selectAcls } from './filter.ts';
 import { type AclOptions, aclOptions } from './options.ts';
 import { newAcls } from './selection.ts';
 
@@ -46,17 +52,20 @@ function apply(
   skipped?: ReadonlyMap<string, Acl>,
 ) {
   const showCommand = suggestOnTarget(session.io, 'ottla acls list', []);
-  const words = { participle: `${change}d`, permission: 'Alter on the cluster', showCommand };
+  const labels = { participle: `${change}d`, permission: 'Alter on the cluster', showCommand };
   return applyChange(session, async () => {
-    const endings = await changeAcls(
-      siteOf(session),
+    const results = await changeAcls(
+      adminContextOf(session),
       change,
       acls.filter((acl) => !skipped?.has(keyOfAcl(acl))),
       scope,
     );
     return acls.map((acl) => {
       const key = keyOfAcl(acl);
-      return { ...reportWith(words, key, `the ACL "${aclText(acl)}"`, endings.get(key) ?? { outcome: 'done' }), acl };
+      return {
+        ...createItemReport(labels, key, `the ACL "${aclText(acl)}"`, results.get(key) ?? { outcome: 'done' }),
+        acl,
+      };
     });
   });
 }
@@ -81,18 +90,19 @@ export const create = defineCommand({
       requireWritable(session, 'change ACLs');
       const scope = { ...scopeOf(options), principals: acls.map(({ principal }) => principal) };
       const existing = await existingAcls(session.admin, scope, io);
-      for (const slip of slipsIn(acls.map((acl) => ({ resource: acl, entries: [acl] })))) warn(io, safeLine(slip));
+      for (const warning of aclWarnings(acls.map((acl) => ({ resource: acl, entries: [acl] }))))
+        warn(io, safeLine(warning));
       return changeResult(io, await apply(session, 'create', acls, scope, existing), (report) => {
         const isDone = report.outcome === 'done';
         const created = isDone && !existing.has(report.name);
         const text = isDone ? `${created ? 'Created ACL' : 'ACL already exists'}: ${aclText(report.acl)}` : undefined;
-        return { json: { ...aclJson(report.acl), created: unlessUnknown(report, created) }, text };
+        return { json: { ...aclJson(report.acl), created: nullIfOutcomeUnknown(report, created) }, text };
       });
     });
   },
 });
 
-async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope): Promise<Result<Deletion[]>> {
+async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope): Promise<CommandResult<Deletion[]>> {
   const { admin, io, options } = session;
   if (!options.dryRun) requireWritable(session, 'change ACLs');
   const acls = selectAcls([...(await existingAcls(admin, scope, io)).values()], options, io);
@@ -101,7 +111,7 @@ async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope)
     const hint = `To list them: ${suggestOnTarget(io, 'ottla acls list', [])}`;
     throw new CommandError('RESOURCE_NOT_FOUND', 'no ACL matches', { hint });
   }
-  const matches = counted(acls.length, 'ACL');
+  const matches = pluralize(acls.length, 'ACL');
   await printResult(io, { view: () => aclsView(acls, io) });
   if (options.dryRun)
     return {
@@ -109,19 +119,19 @@ async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope)
       notes: () => `This would delete ${matches}.\n`,
     };
   if (!options.yes) {
-    if (!canAsk(io))
+    if (!canPrompt(io))
       throw usageError(
         `this would delete ${matches}`,
         'Add --yes to confirm it, or --dry-run to only list the matches.',
       );
-    await askBeforeDeletion(io, `Delete ${matches}?`);
+    await confirmDeletion(io, `Delete ${matches}?`);
   }
   // Only the ACLs that were shown are deleted, even if more match by now.
   const result = changeResult(io, await apply(session, 'delete', acls, scope), (report) => ({
-    json: { ...aclJson(report.acl), deleted: unlessUnknown(report, report.outcome === 'done') },
+    json: { ...aclJson(report.acl), deleted: nullIfOutcomeUnknown(report, report.outcome === 'done') },
   }));
   const deleted = result.json?.filter((acl) => acl.deleted).length ?? 0;
-  return { ...result, text: deleted === 0 ? [] : `Deleted ${counted(deleted, 'ACL')}.` };
+  return { ...result, text: deleted === 0 ? [] : `Deleted ${pluralize(deleted, 'ACL')}.` };
 }
 
 export const remove = defineCommand({
@@ -145,10 +155,10 @@ export const remove = defineCommand({
     'ottla acls delete -t orders --resource-pattern-type literal': 'Delete the ACLs of a topic, and keep prefixed ones',
   },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   async run(_args, options: AclOptions, io) {
-    if (!options.all && !isNarrow(options))
+    if (!options.all && !hasPrincipalOrResource(options))
       throw usageError(
         'the filter names no principal and no resource',
         'Add --principal, --topic, --group, --transactional-id or --cluster. For every ACL, add --all.',

@@ -5,7 +5,7 @@ import { type Acl, operationOption } from '../../../client/admin/security/acls.t
 import type { KafkaClient } from '../../../client/index.ts';
 import { resultOf } from '../../../client/results.ts';
 import { type AclScope, readAcls } from '../../../operations/change-acls.ts';
-import { withPermission } from '../../../operations/outcome.ts';
+import { withPermissionHint } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { aclTable } from '../../kafka/acls/acl-table.ts';
@@ -21,7 +21,7 @@ export async function existingAcls(admin: KafkaClient, scope: AclScope, io: Comm
   const acls = await resultOf(readAcls(admin, scope));
   if (!(acls instanceof KafkaError)) return acls;
   if (acls.errorName !== 'SECURITY_DISABLED')
-    throw withPermission(acls, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);
+    throw withPermissionHint(acls, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);
   const message = `this cluster has no authorizer, so it allows everything (${acls.message.replace(/\.$/, '')})`;
   throw new CommandError('SECURITY_DISABLED', message, { hint: AUTHORIZER_HINT });
 }

@@ -4,13 +4,13 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { QUOTES_HINT, splitList } from '../../../base/text/lists.ts';
 import { type Acl, AclOperation, AclPattern, AclResource, aclName } from '../../../client/admin/security/acls.ts';
-import { listed, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/words.ts';
 import type { AclScope } from '../../../operations/change-acls.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
-import { hostSlip, nameSlip, principalSlip } from '../../kafka/acls/slips.ts';
+import { hostWarning, principalWarning, resourceNameWarning } from '../../kafka/acls/slips.ts';
 import type { AclOptions } from './options.ts';
-import { hasOperations, operationsOn, principalOf, resourcesOf, sidesOf } from './selection.ts';
+import { hasOperations, operationsOn, optionsByPermission, principalOf, resourcesOf } from './selection.ts';
 
 type Predicate = (acl: Acl) => boolean;
 
@@ -22,16 +22,16 @@ function principalsOf({ principal = [], allowPrincipal = [], denyPrincipal = [] 
  * The normalized principal, and the verbatim one, which another tool may have used. Kafka has no principal without a
  * colon.
  */
-const spellingsOf = (typed: string): string[] => [principalOf(typed), ...(typed.includes(':') ? [typed] : [])];
+const principalVariants = (input: string): string[] => [principalOf(input), ...(input.includes(':') ? [input] : [])];
 
 /** True when the options name a principal or a resource. An operation or a host alone may match every ACL. */
-export function isNarrow(options: AclOptions): boolean {
+export function hasPrincipalOrResource(options: AclOptions): boolean {
   return resourcesOf(options).length + principalsOf(options).length > 0;
 }
 
 /** The part of the filter that is sent to the broker. DescribeAcls takes only one resource. Throws CommandError. */
 export function scopeOf(options: AclOptions): AclScope {
-  const principals = principalsOf(options).flatMap(spellingsOf);
+  const principals = principalsOf(options).flatMap(principalVariants);
   const [only, second] = resourcesOf({ ...options, topic: options.topic?.flatMap(splitList) ?? [] });
   const patternType = options.resourcePatternType === 'MATCH' ? AclPattern.MATCH : AclPattern.ANY;
   return {
@@ -58,9 +58,10 @@ function resourceFilter(options: AclOptions): Predicate {
 }
 
 /** The permission type, `allow` or `deny`, that has a host although all principals have the other type. */
-function sideWithLoneHost(options: AclOptions): string | undefined {
+function permissionWithOnlyHost(options: AclOptions): string | undefined {
   if (options.principal !== undefined || principalsOf(options).length === 0) return undefined;
-  return sidesOf(options).find(({ principals, hosts }) => hosts !== undefined && principals.length === 0)?.side;
+  return optionsByPermission(options).find(({ principals, hosts }) => hosts !== undefined && principals.length === 0)
+    ?.permissionName;
 }
 
 /**
@@ -70,10 +71,10 @@ function sideWithLoneHost(options: AclOptions): string | undefined {
 function accessFilter(options: AclOptions): Predicate {
   const hasHost = (options.allowHost ?? options.denyHost) !== undefined;
   const isForEveryone = principalsOf(options).length === 0;
-  const filters = sidesOf(options).flatMap(({ permissionType, principals, hosts }): Predicate[] => {
+  const filters = optionsByPermission(options).flatMap(({ permissionType, principals, hosts }): Predicate[] => {
     const lacksHost = hasHost && hosts === undefined;
-    if (lacksHost && (isForEveryone || sideWithLoneHost(options) !== undefined)) return [];
-    const names = new Set([...principals, ...(lacksHost ? [] : (options.principal ?? []))].flatMap(spellingsOf));
+    if (lacksHost && (isForEveryone || permissionWithOnlyHost(options) !== undefined)) return [];
+    const names = new Set([...principals, ...(lacksHost ? [] : (options.principal ?? []))].flatMap(principalVariants));
     return [
       (acl) =>
         acl.permissionType === permissionType &&
@@ -81,7 +82,7 @@ function accessFilter(options: AclOptions): Predicate {
         hosts?.includes(acl.host) !== false,
     ];
   });
-  return (acl) => filters.some((fits) => fits(acl));
+  return (acl) => filters.some((matches) => matches(acl));
 }
 
 function operationFilter(options: AclOptions): Predicate {
@@ -96,14 +97,15 @@ function operationFilter(options: AclOptions): Predicate {
 function unmatchedWarnings(options: AclOptions, matches: readonly Acl[]): (string | undefined)[] {
   const found = new Set(matches.flatMap(({ resourceName, principal, host }) => [resourceName, principal, host]));
   const isUnmatched = (value: string): boolean => !found.has(value);
-  const lone = sideWithLoneHost(options);
+  const hostOnlyPermission = permissionWithOnlyHost(options);
   return [
-    lone && `--${lone}-host matches nothing without --${lone}-principal or --principal.`,
-    ...principalsOf(options).map(principalOf).filter(isUnmatched).map(principalSlip),
-    ...sidesOf(options).flatMap(({ hosts = [] }) => hosts.filter(isUnmatched).map(hostSlip)),
+    hostOnlyPermission &&
+      `--${hostOnlyPermission}-host matches nothing without --${hostOnlyPermission}-principal or --principal.`,
+    ...principalsOf(options).map(principalOf).filter(isUnmatched).map(principalWarning),
+    ...optionsByPermission(options).flatMap(({ hosts = [] }) => hosts.filter(isUnmatched).map(hostWarning)),
     ...resourcesOf(options)
       .filter(({ name }) => isUnmatched(name))
-      .map(({ type, name }) => nameSlip({ resourceType: AclResource[type], resourceName: name })),
+      .map(({ type, name }) => resourceNameWarning({ resourceType: AclResource[type], resourceName: name })),
   ];
 }
 
@@ -111,30 +113,32 @@ function unmatchedWarnings(options: AclOptions, matches: readonly Acl[]): (strin
 function prefixWarning(options: AclOptions, matches: readonly Acl[]): string | undefined {
   const resources = resourcesOf(options);
   if (options.resourcePatternType !== undefined || resources.length === 0) return undefined;
-  const meant = new Set(
+  const requestedPrefixes = new Set(
     resources.flatMap(({ type, name, isPrefix }) => (isPrefix ? `${AclResource[type]} ${name}` : [])),
   );
   const prefixes = matches.flatMap(({ resourceType, resourceName, patternType }) =>
-    patternType === AclPattern.PREFIXED && !meant.has(`${resourceType} ${resourceName}`) ? `${resourceName}*` : [],
+    patternType === AclPattern.PREFIXED && !requestedPrefixes.has(`${resourceType} ${resourceName}`)
+      ? `${resourceName}*`
+      : [],
   );
   if (prefixes.length === 0) return undefined;
-  return `the filter also matches prefixed ACLs, on ${listed([...new Set(prefixes)], nameText)}. To match only the exact name, add --resource-pattern-type literal.`;
+  return `the filter also matches prefixed ACLs, on ${formatList([...new Set(prefixes)], nameText)}. To match only the exact name, add --resource-pattern-type literal.`;
 }
 
 /** The ACLs that match the options. Warns about what a user would not expect. */
-export function selectAcls(existing: readonly Acl[], given: AclOptions, io: CommandContext): Acl[] {
-  const topic = (given.topic ?? []).flatMap((typed) => {
-    const items = splitList(typed);
-    if (items.length === 1 || !existing.some(resourceFilter({ topic: [typed] }))) return items;
-    warn(io, `${nameText(typed)} is taken as one topic, because an ACL has that name. ${QUOTES_HINT}`);
-    return typed;
+export function selectAcls(existing: readonly Acl[], rawOptions: AclOptions, io: CommandContext): Acl[] {
+  const topic = (rawOptions.topic ?? []).flatMap((input) => {
+    const items = splitList(input);
+    if (items.length === 1 || !existing.some(resourceFilter({ topic: [input] }))) return items;
+    warn(io, `${nameText(input)} is taken as one topic, because an ACL has that name. ${QUOTES_HINT}`);
+    return input;
   });
-  const options = { ...given, topic };
+  const options = { ...rawOptions, topic };
   const matches = existing
     .filter(resourceFilter(options))
     .filter(accessFilter(options))
     .filter(operationFilter(options));
-  for (const warning of [...unmatchedWarnings(options, matches), io.destroys && prefixWarning(options, matches)])
+  for (const warning of [...unmatchedWarnings(options, matches), io.isDestructive && prefixWarning(options, matches)])
     if (warning) warn(io, safeLine(warning));
   return matches;
 }

@@ -2,7 +2,7 @@ import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { aclJson } from '../../kafka/acls/acl-text.ts';
 import { aclsView, existingAcls } from './existing.ts';
-import { isNarrow, scopeOf, selectAcls } from './filter.ts';
+import { hasPrincipalOrResource, scopeOf, selectAcls } from './filter.ts';
 import { type AclOptions, aclOptions } from './options.ts';
 
 export const list = defineCommand({
@@ -23,7 +23,7 @@ export const list = defineCommand({
     const scope = scopeOf(options);
     const all = await withTargetAdmin(io, (admin) => existingAcls(admin, scope, io));
     const acls = selectAcls([...all.values()], options, io);
-    const empty = all.size === 0 && !isNarrow(options) ? 'There are no ACLs.\n' : 'No ACL matches.\n';
+    const empty = all.size === 0 && !hasPrincipalOrResource(options) ? 'There are no ACLs.\n' : 'No ACL matches.\n';
     return { json: acls.map(aclJson), view: () => aclsView(acls, io), notes: () => (acls.length === 0 ? empty : '') };
   },
 });

@@ -1,6 +1,6 @@
 /** The options that describe ACLs. They have the names of kafka-acls and rpk. */
 import { InvalidArgumentError, type Option } from 'commander';
-import { plainName } from '../../../base/text/closest.ts';
+import { normalizeName } from '../../../base/text/closest.ts';
 import { AclOperation, operationOption } from '../../../client/admin/security/acls.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
 import { collect, collectList, notEmpty } from '../../framework/options/values.ts';
@@ -40,12 +40,12 @@ function topicsToMatch(text: string, previous: string[] = []): string[] {
 }
 
 function operations(text: string, previous: OperationName[] = []): OperationName[] {
-  const given = collectList(text).map((word) => {
-    const name = OPERATIONS.find((known) => plainName(known) === plainName(word));
+  const parsed = collectList(text).map((word) => {
+    const name = OPERATIONS.find((known) => normalizeName(known) === normalizeName(word));
     if (name !== undefined) return name;
     throw new InvalidArgumentError(`It must be one of ${OPERATIONS.map(operationOption).join(', ')}.`);
   });
-  return [...previous, ...given];
+  return [...previous, ...parsed];
 }
 
 function patternType(text: string): AclOptions['resourcePatternType'] {
@@ -54,8 +54,8 @@ function patternType(text: string): AclOptions['resourcePatternType'] {
   return type;
 }
 
-export function aclOptions(use: 'filter' | 'create'): Option[] {
-  const isFilter = use === 'filter';
+export function aclOptions(mode: 'filter' | 'create'): Option[] {
+  const isFilter = mode === 'filter';
   const patterns = isFilter
     ? 'literal, prefixed, any (default), or match for all ACLs that apply to the name'
     : 'literal (default) or prefixed';

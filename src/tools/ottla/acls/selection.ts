@@ -29,7 +29,7 @@ export function principalOf(text: string): string {
 
 /** A name with a trailing `*` is a prefix, unless the options give a pattern type. */
 export function resourcesOf(options: AclOptions): { type: ResourceType; name: string; isPrefix: boolean }[] {
-  const named = [
+  const namesByType = [
     ['TOPIC', options.topic],
     ['GROUP', options.group],
     ['CLUSTER', options.cluster && [CLUSTER_NAME]],
@@ -37,7 +37,7 @@ export function resourcesOf(options: AclOptions): { type: ResourceType; name: st
     ['DELEGATION_TOKEN', options.delegationToken],
     ['USER', options.userPrincipal],
   ] as const;
-  return named.flatMap(([type, names = []]) =>
+  return namesByType.flatMap(([type, names = []]) =>
     names.map((name) => {
       const isPrefix = options.resourcePatternType === undefined && /^[^*]+\*$/.test(name);
       return { type, name: isPrefix ? name.slice(0, -1) : name, isPrefix };
@@ -45,15 +45,15 @@ export function resourcesOf(options: AclOptions): { type: ResourceType; name: st
   );
 }
 
-export function sidesOf({ allowPrincipal = [], denyPrincipal = [], allowHost, denyHost }: AclOptions) {
+export function optionsByPermission({ allowPrincipal = [], denyPrincipal = [], allowHost, denyHost }: AclOptions) {
   return [
     {
-      side: 'allow',
+      permissionName: 'allow',
       permissionType: AclPermission.ALLOW,
       principals: allowPrincipal,
       hosts: allowHost,
     },
-    { side: 'deny', permissionType: AclPermission.DENY, principals: denyPrincipal, hosts: denyHost },
+    { permissionName: 'deny', permissionType: AclPermission.DENY, principals: denyPrincipal, hosts: denyHost },
   ];
 }
 
@@ -66,11 +66,14 @@ export const hasOperations = ({ operation, producer, consumer }: AclOptions): bo
 
 function checkComplete(options: AclOptions): void {
   const { principal, resourcePatternType: pattern, operation, producer, consumer, topic, group } = options;
-  const sides = sidesOf(options).filter(({ principals, hosts }) => principals.length > 0 || hosts !== undefined);
-  if (principal !== undefined || sides.length === 0)
+  const permissions = optionsByPermission(options).filter(
+    ({ principals, hosts }) => principals.length > 0 || hosts !== undefined,
+  );
+  if (principal !== undefined || permissions.length === 0)
     throw usageError('a new ACL needs --allow-principal or --deny-principal');
-  const lone = sides.find(({ principals }) => principals.length === 0)?.side;
-  if (lone !== undefined) throw usageError(`--${lone}-host needs --${lone}-principal`);
+  const hostOnlyPermission = permissions.find(({ principals }) => principals.length === 0)?.permissionName;
+  if (hostOnlyPermission !== undefined)
+    throw usageError(`--${hostOnlyPermission}-host needs --${hostOnlyPermission}-principal`);
   if (resourcesOf(options).length === 0)
     throw usageError('the resource is missing', 'Add --topic, --group, --transactional-id or --cluster.');
   if (!hasOperations(options))
@@ -100,7 +103,7 @@ export function newAcls(options: AclOptions): Acl[] {
     const pattern = options.resourcePatternType ?? (isPrefix ? 'PREFIXED' : 'LITERAL');
     const patternType = AclPattern[type === 'CLUSTER' ? 'LITERAL' : pattern];
     const resource = { resourceType: AclResource[type], resourceName, patternType };
-    return sidesOf(options).flatMap(({ permissionType, principals, hosts = ['*'] }) =>
+    return optionsByPermission(options).flatMap(({ permissionType, principals, hosts = ['*'] }) =>
       principals
         .map(principalOf)
         .flatMap((principal) =>

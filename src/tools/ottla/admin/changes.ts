@@ -4,17 +4,17 @@ import { safeText } from '../../../base/text/escape.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { usesZooKeeper } from '../../../operations/facts.ts';
 import {
-  LeftAlone,
-  type Mistake,
+  type AdminContext,
+  type ItemReport,
   type Outcome,
   PlanError,
-  type Report,
-  type Site,
+  type PlanErrorReason,
+  SkippedItemError,
 } from '../../../operations/outcome.ts';
 import { classifyError } from '../../framework/classify-error.ts';
-import { type CommandContext, EXIT_CODE_OF } from '../../framework/context.ts';
+import { type CommandContext, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import type { AdminSession } from './session.ts';
@@ -22,46 +22,50 @@ import type { AdminSession } from './session.ts';
 /** ZooKeeper notices a dead controller only after zookeeper.session.timeout.ms, 18 s by default. */
 const ZOOKEEPER_FAILOVER_MS = 30_000;
 
-export function siteOf({ admin, io, look, hasOwnTimeout }: AdminSession): Site {
-  const showCommand: Site['showCommand'] = (noun, name) =>
-    suggestOnTarget(io, `ottla ${noun}s describe`, /^\w[\w.-]*$/.test(name) ? [name] : [`--${noun}`, name]);
+export function adminContextOf({ admin, io, initialMetadata, hasUserTimeout }: AdminSession): AdminContext {
+  const showCommand: AdminContext['showCommand'] = (resourceType, name) =>
+    suggestOnTarget(
+      io,
+      `ottla ${resourceType}s describe`,
+      /^\w[\w.-]*$/.test(name) ? [name] : [`--${resourceType}`, name],
+    );
   const changeTimeoutMs =
-    !hasOwnTimeout && usesZooKeeper(admin)
+    !hasUserTimeout && usesZooKeeper(admin)
       ? Math.max(ZOOKEEPER_FAILOVER_MS, admin.config.defaultApiTimeoutMs)
       : undefined;
-  return { client: admin, look, showCommand, changeTimeoutMs };
+  return { client: admin, initialMetadata, showCommand, changeTimeoutMs };
 }
 
 /**
  * The hint for a replication factor above the number of brokers. For a local instance it also says how to add brokers.
  */
 export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | 'io'>, factor = 1): Promise<string> {
-  const { moreBrokersAdvice } = await import('../../instances/resize-advice.ts');
-  return `Use a smaller -r. ${moreBrokersAdvice(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
+  const { moreBrokersHint } = await import('../../instances/resize-advice.ts');
+  return `Use a smaller -r. ${moreBrokersHint(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
 }
 
 /** Returns a rejection handler that adds the hint for a PlanError's kind. */
-export function addHints(hints: Partial<Record<Mistake, string>>): (error: unknown) => never {
+export function addHints(hints: Partial<Record<PlanErrorReason, string>>): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof PlanError)) throw error;
-    throw new CommandError(error.errorName as ErrorCode, error.message, { hint: hints[error.mistake] });
+    throw new CommandError(error.errorName as ErrorCode, error.message, { hint: hints[error.reason] });
   };
 }
 
-interface Applied<Done> {
-  readonly reports: Done;
+interface AppliedChange<TReport> {
+  readonly reports: TReport;
   /** The exit code for a failure: 1, or that of the signal that has interrupted the change. */
   readonly failureCode: number;
 }
 
 /** Ctrl-C stops waiting for the response; the affected items are then reported with an unknown outcome. */
-export async function applyChange<Done>(
+export async function applyChange<TReport>(
   { admin, io }: AdminSession,
-  apply: () => Promise<Done>,
-): Promise<Applied<Done>> {
+  apply: () => Promise<TReport>,
+): Promise<AppliedChange<TReport>> {
   let failureCode = 1;
   const stopListening = io.onInterrupt((signal) => {
-    failureCode = EXIT_CODE_OF[signal];
+    failureCode = SIGNAL_EXIT_CODES[signal];
     admin.close();
   });
   try {
@@ -75,7 +79,7 @@ export async function applyChange<Done>(
 }
 
 /** The value of a field such as `deleted`. It is null when the outcome is unknown, because false might be wrong. */
-export function unlessUnknown<T>({ outcome }: Report, value: T): T | null {
+export function nullIfOutcomeUnknown<T>({ outcome }: ItemReport, value: T): T | null {
   return outcome === 'unknown' ? null : value;
 }
 
@@ -89,41 +93,47 @@ export interface OutcomeFields {
 }
 
 /** A subcommand's output for one topic or group. */
-export interface ItemResult<Json> {
+export interface ItemOutput<Json> {
   readonly json: Json;
   readonly text?: string | readonly string[] | undefined;
   /** The hint for the item's failure. */
   readonly hint?: string | undefined;
 }
 
-export function changeResult<Done extends Report, Json>(
+export function changeResult<TReport extends ItemReport, Json>(
   io: CommandContext,
-  { reports, failureCode }: Applied<readonly Done[]>,
-  describe: (report: Done) => ItemResult<Json>,
-): Result<(Json & OutcomeFields)[]> {
+  { reports, failureCode }: AppliedChange<readonly TReport[]>,
+  describe: (report: TReport) => ItemOutput<Json>,
+): CommandResult<(Json & OutcomeFields)[]> {
   const errors: CommandError[] = [];
-  const followUps: CommandError[] = [];
+  const skippedErrors: CommandError[] = [];
   const items = reports.map((report) => {
-    const { outcome, failure, delay } = report;
+    const { outcome, failure, propagationError } = report;
     const { json, text = [], hint } = describe(report);
-    if (delay !== undefined) warn(io, safeText(delay.message));
+    if (propagationError !== undefined) warn(io, safeText(propagationError.message));
     if (failure === undefined) return { text, json: { ...json, outcome } };
     const code = failure.errorName as ErrorCode;
     // The root failure is printed before the items that were skipped because of it.
-    (failure.cause instanceof LeftAlone ? followUps : errors).push(new CommandError(code, failure.message, { hint }));
+    (failure.cause instanceof SkippedItemError ? skippedErrors : errors).push(
+      new CommandError(code, failure.message, { hint }),
+    );
     return { text, json: { ...json, outcome, error: `${failure.message} ${hint ?? ''}`.trim(), code } };
   });
-  errors.push(...followUps);
+  errors.push(...skippedErrors);
   const exitCode = errors.length === 0 ? 0 : failureCode;
   return { json: items.map(({ json }) => json), text: items.flatMap(({ text }) => text), errors, exitCode };
 }
 
 /** The `deleted` field and the text for a topic, group or user. Warns about a missing name that looks like a list. */
-export function deletionOf(io: CommandContext, noun: string, report: Report & { readonly wasMissing: boolean }) {
+export function deletionOf(
+  io: CommandContext,
+  resourceType: string,
+  report: ItemReport & { readonly wasMissing: boolean },
+) {
   if (report.wasMissing && /[ ,]/.test(report.name))
     warn(io, `${nameText(report.name)} is one name. Give several names as separate arguments.`);
-  const item = `${noun} ${nameText(report.name)}`;
+  const item = `${resourceType} ${nameText(report.name)}`;
   const deleted = report.outcome === 'done' && !report.wasMissing;
   const text = deleted ? `Deleted ${item}.` : report.wasMissing ? `There is no ${item}.` : undefined;
-  return { deleted: unlessUnknown(report, deleted), text };
+  return { deleted: nullIfOutcomeUnknown(report, deleted), text };
 }

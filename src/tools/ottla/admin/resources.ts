@@ -1,6 +1,6 @@
 /** The parts that `ottla acls`, `users`, `configs` and `brokers` share. */
 import type { Command } from 'commander';
-import { type Ending, endingWithPermission, type Report, reportOnItem } from '../../../operations/outcome.ts';
+import { type ItemReport, type ItemResult, itemReport, resultWithPermissionHint } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { unknownCommand } from '../../framework/suggestions.ts';
 import { type AdminOptions, exposeSubcommands } from './options.ts';
@@ -11,16 +11,16 @@ export function takeUnknownSubcommand(command: Command): void {
 }
 
 export function rejectSubcommand(
-  word: string | undefined,
+  arg: string | undefined,
   options: AdminOptions,
   io: CommandContext,
   hint?: string,
 ): void {
-  if (word !== undefined) throw unknownCommand(word, io.name, options.subcommands ?? [], hint);
+  if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], hint);
 }
 
 /** The texts for reporting the outcome of a change. */
-export interface ChangeWords {
+export interface ChangeLabels {
   /** Completes "the user was ...", such as `deleted`. */
   readonly participle: string;
   /** The permission that the change needs. */
@@ -30,12 +30,12 @@ export interface ChangeWords {
 }
 
 /** @param item such as `user bob` */
-export function reportWith(words: ChangeWords, name: string, item: string, ending: Ending): Report {
-  return reportOnItem(
+export function createItemReport(labels: ChangeLabels, name: string, item: string, result: ItemResult): ItemReport {
+  return itemReport(
     name,
     item,
-    words.participle,
-    endingWithPermission(ending, words.permission),
-    () => words.showCommand,
+    labels.participle,
+    resultWithPermissionHint(result, labels.permission),
+    () => labels.showCommand,
   );
 }

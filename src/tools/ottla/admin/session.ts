@@ -2,8 +2,8 @@
 import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
-import { allowedTo } from '../../../client/refusals/allowed.ts';
-import { type FirstLook, firstLook } from '../../../inspect/silent-brokers.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { type InitialMetadata, readInitialMetadata } from '../../../inspect/silent-brokers.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { similarWord } from '../../framework/suggestions.ts';
@@ -15,12 +15,12 @@ export interface AdminSession<Options = AdminOptions> {
   readonly admin: KafkaClient;
   readonly target: Target;
   readonly io: CommandContext;
-  readonly look: FirstLook;
+  readonly initialMetadata: InitialMetadata;
   /** The topics or groups on the command line, deduplicated. */
   readonly names: readonly string[];
   readonly options: Options;
   /** True when the user has set default.api.timeout.ms. */
-  readonly hasOwnTimeout?: boolean;
+  readonly hasUserTimeout?: boolean;
 }
 
 /**
@@ -36,21 +36,21 @@ export async function withSession<Options extends AdminOptions, T>(
   if (options.unsupported !== undefined) throw options.unsupported;
   const names = [...new Set([...args, ...(options.names ?? [])])];
   try {
-    return await withTargetAdmin(io, async (admin, open) => {
-      if (!io.writes) beginSnapshot(admin, open.settings);
-      const look = await firstLook(admin);
+    return await withTargetAdmin(io, async (admin, connection) => {
+      if (!io.writes) beginSnapshot(admin, connection.settings);
+      const initialMetadata = await readInitialMetadata(admin);
       // Prefetch what every view needs while the other brokers are being connected. A failure surfaces when the view
       // awaits the result.
-      if (!io.writes) void Promise.allSettled([allowedTo(admin), isRemote(open.target, admin, io)]);
-      const hasOwnTimeout = open.settings.has('default.api.timeout.ms');
-      return work({ admin, target: open.target, io, options, names, look, hasOwnTimeout });
+      if (!io.writes) void Promise.allSettled([getAuthorizedOperations(admin), isRemote(connection.target, admin, io)]);
+      const hasUserTimeout = connection.settings.has('default.api.timeout.ms');
+      return work({ admin, target: connection.target, io, options, names, initialMetadata, hasUserTimeout });
     });
   } catch (thrown) {
     const error = await (await import('../../framework/classify-error.ts')).classifyError(thrown);
     const { outcome = 'refused', hint = '' } = error.details;
     // An error about one of several items does not say whether the others were changed, except for these two.
     const isExplicit = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
-    const hasOthers = names.filter((word) => !word.includes('=')).length > 1;
+    const hasOthers = names.filter((arg) => !arg.includes('=')).length > 1;
     const isUnclear = io.writes && outcome === 'refused' && hasOthers && !isExplicit;
     throw error.with(isUnclear ? { outcome, hint: `Nothing was changed. ${hint}`.trim() } : { outcome });
   }

@@ -1,15 +1,15 @@
 /** Observes the status of consumer groups, and formats the notes below the tables of topics and groups. */
 import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { counted, plural } from '../../../base/text/counts.ts';
+import { plural, pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { Totals } from '../../../inspect/account/totals.ts';
+import type { ConsumptionTotals } from '../../../inspect/account/totals.ts';
 import { isMetadataOnly, setMetadataOnly } from '../../../inspect/metadata-only.ts';
 import { GroupObserver } from '../../../inspect/status/observer.ts';
-import type { Status } from '../../../inspect/status/types.ts';
+import type { GroupStatus } from '../../../inspect/status/types.ts';
 import type { Unavailable } from '../../../inspect/unavailable.ts';
-import { listed, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/words.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { localAccounts } from '../../instances/local-accounts.ts';
+import { localDiagnostics } from '../../instances/local-accounts.ts';
 import { isRemote } from '../../instances/local-pages.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import { wrappedLines } from '../../terminal/table-width.ts';
@@ -22,10 +22,10 @@ export async function observerFor({ admin, target, io, options }: AdminSession):
   if (options.exact !== true && (await isRemote(target, admin, io))) setMetadataOnly(admin);
   const { clusterId } = admin.metadata;
   const last = io.target.observation;
-  const accounts = localAccounts(admin, io);
-  const earlier = last?.clusterId === clusterId ? last?.observer : undefined;
-  const observer = new GroupObserver(accounts, commandPrefixFor(target, io), { earlier });
-  io.target.observation = { clusterId, observer, missingHistory: accounts.missing };
+  const diagnosticsSource = localDiagnostics(admin, io);
+  const previous = last?.clusterId === clusterId ? last?.observer : undefined;
+  const observer = new GroupObserver(diagnosticsSource, commandPrefixFor(target, io), { previous });
+  io.target.observation = { clusterId, observer, missingHistory: diagnosticsSource.unavailableReason };
   return observer;
 }
 
@@ -33,19 +33,20 @@ export async function observerFor({ admin, target, io, options }: AdminSession):
 export const widthOf = (io: CommandContext): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
 /** Formats a message with a trailing newline. On a terminal it is wrapped, because `--watch` truncates long lines. */
-export function paragraph(sentence: string, io: CommandContext): string {
-  const line = safeLine(sentence);
+export function paragraph(text: string, io: CommandContext): string {
+  const line = safeLine(text);
   return `${io.terminal.stdout ? wrappedLines(line, io.columns).join('\n') : line}\n`;
 }
 
 /** Describes the groups that have a problem, the worst first; empty when there is none. */
-export function statusNotes(statuses: readonly Status[], io: CommandContext): string {
+export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext): string {
   // On a terminal, the table already shows that a group is stopped.
-  const shown = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
-  const problems = ['problem', 'warning'].flatMap((level) => shown.filter(({ severity }) => severity === level));
+  const relevant = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
+  const problems = ['problem', 'warning'].flatMap((level) => relevant.filter(({ severity }) => severity === level));
   const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence, io));
-  const leftOut = problems.length - lines.length;
-  if (leftOut > 0) lines.push(`${counted(leftOut, 'more group')} ${plural(leftOut, 'has', 'have')} problems.\n`);
+  const omittedCount = problems.length - lines.length;
+  if (omittedCount > 0)
+    lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
   if (lines.length > 0) lines.push('Run "ottla doctor" for details and fixes.\n');
   return lines.join('') + historyNote(io);
 }
@@ -60,24 +61,24 @@ export function historyNote(io: CommandContext): string {
   const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
   const late =
     'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms, or the quota of this client.';
-  return (reason === undefined ? '' : paragraph(history, io)) + (observer?.wasLate ? paragraph(late, io) : '');
+  return (reason === undefined ? '' : paragraph(history, io)) + (observer?.hasTimedOut ? paragraph(late, io) : '');
 }
 
 /** Reports which fields of topics or groups could not be read, one line per reason. */
-export function unavailableNotes<Part extends string>(
-  items: readonly (readonly [name: string, unavailable: Unavailable<Part> | undefined])[],
-  nouns: Partial<Record<Part, string>>,
+export function unavailableNotes<Field extends string>(
+  items: readonly (readonly [name: string, unavailable: Unavailable<Field> | undefined])[],
+  fieldLabels: Partial<Record<Field, string>>,
   io: CommandContext,
 ): string {
-  const lines = (Object.keys(nouns) as Part[]).flatMap((part) => {
+  const lines = (Object.keys(fieldLabels) as Field[]).flatMap((field) => {
     const byReason = new Map<string, string[]>();
     for (const [name, unavailable] of items) {
-      const reason = unavailable?.[part];
+      const reason = unavailable?.[field];
       if (reason !== undefined) getOrInsert(byReason, reason, () => []).push(name);
     }
     return Array.from(
       byReason,
-      ([reason, names]) => `Could not read ${nouns[part]} of ${listed(names, nameText)}: ${reason}.`,
+      ([reason, names]) => `Could not read ${fieldLabels[field]} of ${formatList(names, nameText)}: ${reason}.`,
     );
   });
   return lines.map((line) => paragraph(line, io)).join('');
@@ -88,7 +89,7 @@ export function countCell(count: number | null, isEstimate: boolean | undefined)
   return count === null ? '-' : `${isEstimate ? '~' : ''}${count}`;
 }
 
-export function lagText({ lag, isLagPartial, isLagEstimate }: Totals): string {
+export function lagText({ lag, isLagPartial, isLagEstimate }: ConsumptionTotals): string {
   return isLagPartial && lag !== null ? `${lag} or more` : countCell(lag, isLagEstimate);
 }
 

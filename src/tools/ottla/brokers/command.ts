@@ -27,8 +27,8 @@ export const command = defineCommand({
   hints: HINTS,
   subcommands: [() => import('./list.ts')],
   configure: takeUnknownSubcommand,
-  async run([word], options: AdminOptions, io) {
-    rejectSubcommand(word, options, io, hintFor(HINTS, word ?? ''));
+  async run([arg], options: AdminOptions, io) {
+    rejectSubcommand(arg, options, io, hintFor(HINTS, arg ?? ''));
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

@@ -2,9 +2,9 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
-import { ifAnswered, resultOf } from '../../../client/results.ts';
-import { withPermission } from '../../../operations/outcome.ts';
-import { mayMissTopics } from '../../connection/security/hidden-topics.ts';
+import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
+import { withPermissionHint } from '../../../operations/outcome.ts';
+import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { warn } from '../../framework/warnings.ts';
 import { type Cell, terminalTable } from '../../terminal/terminal.ts';
@@ -35,10 +35,10 @@ interface Broker {
  * The id of the active controller, or the reason why it is unknown. In KRaft, Metadata returns a random broker as the
  * controller (KIP-590), so that field is used only if the cluster does not support DescribeQuorum.
  */
-async function activeController({ admin, look }: AdminSession): Promise<number | string> {
-  const quorum = await resultOf(describeMetadataQuorum(admin, { timeoutMs: look.timeoutMs }));
+async function activeController({ admin, initialMetadata }: AdminSession): Promise<number | string> {
+  const quorum = await resultOf(describeMetadataQuorum(admin, { timeoutMs: initialMetadata.timeoutMs }));
   if (quorum instanceof KafkaError && quorum.errorName !== 'UNSUPPORTED_VERSION')
-    return withPermission(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
+    return withPermissionHint(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
   const id = quorum instanceof KafkaError ? admin.metadata.controllerId : quorum.leaderId;
   return id < 0 ? 'none is elected' : id;
 }
@@ -56,32 +56,32 @@ function rowOf({ id, address, rack, status, isController, leads, follows }: Brok
 }
 
 async function listBrokers(session: AdminSession) {
-  const { admin, io, look } = session;
+  const { admin, io, initialMetadata } = session;
   const online = admin.metadata.brokers;
-  const [controller, registered, isPartial, silent] = await Promise.all([
+  const [controller, registered, isPartial, unresponsive] = await Promise.all([
     activeController(session),
-    ifAnswered(describeCluster(admin, { includeFencedBrokers: true, timeoutMs: look.timeoutMs })),
-    mayMissTopics(admin),
-    look.silent,
+    ignoreKafkaError(describeCluster(admin, { includeFencedBrokers: true, timeoutMs: initialMetadata.timeoutMs })),
+    aclsMayHideTopics(admin),
+    initialMetadata.unresponsive,
   ]);
   const nodes = new Map([...(registered?.nodes ?? []).map((node) => [node.id, node] as const), ...online]);
-  const partitions = [...look.topics.values()].flatMap((topic) => topic.partitions);
+  const partitions = [...initialMetadata.topics.values()].flatMap((topic) => topic.partitions);
   const ids = [...new Set([...nodes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])].sort((a, b) => a - b);
   const controllerId = typeof controller === 'number' ? controller : null;
   const isHidden = isPartial && partitions.length === 0;
   const json = ids.map((id): Broker => {
     const node = nodes.get(id);
-    const own = partitions.filter(({ replicas }) => replicas.includes(id));
-    const leads = own.filter(({ leader }) => leader === id).length;
+    const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
+    const leads = hosted.filter(({ leader }) => leader === id).length;
     return {
       id,
       address: node === undefined ? null : `${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`,
       rack: node?.rack ?? null,
-      status: !online.has(id) ? 'offline' : silent.has(id) ? 'unreachable' : 'online',
+      status: !online.has(id) ? 'offline' : unresponsive.has(id) ? 'unreachable' : 'online',
       isController: controllerId === null ? null : id === controllerId,
       controllerId,
       leads: isHidden ? null : leads,
-      follows: isHidden ? null : own.length - leads,
+      follows: isHidden ? null : hosted.length - leads,
       isPartial,
     };
   });

@@ -1,20 +1,20 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { CONTROL_WRITE, callBroker, NEEDS_CONTROL } from '../control/options.ts';
+import { ALLOW_CONTROL_HELP, callTestApi, TEST_API_WRITE } from '../control/options.ts';
 
 export const command = defineCommand({
-  ...CONTROL_WRITE,
-  destroys: true,
+  ...TEST_API_WRITE,
+  isDestructive: true,
   name: 'clear',
   summary: 'Delete all records, faults and empty groups',
-  description: `Topics and client connections stay. ${NEEDS_CONTROL}`,
+  description: `Topics and client connections stay. ${ALLOW_CONTROL_HELP}`,
   options: () => [option('--reseed', 'Apply the seed files again'), option('--schemas', 'Also delete all schemas')],
   examples: {
     'ottla clear': 'Empty the broker between two tests',
     'ottla clear --reseed': 'Empty it, and restore its seed',
   },
   run: async (_args, options: { reseed?: true; schemas?: true }, io) => ({
-    json: await callBroker('clear', options, io),
+    json: await callTestApi('clear', options, io),
     text: options.reseed ? 'cleared and seeded' : 'cleared',
   }),
 });

@@ -2,20 +2,22 @@ import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import { DEFAULT_BROKERS } from '../../../cluster/spec/plan.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
-import { titleOf } from '../../../instances/instance.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
-import { wholeNumber } from '../../framework/options/values.ts';
-import { replacementAdvice } from '../../instances/resize-advice.ts';
+import { integerInRange } from '../../framework/options/values.ts';
+import { replacementHint } from '../../instances/resize-advice.ts';
 import { interruptible } from './interruption.ts';
 import { eventResult } from './print.ts';
-import { defineSubcommand, NODE, nodeId } from './subcommand.ts';
+import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
 
 export const addBroker = defineSubcommand({
   name: 'add-broker',
   summary: 'Add a broker and start it',
-  options: () => [option('--port <port>', 'Its port, or 0 for a free one (default: the next)', wholeNumber(0, 65_535))],
+  options: () => [
+    option('--port <port>', 'Its port, or 0 for a free one (default: the next)', integerInRange(0, 65_535)),
+  ],
   examples: { 'ottla cluster add-broker': 'Add a broker on the next port' },
   async run({ io, directory, environment, open }, _args, { port }: { readonly port?: number }) {
     const [broker, ...others] = localInstances(io.env).filter(({ isRunning }) => isRunning);
@@ -24,12 +26,15 @@ export const addBroker = defineSubcommand({
       others.length === 0 &&
       !Cluster.find(directory, environment)?.runningIds().length
     ) {
-      const hint = replacementAdvice(broker, DEFAULT_BROKERS, io.env);
-      throw new CommandError('NOT_FOUND', `no cluster is running, and ${titleOf(broker)} cannot become one`, { hint });
+      const hint = replacementHint(broker, DEFAULT_BROKERS, io.env);
+      throw new CommandError('NOT_FOUND', `no cluster is running, and ${instanceLabel(broker)} cannot become one`, {
+        hint,
+      });
     }
     const node = await open().addBroker(port);
-    const more = node.containerPort === undefined ? '' : `, for containers on ${CONTAINER_HOST}:${node.containerPort}`;
-    const event = `node ${node.id} added on ${node.host}:${node.port}${more}`;
+    const containerSuffix =
+      node.containerPort === undefined ? '' : `, for containers on ${CONTAINER_HOST}:${node.containerPort}`;
+    const event = `node ${node.id} added on ${node.host}:${node.port}${containerSuffix}`;
     return { text: event, json: { event, node } };
   },
 });
@@ -37,17 +42,19 @@ export const addBroker = defineSubcommand({
 export const removeBroker = defineSubcommand({
   name: 'remove-broker',
   summary: 'Reassign the replicas of a broker, and remove it',
-  arguments: NODE,
+  arguments: NODE_ARGUMENT,
   examples: { 'ottla cluster remove-broker 4': 'Decommission broker 4' },
   writes: true,
-  isForNodes: false,
+  allowsExecCluster: false,
   async run({ io, directory, open }, [node]) {
     const instance = localInstances(io.env).find((known) => known.directory === realDirectory(directory));
-    if (instance?.kind === 'cluster' && open().node(nodeId(node)).roles.includes('controller')) {
-      const hint = open().nodes.length > 1 ? replacementAdvice(instance, 1, io.env) : undefined;
-      throw new CommandError('INSTANCE_ERROR', `node ${nodeId(node)} is a controller and cannot be removed`, { hint });
+    if (instance?.kind === 'cluster' && open().node(parseNodeId(node)).roles.includes('controller')) {
+      const hint = open().nodes.length > 1 ? replacementHint(instance, 1, io.env) : undefined;
+      throw new CommandError('INSTANCE_ERROR', `node ${parseNodeId(node)} is a controller and cannot be removed`, {
+        hint,
+      });
     }
-    await interruptible(io, undefined, ({ isRequested }) => open().removeBroker(nodeId(node), isRequested));
-    return eventResult(`node ${nodeId(node)} removed`);
+    await interruptible(io, undefined, ({ isRequested }) => open().removeBroker(parseNodeId(node), isRequested));
+    return eventResult(`node ${parseNodeId(node)} removed`);
   },
 });

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 
-const meant = (line: string): string => `Did you mean ottla ${line}?`;
+const didYouMean = (commandLine: string): string => `Did you mean ottla ${commandLine}?`;
 
 export const command = defineCommand({
   name: 'cluster',
@@ -14,18 +14,18 @@ export const command = defineCommand({
     'info describe metadata nodes brokers ps show':
       'For the local cluster, run ottla cluster status. For any other, run ottla brokers -b HOST:PORT',
     'health check': 'For the nodes and their replicas, run ottla cluster status. For problems, run ottla doctor',
-    'create new run': meant('cluster up'),
-    'delete destroy remove rm reset': meant('cluster purge'),
+    'create new run': didYouMean('cluster up'),
+    'delete destroy remove rm reset': didYouMean('cluster purge'),
     ARGUMENT: 'To name a cluster, use --name NAME.',
-    ls: meant('cluster list'),
-    unpause: meant('cluster resume'),
+    ls: didYouMean('cluster list'),
+    unpause: didYouMean('cluster resume'),
     'config configs':
       'To read, use ottla configs get --broker ID. To change the whole cluster, use ottla configs set NAME=VALUE --broker default',
-    logdirs: meant('log-dirs --describe'),
-    partitions: meant('topics describe'),
-    'id cluster-id': meant('kafka-cluster cluster-id'),
-    'list-endpoints': meant('kafka-cluster list-endpoints'),
-    unregister: meant('kafka-cluster unregister'),
+    logdirs: didYouMean('log-dirs --describe'),
+    partitions: didYouMean('topics describe'),
+    'id cluster-id': didYouMean('kafka-cluster cluster-id'),
+    'list-endpoints': didYouMean('kafka-cluster list-endpoints'),
+    unregister: didYouMean('kafka-cluster unregister'),
   },
   subcommands: [
     () => import('./start.ts'),

@@ -9,9 +9,9 @@ import { EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
 /** Uses the mtime of the test API permission file, which every cluster start rewrites. */
-function startedAtMs(folder: string | undefined): number | undefined {
-  if (!folder) return undefined;
-  return statSync(new ClusterLayout(folder, nodeFileSystem).permissionPath, { throwIfNoEntry: false })?.mtimeMs;
+function startedAtMs(directory: string | undefined): number | undefined {
+  if (!directory) return undefined;
+  return statSync(new ClusterLayout(directory, nodeFileSystem).permissionPath, { throwIfNoEntry: false })?.mtimeMs;
 }
 
 /**

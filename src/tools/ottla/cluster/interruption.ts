@@ -1,4 +1,4 @@
-import { within } from '../../../base/waiting/deadline.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
 const POLL_MS = 100;
@@ -25,6 +25,6 @@ export function interruptible<T>(
       resolve(undefined);
     }, waitsFor);
   });
-  const pause = (): Promise<void> => within(io.clock, POLL_MS, requested);
+  const pause = (): Promise<void> => withTimeout(io.clock, POLL_MS, requested);
   return (async () => work({ requested, isRequested: () => isRequested, pause }))().finally(release);
 }

@@ -8,7 +8,7 @@ import { syncInstances } from '../../../instances/registry.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { instanceNamed } from '../../instances/choose-instance.ts';
+import { getInstanceByName } from '../../instances/choose-instance.ts';
 
 export const list = defineCommand({
   name: 'list',
@@ -18,8 +18,8 @@ export const list = defineCommand({
   json: 'lines',
   async run(_args, { name }: { readonly name?: string }, io) {
     const environment = clusterEnvironment(io);
-    const known = syncInstances(io.env);
-    const all = name === undefined ? known : [instanceNamed(name, known)];
+    const instances = syncInstances(io.env);
+    const all = name === undefined ? instances : [getInstanceByName(name, instances)];
     const home = dirname(defaultDirectory('cluster', io.env) ?? '') + sep;
     const paths = all
       .filter(({ isMissing }) => !isMissing)
@@ -38,8 +38,8 @@ export const list = defineCommand({
       const state = running === 0 ? 'stopped' : running === nodes ? 'running' : `${running} of ${nodes} nodes running`;
       return [directory, `  ${state}, ${bootstrapServers}`];
     });
-    const listed = json.map(({ directory }) => realDirectory(directory));
-    const others = all.flatMap(({ directory, name }) => (listed.includes(directory) ? [] : name));
+    const listedDirs = json.map(({ directory }) => realDirectory(directory));
+    const others = all.flatMap(({ directory, name }) => (listedDirs.includes(directory) ? [] : name));
     // Scripts depend on the "no cluster" message. On a terminal it would be misleading next to the names of other
     // instances.
     if (json.length === 0 && (others.length === 0 || !io.terminal.stdout))

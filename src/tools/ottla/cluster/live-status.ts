@@ -11,7 +11,7 @@ import type { ClusterContext } from './subcommand.ts';
 
 const UPDATE_MS = 1000;
 /** Short, because a live view polls again soon and need not wait for an election. */
-const PATIENCE_MS = 2000;
+const STATUS_TIMEOUT_MS = 2000;
 
 /**
  * Cluster status for a live view. Polls the brokers every second; a process that exits or is paused is shown
@@ -23,7 +23,7 @@ class LiveStatus {
   #failure: unknown;
   #isUpdating = false;
   #nextUpdateMs = 0;
-  #shownStates = '';
+  #renderedStates = '';
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,8 +34,8 @@ class LiveStatus {
     if (this.#failure !== undefined) throw this.#failure;
     if (!this.#isUpdating && this.#clock.monotonicMs() >= this.#nextUpdateMs) void this.#update(cluster);
     const states = cluster.nodes.map(({ id }) => `${id} ${cluster.process(id).state()}`).join();
-    if (this.#lastStatus === undefined || states === this.#shownStates) return undefined;
-    this.#shownStates = states;
+    if (this.#lastStatus === undefined || states === this.#renderedStates) return undefined;
+    this.#renderedStates = states;
     return withProcesses(this.#lastStatus, cluster);
   }
 
@@ -43,8 +43,8 @@ class LiveStatus {
     this.#isUpdating = true;
     this.#nextUpdateMs = this.#clock.monotonicMs() + UPDATE_MS;
     try {
-      this.#lastStatus = await clusterStatus(cluster, PATIENCE_MS);
-      this.#shownStates = '';
+      this.#lastStatus = await clusterStatus(cluster, STATUS_TIMEOUT_MS);
+      this.#renderedStates = '';
     } catch (error) {
       this.#failure = error;
     }

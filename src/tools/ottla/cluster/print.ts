@@ -1,19 +1,19 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { containerAddressesOf } from '../../../cluster/container-addresses.ts';
 import { countControllers } from '../../../cluster/faults/unavailable-nodes.ts';
-import { isBroker, type NodeSpec, pageUrlOf } from '../../../cluster/layout.ts';
+import { isBroker, type NodeSpec, webUiUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
-import { type ClusterStatus, NO_ANSWER, type NodeStatus } from '../../../cluster/status.ts';
+import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../cluster/status.ts';
 import { diskProblemText, majorityOf, quorumText } from '../../../inspect/problems/facts.ts';
 import type { ClientAccess } from '../../../instances/client-access.ts';
-import { exportLine, otherClientsText, protectionJson, protectionText } from '../../../instances/client-access.ts';
+import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { containersText } from '../../instances/container-access.ts';
-import { plainTable, shortenTo, type TableColumn, wrapped } from '../../terminal/table-width.ts';
+import { plainTable, shortenTo, type TableColumn, wrapText } from '../../terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';
 
 export interface EventJson {
@@ -21,7 +21,7 @@ export interface EventJson {
   readonly event: string;
 }
 
-export function eventResult(event: string): Result<EventJson> {
+export function eventResult(event: string): CommandResult<EventJson> {
   return { text: event, json: { event } };
 }
 
@@ -68,7 +68,7 @@ export function readyJson(cluster: Cluster, containers = containerAddressesOf(cl
     return { id, roles, host, port, controllerPort, pid, dataDir: cluster.layout.dataDir(id), rack };
   });
   const clientAccess = clientAccessOf(cluster);
-  const security = clientAccess && protectionJson(clientAccess);
+  const security = clientAccess && securityJson(clientAccess);
   const { clusterId } = spec;
   return {
     event: 'ready' as const,
@@ -83,15 +83,15 @@ export function readyJson(cluster: Cluster, containers = containerAddressesOf(cl
 
 export function readyText(cluster: Cluster, wasRunning: boolean): string {
   const count = cluster.nodes.filter((node) => node.port !== undefined).length;
-  const what = wasRunning ? 'is running already' : 'ready';
-  const where = `${what} on ${cluster.bootstrapServers} (data in ${safeLine(cluster.layout.directory)})`;
+  const state = wasRunning ? 'is running already' : 'ready';
+  const details = `${state} on ${cluster.bootstrapServers} (data in ${safeLine(cluster.layout.directory)})`;
   const clientAccess = clientAccessOf(cluster);
-  const protection = clientAccess === undefined ? '' : `${protectionText(clientAccess)}\n`;
-  return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${webUiText(cluster)}${containersText(containerAddressesOf(cluster.spec))}`;
+  const securitySummary = clientAccess === undefined ? '' : `${securityText(clientAccess)}\n`;
+  return `ottla: cluster of ${pluralize(count, 'broker', String)} ${details}\n${securitySummary}${webUiText(cluster)}${containersText(containerAddressesOf(cluster.spec))}`;
 }
 
-export function webUiText({ nodes, spec }: Cluster, among = nodes): string {
-  const url = pageUrlOf(spec, among);
+export function webUiText({ nodes, spec }: Cluster, candidateNodes = nodes): string {
+  const url = webUiUrlOf(spec, candidateNodes);
   return url === undefined ? '' : `web UI on ${url}\n`;
 }
 
@@ -100,7 +100,7 @@ function problemOf({ nodes, problem }: ClusterStatus): string | undefined {
   const { all, present } = countControllers(nodes.map(({ node: { roles }, state }) => ({ roles, state })));
   const hasBroker = nodes.some(({ node, state }) => isBroker(node) && state === 'running');
   // A controller that has just lost its quorum still considers itself the leader for a few seconds.
-  return hasBroker && (present < majorityOf(all) || problem === NO_ANSWER) ? quorumText(all, present) : problem;
+  return hasBroker && (present < majorityOf(all) || problem === NO_RESPONSE) ? quorumText(all, present) : problem;
 }
 
 export interface StatusJson extends Omit<ClusterStatus, 'problem' | 'nodes'> {
@@ -115,9 +115,9 @@ export function statusJson(status: ClusterStatus): StatusJson {
 }
 
 function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): Cell {
-  const cut = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
-  if (state !== 'running') return { text: `${state}${cut}`, colour: state === 'stopped' ? 'red' : 'yellow' };
-  const text = `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${cut}`;
+  const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
+  if (state !== 'running') return { text: `${state}${isolationText}`, colour: state === 'stopped' ? 'red' : 'yellow' };
+  const text = `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
   return { text, colour: isFenced || diskTrouble ? 'yellow' : 'green' };
 }
 
@@ -143,50 +143,50 @@ function summary(status: ClusterStatus): string {
   const problem = problemOf(status);
   if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;
   return (
-    `${counted(status.topics, 'topic', String)}, ${counted(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
+    `${pluralize(status.topics, 'topic', String)}, ${pluralize(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
     `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
   );
 }
 
 const COLUMNS: readonly (string | TableColumn)[] = [
   'Node',
-  { title: 'Roles', leaveOut: 5 },
+  { title: 'Roles', dropOrder: 5 },
   'Address',
-  { title: 'Rack', leaveOut: 1 },
-  { title: 'PID', leaveOut: 2 },
+  { title: 'Rack', dropOrder: 1 },
+  { title: 'PID', dropOrder: 2 },
   'State',
-  { title: 'Leads', leaveOut: 6 },
-  { title: 'Follows', leaveOut: 4 },
+  { title: 'Leads', dropOrder: 6 },
+  { title: 'Follows', dropOrder: 4 },
   'Out of sync',
-  { title: 'Metadata lag', leaveOut: 3 },
+  { title: 'Metadata lag', dropOrder: 3 },
 ];
 
 export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
   const table = await tableText(COLUMNS, status.nodes.map(row), io);
-  const below = summary(status) + diskLines(status);
-  if (!io.terminal.stdout) return table + below;
+  const footer = summary(status) + diskLines(status);
+  if (!io.terminal.stdout) return table + footer;
   const counts = status.unaware.length + status.underReplicated + status.withoutLeader;
   const isHealthy = problemOf(status) === undefined && diskLines(status) === '' && counts === 0;
-  const fitted = wrapped(safeText(below), io.columns);
-  return `${table}\n${isHealthy ? fitted : (await loadChalk()).yellow(fitted)}`;
+  const wrappedFooter = wrapText(safeText(footer), io.columns);
+  return `${table}\n${isHealthy ? wrappedFooter : (await loadChalk()).yellow(wrappedFooter)}`;
 }
 
 /** The present state for a live view at a terminal: the table, the web UI of a running broker, and suggested commands. */
 export async function liveText(status: ClusterStatus, cluster: Cluster, io: CommandContext): Promise<string> {
-  const command = (...words: (string | number)[]): string =>
-    clusterCommand(cluster.layout.directory, words.map(String), io.env);
+  const command = (...args: (string | number)[]): string =>
+    clusterCommand(cluster.layout.directory, args.map(String), io.env);
   const problems = status.nodes.flatMap(({ node: { id }, state }) => {
     if (state === 'running') return [];
     if (state === 'paused') return `node ${id} is paused; to resume it: ${command('resume', id)}`;
-    const [why = ''] = safeText(cluster.process(id).lastWords()).split('\n');
-    return `${shortenTo(`node ${id} ended: ${why}`, io.columns, 'end')}\n  to start it again: ${command('start', id)}`;
+    const [exitReason = ''] = safeText(cluster.process(id).exitReason()).split('\n');
+    return `${shortenTo(`node ${id} ended: ${exitReason}`, io.columns, 'end')}\n  to start it again: ${command('start', id)}`;
   });
   if (status.nodes.some(({ cutOffFrom }) => cutOffFrom.length > 0))
     problems.push(`to end the network partition: ${command('heal')}`);
   const running = status.nodes.filter(({ state }) => state === 'running').map(({ node }) => node);
   const [, victim] = running.filter(isBroker);
-  const idea = victim === undefined ? [] : [`to see a failover, try: ${command('kill', victim.id)}`];
-  const lines = (problems.length > 0 ? problems : idea).map((line) => `${line}\n`);
+  const suggestion = victim === undefined ? [] : [`to see a failover, try: ${command('kill', victim.id)}`];
+  const lines = (problems.length > 0 ? problems : suggestion).map((line) => `${line}\n`);
   return `${await statusTable(status, io)}${webUiText(cluster, running)}${lines.join('')}`;
 }
 

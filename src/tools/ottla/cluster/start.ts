@@ -1,28 +1,28 @@
 import { sleep } from '../../../base/clock.ts';
-import { counted, plural } from '../../../base/text/counts.ts';
+import { plural, pluralize } from '../../../base/text/counts.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { spreadLeaders } from '../../../cluster/leaders.ts';
-import { isWorking } from '../../../cluster/readiness.ts';
+import { rebalanceLeaders } from '../../../cluster/leaders.ts';
+import { isNodeResponsive } from '../../../cluster/readiness.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
 import { restartInstance } from '../../../instances/lifecycle/start.ts';
 import { NODES_TO_STOP, startCluster } from '../../../instances/lifecycle/start-cluster.ts';
 import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
 import { instanceIn } from '../../../instances/registry.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
-import { flagOf, type OptionName, optionsTakenBy } from '../../../node/options/table.ts';
+import { flagOf, type OptionName, optionsAcceptedBy } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
-import { wholeNumber } from '../../framework/options/values.ts';
+import { integerInRange } from '../../framework/options/values.ts';
 import { printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { checkBrokerCount, printStartAdvice } from '../../instances/resize-advice.ts';
+import { checkBrokerCount, printStartHints } from '../../instances/resize-advice.ts';
 import { startOptions } from '../start-options/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
 import { interruptible } from './interruption.ts';
 import { superviseInForeground } from './live-status.ts';
 import { clientsText, type EventJson, eventResult, printNotes, type ReadyJson, readyJson, readyText } from './print.ts';
-import { type ClusterContext, defineSubcommand, nodeId } from './subcommand.ts';
+import { type ClusterContext, defineSubcommand, parseNodeId } from './subcommand.ts';
 
 type Flags = StartFlags & { readonly detach?: true };
 
@@ -41,7 +41,7 @@ async function startAll(context: ClusterContext, flags: Flags): Promise<undefine
   await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
     const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
     await printReady(cluster, runningBefore === cluster.nodes.length, io);
-    if (io.output === 'text') printStartAdvice(instance.name, runningBefore === 0, io);
+    if (io.output === 'text') printStartHints(instance.name, runningBefore === 0, io);
     // Nodes that ran before belong to another command, which stops them.
     if (!flags.detach && runningBefore === 0)
       await (isRequested() ? cluster.stop() : superviseInForeground(cluster, context));
@@ -51,7 +51,7 @@ async function startAll(context: ClusterContext, flags: Flags): Promise<undefine
 const clusterOptions = () => [
   option('-d, --detach', 'Run in the background'),
   // `rpk container start` has this option.
-  storedAs('brokers', option('-n, --nodes <n>', undefined, wholeNumber(1, 100))),
+  storedAs('brokers', option('-n, --nodes <n>', undefined, integerInRange(1, 100))),
   startOptions('cluster'),
 ];
 
@@ -81,10 +81,10 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
   async run(context, [node], flags) {
     if (node === undefined) return startAll(context, flags);
     // Check before parsing the node ID, because that argument may be the password in `--user alice secret`.
-    checkOptionsOfOneNode(flags, context.io);
-    const id = nodeId(node);
+    checkSingleNodeOptions(flags, context.io);
+    const id = parseNodeId(node);
     await killLostNodes(instanceIn(context.directory, context.io.env), context.lifecycle);
-    if (await isWorking(context.open(), id)) return eventResult(`node ${id} runs already`);
+    if (await isNodeResponsive(context.open(), id)) return eventResult(`node ${id} runs already`);
     await restartNode(context, id);
     return eventResult(`node ${id} started`);
   },
@@ -100,9 +100,9 @@ export const startAgain = defineSubcommand<object, ReadyJson | EventJson>({
       await restartInstance(instanceIn(context.directory, context.io.env), context.lifecycle);
       return printReady(context.open(), false, context.io);
     }
-    await restartNode(context, nodeId(node));
-    await spreadLeaders(context.open());
-    return eventResult(`node ${nodeId(node)} restarted`);
+    await restartNode(context, parseNodeId(node));
+    await rebalanceLeaders(context.open());
+    return eventResult(`node ${parseNodeId(node)} restarted`);
   },
 });
 
@@ -120,30 +120,33 @@ const REJECTED_FOR_ONE_NODE: readonly OptionName[] = [
  * A node starts with the settings of its cluster. Options that earlier releases accepted for a single node only cause a
  * warning.
  */
-function checkOptionsOfOneNode(flags: StartFlags, io: CommandContext): void {
-  for (const [name, row] of optionsTakenBy('cluster')) {
+function checkSingleNodeOptions(flags: StartFlags, io: CommandContext): void {
+  for (const [name, spec] of optionsAcceptedBy('cluster')) {
     if (flags[name] === undefined) continue;
-    const flag = flagOf(row).replace('--', flags[name] === false ? '--no-' : '--');
-    const other = { faults: ', or use ottla fault add', users: ', and write --user NAME:PASSWORD' }[name as string];
+    const flag = flagOf(spec).replace('--', flags[name] === false ? '--no-' : '--');
+    const extraHint = { faults: ', or use ottla fault add', users: ', and write --user NAME:PASSWORD' }[name as string];
     if (REJECTED_FOR_ONE_NODE.includes(name))
-      throw usageError(`${flag} applies to the whole cluster`, `Leave out the node ID${other ?? ''}.`);
+      throw usageError(`${flag} applies to the whole cluster`, `Leave out the node ID${extraHint ?? ''}.`);
     warn(io, `${flag} has no effect on one node; it applies when the whole cluster starts`);
   }
 }
 
 /** A node cannot become ready without a controller quorum, so this reports what it is waiting for. */
-async function restartNode({ io, isOfExec, directory, lifecycle, open }: ClusterContext, id: number): Promise<void> {
+async function restartNode(
+  { io, isExecCluster, directory, lifecycle, open }: ClusterContext,
+  id: number,
+): Promise<void> {
   const cluster = open();
   const running = [cluster.node(id).id, ...cluster.runningIds()];
   const controllers = cluster.nodes.filter(({ roles }) => roles.includes('controller'));
   const stopped = controllers.filter((node) => !running.includes(node.id));
   const [next] = stopped;
   if (next !== undefined && 2 * stopped.length >= controllers.length) {
-    const why = `${stopped.length} of ${counted(controllers.length, 'controller')} ${plural(stopped.length, 'is', 'are')} stopped`;
-    printNotes(io, `node ${id} waits for a quorum, because ${why}.`);
+    const reason = `${stopped.length} of ${pluralize(controllers.length, 'controller')} ${plural(stopped.length, 'is', 'are')} stopped`;
+    printNotes(io, `node ${id} waits for a quorum, because ${reason}.`);
     io.stderr.write(`In another terminal, run: ${clusterCommand(directory, ['start', String(next.id)], io.env)}\n`);
   }
   // Under `ottla exec` a failed seed is not resumed, because the tests have already seen the failure.
-  if (isOfExec) return restartByExec(io, id);
+  if (isExecCluster) return restartByExec(io, id);
   await restartInstance(instanceIn(directory, io.env), lifecycle, [id]);
 }

@@ -1,10 +1,10 @@
 import { clusterStatus } from '../../../cluster/status.ts';
 import { option } from '../../framework/options/option.ts';
-import { tailCount, wholeNumber } from '../../framework/options/values.ts';
-import { type LogOptions, printLogs, ShownLog } from '../../instances/follow-logs.ts';
+import { integerInRange, tailCount } from '../../framework/options/values.ts';
+import { type LogOptions, LogTail, printLogs } from '../../instances/follow-logs.ts';
 import { watchStatus } from './live-status.ts';
 import { statusJson, statusTable } from './print.ts';
-import { defineSubcommand, NODE, nodeId } from './subcommand.ts';
+import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
 
 export const status = defineSubcommand({
   name: 'status',
@@ -12,7 +12,7 @@ export const status = defineSubcommand({
   // Unlike the framework's --watch, this one also works in a pipe and with JSON.
   options: () => [option('-w, --watch', 'Repeat every second')],
   examples: { 'ottla cluster status --watch': 'Watch the nodes until Ctrl-C' },
-  isForNodes: true,
+  allowsExecCluster: true,
   effect: () => 'read',
   async run(context, _args, { watch }: { readonly watch?: true }) {
     if (watch) return watchStatus(context);
@@ -25,9 +25,9 @@ export const tailLog = defineSubcommand({
   name: 'logs',
   summary: 'Print the log of a node',
   description: 'The log is text, also with --output json.',
-  arguments: NODE,
+  arguments: NODE_ARGUMENT,
   options: () => [
-    option('-n, --lines <n>', 'Number of last lines to print', wholeNumber(1, 1_000_000)).default(100),
+    option('-n, --lines <n>', 'Number of last lines to print', integerInRange(1, 1_000_000)).default(100),
     option('--tail <n>', 'Same as --lines; "all" prints the whole log', tailCount),
     option('-f, --follow', 'Keep printing new lines'),
   ],
@@ -35,6 +35,6 @@ export const tailLog = defineSubcommand({
   effect: () => 'read',
   async run({ io, open }, [node], options: LogOptions): Promise<undefined> {
     const cluster = open();
-    await printLogs([new ShownLog(cluster.layout.logPath(cluster.node(nodeId(node)).id))], options, io);
+    await printLogs([new LogTail(cluster.layout.logPath(cluster.node(parseNodeId(node)).id))], options, io);
   },
 });

@@ -1,16 +1,16 @@
-import { leftAlone } from '../../../base/system/files/safe-removal.ts';
+import { remainingFilesMessage } from '../../../base/system/files/safe-removal.ts';
 import { ClusterLayout } from '../../../cluster/layout.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
-import { isGone } from '../../../instances/instance.ts';
+import { isStaleInstance } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { findInstanceIn, instanceIn } from '../../../instances/registry.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
-import type { Result } from '../../framework/render.ts';
-import { askBeforeDeletion, canAsk } from '../../terminal/terminal.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from './print.ts';
-import { defineSubcommand, nodeId } from './subcommand.ts';
+import { defineSubcommand, parseNodeId } from './subcommand.ts';
 
 export const stop = defineSubcommand({
   name: 'stop',
@@ -24,8 +24,8 @@ export const stop = defineSubcommand({
     const instance = instanceIn(directory, io.env);
     if (node === undefined && !instance.isRunning)
       printNotes(io, `the cluster in ${directory} was not running; --name selects another one`);
-    await stopInstance(instance, lifecycle, node === undefined ? undefined : [nodeId(node)]);
-    return eventResult(node === undefined ? 'stopped' : `node ${nodeId(node)} stopped`);
+    await stopInstance(instance, lifecycle, node === undefined ? undefined : [parseNodeId(node)]);
+    return eventResult(node === undefined ? 'stopped' : `node ${parseNodeId(node)} stopped`);
   },
 });
 
@@ -38,9 +38,9 @@ export const stopAndPurge = defineSubcommand({
   effect: () => 'delete',
   async run({ io, directory, lifecycle }, _args, { yes }: { readonly yes?: true }) {
     instanceIn(directory, io.env);
-    const what = `the cluster in ${directory} with all its data`;
-    if (!yes && !canAsk(io)) throw usageError(`purge deletes ${what}`, 'Confirm with --yes.');
-    if (!yes) await askBeforeDeletion(io, `Delete ${what}?`);
+    const description = `the cluster in ${directory} with all its data`;
+    if (!yes && !canPrompt(io)) throw usageError(`purge deletes ${description}`, 'Confirm with --yes.');
+    if (!yes) await confirmDeletion(io, `Delete ${description}?`);
     return remove(directory, lifecycle);
   },
 });
@@ -63,12 +63,12 @@ export const down = defineSubcommand({
     if (volumes && instance?.isMissing === false) return remove(directory, lifecycle);
     if (instance !== undefined) await (volumes ? purgeInstance : stopInstance)(instance, lifecycle);
     // A script may clean up twice, as with Docker.
-    return eventResult(instance === undefined || isGone(instance) ? 'there is nothing to stop' : 'stopped');
+    return eventResult(instance === undefined || isStaleInstance(instance) ? 'there is nothing to stop' : 'stopped');
   },
 });
 
-async function remove(directory: string, context: LifecycleContext): Promise<Result<EventJson>> {
-  const kept = await purgeInstance(instanceIn(directory, context.env), context);
-  const left = leftAlone(directory, [...kept.values()].flat());
-  return eventResult(left === undefined ? `removed ${directory}` : `removed the cluster; ${left}`);
+async function remove(directory: string, context: LifecycleContext): Promise<CommandResult<EventJson>> {
+  const retainedFiles = await purgeInstance(instanceIn(directory, context.env), context);
+  const retainedNote = remainingFilesMessage(directory, [...retainedFiles.values()].flat());
+  return eventResult(retainedNote === undefined ? `removed ${directory}` : `removed the cluster; ${retainedNote}`);
 }

@@ -1,12 +1,12 @@
 /** Completes a command line from the declarations of its commands. */
 import type { Command, Option } from 'commander';
 import { attempt } from '../../../base/errors.ts';
-import { COMMANDS, loadCommand, resolveName, shortName } from '../../commands.ts';
+import { COMMANDS, loadCommand, resolveCommandName, shortName } from '../../commands.ts';
 import { type CommandContext, createContext } from '../../framework/context.ts';
 import { CommandParser } from '../../framework/parser.ts';
 import { describeTool } from '../../kafka/runner/describe.ts';
 import { ROOT } from '../../root.ts';
-import { valuesAt } from './values.ts';
+import { completeValue } from './values.ts';
 
 /** A word that may come next on the command line. */
 export interface Candidate {
@@ -15,7 +15,7 @@ export interface Candidate {
 }
 
 /** The parser state after the words before the cursor. */
-interface Position {
+interface ParseState {
   /** The name of the top-level command; undefined before it. */
   readonly tool: string | undefined;
   readonly command: Command;
@@ -24,65 +24,69 @@ interface Position {
   readonly operands: readonly string[];
 }
 
-const SILENT = { write: (): void => {}, needsDrain: false, drained: () => Promise.resolve(), closed: false };
+const NULL_OUTPUT = { write: (): void => {}, needsDrain: false, drained: () => Promise.resolve(), closed: false };
 /** The shell shows a description beside its word, so a long one does not fit. */
 const HELP_LENGTH = 80;
 
-function inShort(text: string): string {
+function shortHelp(text: string): string {
   const [sentence = ''] = text.replace(/\s+/g, ' ').split(/(?<=[^.]\.) /);
   return sentence.length <= HELP_LENGTH ? sentence : `${sentence.slice(0, HELP_LENGTH - 3)}...`;
 }
 
 /** Parses an incomplete command line with commander. Its last option may lack a value. */
-function read(command: Command, words: readonly string[]): { operands: string[]; unknown: string[] } {
+function parsePartial(command: Command, words: readonly string[]): { operands: string[]; unknown: string[] } {
   const parse = (line: readonly string[]) => attempt(() => command.parseOptions([...line]));
   return parse(words) ?? parse(words.slice(0, -1)) ?? { operands: [], unknown: [] };
 }
 
-function descend(command: Command, words: readonly string[]): Pick<Position, 'command' | 'operands'> {
-  const { operands, unknown } = read(command, words);
+function descend(command: Command, words: readonly string[]): Pick<ParseState, 'command' | 'operands'> {
+  const { operands, unknown } = parsePartial(command, words);
   const [first = '', ...rest] = operands;
-  const inner = command.commands.find((it) => it.name() === first || it.aliases().includes(first));
-  return inner === undefined ? { command, operands } : descend(inner, [...rest, ...unknown]);
+  const subcommand = command.commands.find((it) => it.name() === first || it.aliases().includes(first));
+  return subcommand === undefined ? { command, operands } : descend(subcommand, [...rest, ...unknown]);
 }
 
 /** Parsing also fills `io.target`. Returns undefined for an unknown command. */
-async function positionIn(word: string, words: readonly string[], io: CommandContext): Promise<Position | undefined> {
-  const tool = await resolveName(word);
+async function parseCommandArgs(
+  word: string,
+  words: readonly string[],
+  io: CommandContext,
+): Promise<ParseState | undefined> {
+  const tool = await resolveCommandName(word);
   const module = await COMMANDS.get(tool ?? '')?.();
   if (module === undefined) return undefined;
   const root = await new CommandParser('ottla').apply(ROOT, io);
   if ('tool' in module) {
-    read(root.passThroughOptions(false), words);
+    parsePartial(root.passThroughOptions(false), words);
     const top = describeTool(module.tool)
       .exitOverride()
       .configureOutput({ outputError: () => {} });
-    const command = top.commands.find((inner) => words.includes(inner.name())) ?? top;
+    const command = top.commands.find((subcommand) => words.includes(subcommand.name())) ?? top;
     return { tool, command, operands: [], options: [...new Set([...command.options, ...top.options])] };
   }
-  const top = await root.addDeclared(module.command, io);
+  const top = await root.addSubcommand(module.command, io);
   const { command, operands } = descend(top, words);
   const options = [...command.options];
   // Without a subcommand, the options of the Kafka tool with the same name are valid too.
   for (const name of command === top ? Object.keys(module.command.kafkaTools ?? {}) : [])
-    options.push(...((await positionIn(name, [], io))?.options ?? []));
+    options.push(...((await parseCommandArgs(name, [], io))?.options ?? []));
   return { tool, command, operands, options };
 }
 
-async function positionAfter(
-  [typed = '', ...words]: readonly string[],
+async function parseCommandLine(
+  [executable = '', ...words]: readonly string[],
   io: CommandContext,
-): Promise<Position | undefined> {
-  const program = typed.replace(/^.*[\\/]/, '');
-  if (program !== 'ottla') return positionIn(program, words, io);
+): Promise<ParseState | undefined> {
+  const program = executable.replace(/^.*[\\/]/, '');
+  if (program !== 'ottla') return parseCommandArgs(program, words, io);
   const root = await new CommandParser('ottla').apply(ROOT, io);
-  const [name, ...rest] = read(root, words).operands;
-  if (name !== undefined && name !== 'help') return positionIn(name, rest, io);
+  const [name, ...rest] = parsePartial(root, words).operands;
+  if (name !== undefined && name !== 'help') return parseCommandArgs(name, rest, io);
   return { tool: undefined, command: root, operands: [], options: root.options };
 }
 
-async function topLevelCommands(begun: string): Promise<Candidate[]> {
-  const names = [...COMMANDS.keys()].filter((name) => shortName(name).startsWith(begun));
+async function topLevelCommands(prefix: string): Promise<Candidate[]> {
+  const names = [...COMMANDS.keys()].filter((name) => shortName(name).startsWith(prefix));
   const commands = names.map(async (name) => ({
     word: shortName(name),
     help: (await loadCommand(name))?.summary ?? '',
@@ -95,35 +99,39 @@ async function topLevelCommands(begun: string): Promise<Candidate[]> {
 }
 
 async function allCandidates(before: readonly string[], current: string, io: CommandContext): Promise<Candidate[]> {
-  const position = await positionAfter(before, io);
-  if (position === undefined) return [];
-  const { tool = '', command, operands, options } = position;
-  const [, inline, begun = current] = /^(--[\w.-]+)=(.*)$/.exec(current) ?? [];
-  const place = { tool, before, begun, io };
-  const typed = inline ?? before.at(-1);
-  const awaiting = options.find(
-    ({ long, short, required, optional }) => (required || optional) && [long, short].includes(typed),
+  const state = await parseCommandLine(before, io);
+  if (state === undefined) return [];
+  const { tool = '', command, operands, options } = state;
+  const [, inline, prefix = current] = /^(--[\w.-]+)=(.*)$/.exec(current) ?? [];
+  const context = { tool, before, prefix, io };
+  const lastFlag = inline ?? before.at(-1);
+  const pendingOption = options.find(
+    ({ long, short, required, optional }) => (required || optional) && [long, short].includes(lastFlag),
   );
-  if (awaiting !== undefined) {
-    const isKafkaOption = tool.startsWith('kafka-') || !command.options.includes(awaiting);
-    const name = isKafkaOption ? (awaiting.long ?? '') : (/[<[](.*?)\.*[>\]]$/.exec(awaiting.flags)?.[1] ?? '');
-    const values = awaiting.argChoices ?? (await valuesAt(name, place));
+  if (pendingOption !== undefined) {
+    const isKafkaOption = tool.startsWith('kafka-') || !command.options.includes(pendingOption);
+    const name = isKafkaOption
+      ? (pendingOption.long ?? '')
+      : (/[<[](.*?)\.*[>\]]$/.exec(pendingOption.flags)?.[1] ?? '');
+    const values = pendingOption.argChoices ?? (await completeValue(name, context));
     return values.map((value) => ({ word: inline === undefined ? value : `${inline}=${value}` }));
   }
   const flags = (kind: 'long' | 'short'): Candidate[] =>
     options.flatMap(({ [kind]: word, hidden, description }) =>
-      word && !hidden ? { word, help: inShort(description) } : [],
+      word && !hidden ? { word, help: shortHelp(description) } : [],
     );
   if (current.startsWith('-')) return [...flags('long'), { word: '--help', help: 'Show the help' }, ...flags('short')];
-  if (position.tool === undefined) return topLevelCommands(current);
+  if (state.tool === undefined) return topLevelCommands(current);
   const declared = command.registeredArguments;
   const argument = declared[operands.length] ?? declared.find(({ variadic }) => variadic);
   const subcommands = operands.length > 0 ? [] : command.createHelp().visibleCommands(command);
   const choices = [
-    ...subcommands.flatMap((inner) =>
-      inner.name() === 'help' ? [] : { word: inner.name(), help: inShort(inner.description()) },
+    ...subcommands.flatMap((subcommand) =>
+      subcommand.name() === 'help' ? [] : { word: subcommand.name(), help: shortHelp(subcommand.description()) },
     ),
-    ...(await valuesAt(argument?.name() ?? '', place)).flatMap((word) => (operands.includes(word) ? [] : { word })),
+    ...(await completeValue(argument?.name() ?? '', context)).flatMap((word) =>
+      operands.includes(word) ? [] : { word },
+    ),
   ];
   return choices.length > 0 || current !== '' ? choices : flags('long');
 }
@@ -135,6 +143,6 @@ async function allCandidates(before: readonly string[], current: string, io: Com
 export async function candidatesFor(line: readonly string[], io: CommandContext): Promise<Candidate[]> {
   const current = line.at(-1) ?? '';
   // A warning would disturb the command line.
-  const all = await allCandidates(line.slice(0, -1), current, createContext(io, { stderr: SILENT }));
+  const all = await allCandidates(line.slice(0, -1), current, createContext(io, { stderr: NULL_OUTPUT }));
   return all.filter(({ word }, i) => word.startsWith(current) && all.findIndex((other) => other.word === word) === i);
 }

@@ -8,7 +8,7 @@ import type { ConfigDefinition } from '../../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../../configs/config-tables.ts';
 import { GROUP_CONFIGS } from '../../../configs/group-configs.ts';
 import { TOPIC_CONFIGS } from '../../../configs/topic-configs.ts';
-import type { ValuePlace } from './values.ts';
+import type { CompletionContext } from './values.ts';
 
 const VALUES_OF: Readonly<Record<string, readonly string[]>> = {
   'cleanup.policy': ['compact', 'delete'],
@@ -31,7 +31,7 @@ const CONFIGS_OF: Readonly<Record<string, readonly ConfigDefinition[]>> = {
 const ENTITY = / (?:--entity-type[ =]|--)(topic|broker|group|client-metric|client|user|ip)(?:s|-defaults)?[ =]/;
 
 /** In other tools, `--config` names a file. */
-function entityOf({ tool, before }: ValuePlace): string {
+function entityOf({ tool, before }: CompletionContext): string {
   if (tool === 'kafka-topics') return 'topic';
   // `ottla configs` may get its resource after the configs. Most often it is a topic.
   if (tool === 'configs')
@@ -40,18 +40,22 @@ function entityOf({ tool, before }: ValuePlace): string {
 }
 
 /** @param entity undefined to infer the entity type from the command line */
-export function configWords(place: ValuePlace, entity: string | undefined, form: 'name' | 'name=value'): string[] {
-  const { tool, before, begun } = place;
+export function configCandidates(
+  context: CompletionContext,
+  entity: string | undefined,
+  form: 'name' | 'name=value',
+): string[] {
+  const { tool, before, prefix } = context;
   // These options take several configs, with commas between them.
-  const earlier =
+  const listPrefix =
     form === 'name' || tool === 'kafka-configs' || before.at(-1) === '--add-config'
-      ? begun.slice(0, begun.lastIndexOf(',') + 1)
+      ? prefix.slice(0, prefix.lastIndexOf(',') + 1)
       : '';
-  const words = (CONFIGS_OF[entity ?? entityOf(place)] ?? []).flatMap(({ name, type, internal }) => {
+  const candidates = (CONFIGS_OF[entity ?? entityOf(context)] ?? []).flatMap(({ name, type, internal }) => {
     if (internal) return [];
     if (form === 'name') return name;
-    if (!begun.startsWith(`${earlier}${name}=`)) return `${name}=`;
+    if (!prefix.startsWith(`${listPrefix}${name}=`)) return `${name}=`;
     return (type === 'BOOLEAN' ? ['false', 'true'] : (VALUES_OF[name] ?? [])).map((value) => `${name}=${value}`);
   });
-  return words.sort().map((word) => earlier + word);
+  return candidates.sort().map((candidate) => listPrefix + candidate);
 }

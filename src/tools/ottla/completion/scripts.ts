@@ -8,7 +8,7 @@ export function isShell(text: string): text is Shell {
   return SHELLS.some((shell) => shell === text);
 }
 
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
@@ -65,6 +65,6 @@ end
 /** The completion script for a shell. It calls this installation of ottla, so that completions match its version. */
 export function shellScript(shell: Shell): string {
   const { program, args } = ottlaCommand();
-  const command = [program, ...args].map(quoted).join(' ');
+  const command = [program, ...args].map(shellQuote).join(' ');
   return { bash, zsh, fish }[shell](`${command} completion candidates`, commandNames().join(' '));
 }

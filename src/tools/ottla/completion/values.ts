@@ -3,7 +3,7 @@
 import { silentLogger } from '../../../base/logger.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { defaultDirectory } from '../../../base/system/files/user-directories.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { AclOperation, operationOption } from '../../../client/admin/security/acls.ts';
@@ -15,7 +15,7 @@ import { ClusterLayout } from '../../../cluster/layout.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { profileNames } from '../../../instances/profile-directory.ts';
 import { readAllUsers } from '../../../operations/change-users.ts';
-import { mayBeListening, timeoutsOf } from '../../connection/ottla-session.ts';
+import { adminTimeoutProperties, mayBeListening } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { type GroupKind, kindOf } from '../../kafka/group-tools/sibling-tools.ts';
@@ -24,37 +24,40 @@ import { clusterNamesOf } from '../../targeting/named-cluster.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 
 /** The command-line context of the value being completed. */
-export interface ValuePlace {
+export interface CompletionContext {
   readonly tool: string;
   /** The words before the value. */
   readonly before: readonly string[];
   /** The part of the value typed so far. */
-  readonly begun: string;
+  readonly prefix: string;
   readonly io: CommandContext;
 }
 
 /** A short timeout, because the user waits for the result of the Tab key. */
-const PATIENCE_MS = 500;
+const LOOKUP_TIMEOUT_MS = 500;
 /** Only shell-safe names are suggested: clients choose group IDs, and the shell inserts a completion unquoted. */
 const PLAIN_NAME = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/@+,-]*$/u;
 
-type Names = (admin: KafkaClient) => Promise<string[]>;
+type NameLookup = (admin: KafkaClient) => Promise<string[]>;
 
-const topics: Names = async (admin) =>
-  (await listTopics(admin, { timeoutMs: PATIENCE_MS, listInternal: false })).map(({ name }) => name).sort();
+const topics: NameLookup = async (admin) =>
+  (await listTopics(admin, { timeoutMs: LOOKUP_TIMEOUT_MS, listInternal: false })).map(({ name }) => name).sort();
 const groups = async (admin: KafkaClient, kind?: GroupKind): Promise<string[]> => {
-  const listed = await listGroups(admin, { timeoutMs: PATIENCE_MS });
-  const fitting = listed.groups.filter((group) => kind === undefined || kindOf(group) === kind);
-  return fitting.map(({ groupId }) => groupId).sort();
+  const result = await listGroups(admin, { timeoutMs: LOOKUP_TIMEOUT_MS });
+  const matching = result.groups.filter((group) => kind === undefined || kindOf(group) === kind);
+  return matching.map(({ groupId }) => groupId).sort();
 };
-const transactionalIds: Names = async (admin) => {
-  const listed = await listTransactions(admin, { timeoutMs: PATIENCE_MS });
-  const transactions = [...listed.values()].flatMap((result) => (result instanceof Error ? [] : result));
+const transactionalIds: NameLookup = async (admin) => {
+  const result = await listTransactions(admin, { timeoutMs: LOOKUP_TIMEOUT_MS });
+  const transactions = [...result.values()].flatMap((brokerResult) =>
+    brokerResult instanceof Error ? [] : brokerResult,
+  );
   return transactions.map(({ transactionalId }) => transactionalId).sort();
 };
-const brokers: Names = async (admin) =>
-  (await describeCluster(admin, { timeoutMs: PATIENCE_MS })).nodes.map(({ id }) => String(id));
-const users: Names = async (admin) => [...(await readAllUsers(admin, { timeoutMs: PATIENCE_MS })).keys()].sort();
+const brokers: NameLookup = async (admin) =>
+  (await describeCluster(admin, { timeoutMs: LOOKUP_TIMEOUT_MS })).nodes.map(({ id }) => String(id));
+const users: NameLookup = async (admin) =>
+  [...(await readAllUsers(admin, { timeoutMs: LOOKUP_TIMEOUT_MS })).keys()].sort();
 
 /** The kind of groups that a tool works with; undefined when it works with all. */
 function groupKindOf(tool: string): GroupKind | undefined {
@@ -64,16 +67,16 @@ function groupKindOf(tool: string): GroupKind | undefined {
 }
 
 /** Reads names from the target cluster. Returns none unless the cluster responds quickly. */
-async function lookUp(names: Names, { io }: ValuePlace): Promise<string[]> {
+async function lookUp(names: NameLookup, { io }: CompletionContext): Promise<string[]> {
   let admin: KafkaClient | undefined;
   try {
     const target = await findTarget({}, io);
     io.target.resolved = target;
-    if (!(await within(io.clock, PATIENCE_MS, mayBeListening(target.bootstrapServers, io)))) return [];
+    if (!(await withTimeout(io.clock, LOOKUP_TIMEOUT_MS, mayBeListening(target.bootstrapServers, io)))) return [];
     const properties = new Map([
       ...settingsOf(target, io.cwd),
       ['bootstrap.servers', target.bootstrapServers],
-      ...timeoutsOf(PATIENCE_MS),
+      ...adminTimeoutProperties(LOOKUP_TIMEOUT_MS),
     ]);
     const { clock, random } = io;
     admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger, guard: target.guard });
@@ -88,63 +91,63 @@ async function lookUp(names: Names, { io }: ValuePlace): Promise<string[]> {
   }
 }
 
-async function subjects({ before, io }: ValuePlace): Promise<string[]> {
+async function subjects({ before, io }: CompletionContext): Promise<string[]> {
   const { subjectsForCompletion } = await import('../schemas/session.ts');
-  const at = before.findLastIndex((word) => /^--schema-registry(?:=|$)/.test(word));
-  const url = at < 0 ? undefined : (/=(.*)/.exec(before[at] ?? '')?.[1] ?? before[at + 1]);
-  const names = await subjectsForCompletion(url, io, 2 * PATIENCE_MS).catch(() => []);
+  const index = before.findLastIndex((word) => /^--schema-registry(?:=|$)/.test(word));
+  const url = index < 0 ? undefined : (/=(.*)/.exec(before[index] ?? '')?.[1] ?? before[index + 1]);
+  const names = await subjectsForCompletion(url, io, 2 * LOOKUP_TIMEOUT_MS).catch(() => []);
   return names.filter((name) => PLAIN_NAME.test(name));
 }
 
 /** The IDs of the nodes in the cluster that `ottla cluster` runs. */
-function clusterNodes({ io, before }: ValuePlace): string[] {
+function clusterNodes({ io, before }: CompletionContext): string[] {
   const name = before.includes('--name') ? before[before.indexOf('--name') + 1] : undefined;
-  const folder =
-    localInstances(io.env).find((known) => known.name === name)?.directory ?? defaultDirectory('cluster', io.env);
-  if (folder === undefined) return [];
-  const layout = new ClusterLayout(folder, nodeFileSystem);
+  const directory =
+    localInstances(io.env).find((instance) => instance.name === name)?.directory ?? defaultDirectory('cluster', io.env);
+  if (directory === undefined) return [];
+  const layout = new ClusterLayout(directory, nodeFileSystem);
   return layout.exists() ? layout.readSpec().nodes.map(({ id }) => String(id)) : [];
 }
 
-function entityNames(place: ValuePlace): Promise<string[]> {
-  const type = place.before[place.before.indexOf('--entity-type') + 1] ?? '';
-  const entities: Readonly<Record<string, Names | undefined>> = { topics, groups, brokers };
+function entityNames(context: CompletionContext): Promise<string[]> {
+  const type = context.before[context.before.indexOf('--entity-type') + 1] ?? '';
+  const entities: Readonly<Record<string, NameLookup | undefined>> = { topics, groups, brokers };
   const names = entities[type.replace(/s?$/, 's')];
-  return names === undefined ? Promise.resolve([]) : lookUp(names, place);
+  return names === undefined ? Promise.resolve([]) : lookUp(names, context);
 }
 
-function instanceNames({ tool, io }: ValuePlace): string[] {
+function instanceNames({ tool, io }: CompletionContext): string[] {
   const kindOfTool = { serve: 'broker', cluster: 'cluster' }[tool];
   return localInstances(io.env)
     .filter(({ kind, isRunning }) => (tool === 'stop' ? isRunning : (kindOfTool ?? kind) === kind))
     .map(({ name }) => name);
 }
 
-type Values = readonly string[] | ((place: ValuePlace) => readonly string[] | Promise<readonly string[]>);
+type Values = readonly string[] | ((context: CompletionContext) => readonly string[] | Promise<readonly string[]>);
 
 const configs =
   (entity: string | undefined, form: 'name' | 'name=value'): Values =>
-  async (place) =>
-    (await import('./config-words.ts')).configWords(place, entity, form);
+  async (context) =>
+    (await import('./config-words.ts')).configCandidates(context, entity, form);
 const addresses: Values = ({ io }) => [...new Set([...localClusters(io.env).map(addressesOf), LOCAL_BROKER])];
 
 /** ottla's own commands select a completion by the name of a value, and Kafka's tools by the name of the option. */
 const VALUES: Readonly<Record<string, Values>> = {
   // A new topic needs a name that does not exist yet.
-  'topic --topic --topics': (place) =>
-    place.tool === 'kafka-topics' && place.before.includes('--create') ? [] : lookUp(topics, place),
-  'group --group --group-id': (place) => lookUp((admin) => groups(admin, groupKindOf(place.tool)), place),
-  'transactional-id --transactional-id --transactionalId': (place) => lookUp(transactionalIds, place),
+  'topic --topic --topics': (context) =>
+    context.tool === 'kafka-topics' && context.before.includes('--create') ? [] : lookUp(topics, context),
+  'group --group --group-id': (context) => lookUp((admin) => groups(admin, groupKindOf(context.tool)), context),
+  'transactional-id --transactional-id --transactionalId': (context) => lookUp(transactionalIds, context),
   'host:port --bootstrap-server': addresses,
   'profile --profile': ({ tool, before, io }) => {
     if (tool === 'compose') return [];
     return tool === 'profile' && !before.includes('use') ? profileNames(io.env) : clusterNamesOf(io.env);
   },
   'instance broker-name cluster-name': instanceNames,
-  node: (place) => (place.tool === 'cluster' ? clusterNodes(place) : lookUp(brokers, place)),
-  'broker-or-default': async (place) => [...(await lookUp(brokers, place)), 'default'],
-  user: (place) => (place.tool === 'users' && !place.before.includes('create') ? lookUp(users, place) : []),
-  principal: (place) => lookUp(users, place),
+  node: (context) => (context.tool === 'cluster' ? clusterNodes(context) : lookUp(brokers, context)),
+  'broker-or-default': async (context) => [...(await lookUp(brokers, context)), 'default'],
+  user: (context) => (context.tool === 'users' && !context.before.includes('create') ? lookUp(users, context) : []),
+  principal: (context) => lookUp(users, context),
   'scram-mechanism': Object.keys(ScramMechanism),
   'acl-operation': Object.keys(AclOperation).flatMap((name) =>
     /^(?:UNKNOWN|ANY)$/.test(name) ? [] : operationOption(name),
@@ -171,7 +174,7 @@ const VALUES: Readonly<Record<string, Values>> = {
 };
 
 /** The possible values for a name of {@link VALUES}; none when they are unknown. */
-export async function valuesAt(name: string, place: ValuePlace): Promise<readonly string[]> {
+export async function completeValue(name: string, context: CompletionContext): Promise<readonly string[]> {
   const values = Object.entries(VALUES).find(([names]) => names.split(' ').includes(name))?.[1] ?? [];
-  return typeof values === 'function' ? values(place) : values;
+  return typeof values === 'function' ? values(context) : values;
 }

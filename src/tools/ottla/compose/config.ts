@@ -4,7 +4,7 @@ import { isActive, warningsOf } from '../../../cluster/compose/project/problems.
 import { option } from '../../framework/options/option.ts';
 import { eventResult } from '../cluster/print.ts';
 import { requireFile, warnAll } from './context.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 type ConfigOptions = Partial<Record<'quiet' | 'services' | 'images' | 'profiles', true>> & { readonly format?: string };
 
@@ -57,7 +57,7 @@ function defineNoOp(name: string, ignored: string) {
   return defineSubcommand({
     name,
     summary: 'Do nothing, because ottla needs no images',
-    arguments: SERVICES,
+    arguments: SERVICES_ARGUMENT,
     ignored: `-q, --quiet | ${ignored}`,
     examples: { [`ottla compose ${name} && ottla compose up -d`]: 'Run a script that was written for Docker' },
     run: async () => eventResult('nothing to do: ottla needs no images'),

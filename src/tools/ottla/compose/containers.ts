@@ -10,41 +10,41 @@ import { allNodes, registriesOf, registryUrl } from './context.ts';
 import type { ProjectCluster } from './project.ts';
 
 /** The addresses on the compose network, such as `kafka:29092`, whose port reaches the same service on this machine. */
-function keptAddresses(found: ProjectCluster, file: ComposeFile): string[] {
-  const nodes = allNodes([found]);
-  const ports = nodes.map(({ id }) => found.cluster.node(id).containerPort);
-  const ofBrokers = nodes
-    .flatMap(({ service }) => found.notes.addresses?.[service]?.inFile ?? [])
+function reusableAddresses(projectCluster: ProjectCluster, file: ComposeFile): string[] {
+  const nodes = allNodes([projectCluster]);
+  const ports = nodes.map(({ id }) => projectCluster.cluster.node(id).containerPort);
+  const brokerAddresses = nodes
+    .flatMap(({ service }) => projectCluster.metadata.addresses?.[service]?.inFile ?? [])
     .filter((address) => ports.some((port) => address.endsWith(`:${port}`)));
-  const ofRegistries = registriesOf(nodes).flatMap(({ service, port }) => {
+  const registryAddresses = registriesOf(nodes).flatMap(({ service, port }) => {
     const registry = file.allServices.find(({ name }) => name === service);
     return registry !== undefined && registryPort(registry).container === port ? `${service}:${port}` : [];
   });
-  return [...ofBrokers, ...ofRegistries];
+  return [...brokerAddresses, ...registryAddresses];
 }
 
 /** Undefined for a cluster without `--containers`. `dockerServices` are the services that ottla does not run. */
 export function composeContainers(
-  found: ProjectCluster,
+  projectCluster: ProjectCluster,
   file: ComposeFile,
-  notRun: readonly string[],
+  dockerServices: readonly string[],
 ): { addresses: ContainerAddresses; text: string } | undefined {
-  const common = containerAddressesOf(found.cluster.spec);
+  const common = containerAddressesOf(projectCluster.cluster.spec);
   if (common === undefined) return undefined;
-  const kept = keptAddresses(found, file);
-  const [registry] = registriesOf(allNodes([found]));
+  const reusable = reusableAddresses(projectCluster, file);
+  const [registry] = registriesOf(allNodes([projectCluster]));
   const addresses = {
     ...common,
     registryUrl: registry ? registryUrl(registry).replace('localhost', CONTAINER_HOST) : common.registryUrl,
     extraHosts: [
-      ...new Set([...common.extraHosts, ...kept.map((address) => address.replace(/(?<!\d)\d+$/, 'host-gateway'))]),
+      ...new Set([...common.extraHosts, ...reusable.map((address) => address.replace(/(?<!\d)\d+$/, 'host-gateway'))]),
     ],
   };
   const lines = [
-    kept.length > 0 && `with these extra_hosts, a container may also keep ${kept.join(', ')}`,
+    reusable.length > 0 && `with these extra_hosts, a container may also keep ${reusable.join(', ')}`,
     // Without --no-deps, Docker would start the file's own brokers on the same ports.
-    notRun.length > 0 &&
-      `start the other services with: docker compose up --no-deps ${notRun.map((name) => shellWord(name)).join(' ')}`,
+    dockerServices.length > 0 &&
+      `start the other services with: docker compose up --no-deps ${dockerServices.map((name) => shellWord(name)).join(' ')}`,
   ];
   return {
     addresses,

@@ -2,7 +2,7 @@ import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
 import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
-import { kindOf } from '../../../cluster/compose/container/images.ts';
+import { serviceKindOf } from '../../../cluster/compose/container/images.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { portsOf } from '../../../cluster/layout.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
@@ -42,7 +42,7 @@ export interface ComposeContext {
 export interface ServiceNode {
   readonly service: string;
   readonly id: number;
-  readonly of: ProjectCluster;
+  readonly projectCluster: ProjectCluster;
 }
 
 /** A schema registry service of the compose file, and the broker that hosts it. */
@@ -56,7 +56,7 @@ export interface ServedRegistry {
  * The security protocol of a registry's port: that of the broker's first SASL listener, else of its first TLS listener.
  */
 export function registryProtocol({ service, broker }: ServedRegistry): string {
-  const { listeners = [], openRegistries = [] } = broker.of.cluster.node(broker.id);
+  const { listeners = [], openRegistries = [] } = broker.projectCluster.cluster.node(broker.id);
   const protocols = openRegistries.includes(service) ? [] : listeners.map(({ securityProtocol }) => securityProtocol);
   return protocols.find((name) => name.startsWith('SASL')) ?? protocols.find((name) => name === 'SSL') ?? 'PLAINTEXT';
 }
@@ -68,14 +68,16 @@ export function registryUrl(registry: ServedRegistry): string {
 /** The schema registries that the nodes serve: those with these names, or all. */
 export function registriesOf(nodes: readonly ServiceNode[], names: readonly string[] = []): ServedRegistry[] {
   return nodes.flatMap((broker) =>
-    Object.entries(broker.of.cluster.node(broker.id).registryPorts ?? {})
+    Object.entries(broker.projectCluster.cluster.node(broker.id).registryPorts ?? {})
       .filter(([service]) => names.length === 0 || names.includes(service))
       .map(([service, port]) => ({ service, port, broker })),
   );
 }
 
 export function allNodes(clusters: readonly ProjectCluster[]): ServiceNode[] {
-  return clusters.flatMap((of) => [...of.serviceNames].map(([id, service]): ServiceNode => ({ service, id, of })));
+  return clusters.flatMap((projectCluster) =>
+    [...projectCluster.serviceNames].map(([id, service]): ServiceNode => ({ service, id, projectCluster })),
+  );
 }
 
 /** The nodes of the named services. Without names: the nodes of the services in the file, or all nodes when there is no file. */
@@ -98,9 +100,11 @@ export function nodesOf({ project, file }: ComposeContext, names: readonly strin
 export function processesOf(context: ComposeContext, names: readonly string[]): ServiceNode[] {
   const nodes = nodesOf(context, names);
   const served = registriesOf(allNodes(context.project.clusters()));
-  const alone = served.find(({ service, broker }) => names.includes(service) && !names.includes(broker.service));
-  if (alone === undefined) return nodes;
-  const { service, broker } = alone;
+  const registryWithoutBroker = served.find(
+    ({ service, broker }) => names.includes(service) && !names.includes(broker.service),
+  );
+  if (registryWithoutBroker === undefined) return nodes;
+  const { service, broker } = registryWithoutBroker;
   const hint = `Name ${safeLine(broker.service)} instead.`;
   throw new CommandError('INSTANCE_ERROR', `${service} runs inside the broker ${broker.service}`, { hint });
 }
@@ -110,7 +114,7 @@ export function startedNodes(context: ComposeContext, names: readonly string[]):
   const nodes = processesOf(context, names);
   if (nodes.length > 0) return nodes;
   const services = (context.file?.services ?? []).filter(({ name }) => names.includes(name));
-  if (services.length === 0 || services.some((service) => ['broker', 'registry'].includes(kindOf(service))))
+  if (services.length === 0 || services.some((service) => ['broker', 'registry'].includes(serviceKindOf(service))))
     throw new CommandError('INSTANCE_ERROR', 'no service was started', { hint: 'Run ottla compose up -d' });
   throw new CommandError('INSTANCE_ERROR', `${names.join(', ')}: not run by ottla, which runs only the Kafka brokers`);
 }
@@ -121,8 +125,8 @@ export function requireFile({ file }: ComposeContext): ComposeFile {
 }
 
 /** True for a paused node, too. */
-export function isRunning({ id, of }: ServiceNode): boolean {
-  return of.cluster.process(id).state() !== 'stopped';
+export function isRunning({ id, projectCluster }: ServiceNode): boolean {
+  return projectCluster.cluster.process(id).state() !== 'stopped';
 }
 
 /** The project as `ottla ps` lists it. */
@@ -141,23 +145,23 @@ export async function forEachCluster(
   { lifecycle }: ComposeContext,
   action: (instance: LocalInstance, context: LifecycleContext, ids: number[] | undefined) => Promise<unknown>,
 ): Promise<void> {
-  for (const [{ directory, spec }, own] of groupBy(nodes, ({ of }) => of))
+  for (const [{ directory, spec }, clusterNodes] of groupBy(nodes, ({ projectCluster }) => projectCluster))
     await action(
       instanceIn(directory, lifecycle.env),
       lifecycle,
-      own.length < spec.nodes.length ? own.map(({ id }) => id) : undefined,
+      clusterNodes.length < spec.nodes.length ? clusterNodes.map(({ id }) => id) : undefined,
     );
 }
 
 /** The clusters of the project that its file does not contain any more. */
 export function orphansOf(context: ComposeContext): ProjectCluster[] {
-  const named = new Set(nodesOf(context, []).map(({ of }) => of.directory));
-  return context.project.clusters().filter(({ directory }) => !named.has(directory));
+  const referencedDirs = new Set(nodesOf(context, []).map(({ projectCluster }) => projectCluster.directory));
+  return context.project.clusters().filter(({ directory }) => !referencedDirs.has(directory));
 }
 
 /** The ports on which a node listens; none when it does not run. */
 export function portsInUse(node: ServiceNode): number[] {
-  return isRunning(node) ? portsOf(node.of.cluster.node(node.id)) : [];
+  return isRunning(node) ? portsOf(node.projectCluster.cluster.node(node.id)) : [];
 }
 
 /** Each warning is escaped to one line, because it may contain names from the compose file. */

@@ -2,18 +2,18 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { hasLostData, killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { option } from '../../framework/options/option.ts';
-import type { Result } from '../../framework/render.ts';
-import { askBeforeDeletion } from '../../terminal/terminal.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { confirmDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from '../cluster/print.ts';
 import type { ComposeContext } from './context.ts';
 import { allNodes, forEachCluster, instanceOfProject, isRunning, orphansOf, processesOf } from './context.ts';
 import { type ProjectCluster, removeClusters } from './project.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 export const down = defineSubcommand({
   name: 'down',
   summary: 'Stop the brokers, and remove the data that is not in a volume',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   options: () => [
     option('-v, --volumes', 'Also remove the data of volumes'),
     option('--remove-orphans', 'Also stop and remove services that are no longer in the file'),
@@ -21,24 +21,23 @@ export const down = defineSubcommand({
   ignored: '--rmi <type> | -t, --timeout <seconds>',
   examples: { 'ottla compose down --volumes': 'Stop the brokers, and remove all their data' },
   writes: true,
-  interrupts: true,
+  isDisruptive: true,
   run: takeDown,
 });
 
 export const rm = defineSubcommand({
   name: 'rm',
   summary: 'Remove stopped services, and their data that is not in a volume',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   options: () => [option('-f, --force', 'Do not ask for confirmation'), option('-s, --stop', 'Stop them first')],
   ignored: '-v, --volumes',
   examples: { 'ottla compose rm --stop --force kafka': 'Stop one service and remove it' },
   writes: true,
-  interrupts: true,
+  isDisruptive: true,
   async run(context, services, { force, stop }: { readonly force?: true; readonly stop?: true }) {
     const names = processesOf(context, services).flatMap((node) => (stop || !isRunning(node) ? node.service : []));
     if (names.length === 0) return eventResult('there is no stopped service to remove');
-    if (!force && context.io.terminal.stdin)
-      await askBeforeDeletion(context.io, `Remove ${safeLine(names.join(', '))}?`);
+    if (!force && context.io.terminal.stdin) await confirmDeletion(context.io, `Remove ${safeLine(names.join(', '))}?`);
     return takeDown(context, names, {});
   },
 });
@@ -47,27 +46,31 @@ async function takeDown(
   context: ComposeContext,
   services: readonly string[],
   { volumes, removeOrphans }: { readonly volumes?: true; readonly removeOrphans?: true },
-): Promise<Result<EventJson>> {
+): Promise<CommandResult<EventJson>> {
   const { io, project, lifecycle, hasLateOptions } = context;
   const instance = services.length === 0 ? instanceOfProject(context) : undefined;
   await (instance?.isMissing && volumes ? purgeInstance(instance, lifecycle) : killLostNodes(instance, lifecycle));
   const all = project.clusters();
-  const named = processesOf(context, services);
-  const nodesIn = ({ directory }: ProjectCluster) => named.filter(({ of }) => of.directory === directory);
+  const selectedNodes = processesOf(context, services);
+  const nodesIn = ({ directory }: ProjectCluster) =>
+    selectedNodes.filter(({ projectCluster }) => projectCluster.directory === directory);
   // Without service names, --remove-orphans removes every cluster. With names, it adds only the clusters that are no
   // longer in the file.
   const orphans = !removeOrphans ? [] : services.length === 0 ? all : orphansOf(context);
-  const isWhole = (cluster: ProjectCluster): boolean =>
+  const isFullySelected = (cluster: ProjectCluster): boolean =>
     nodesIn(cluster).length === cluster.spec.nodes.length ||
     orphans.some(({ directory }) => directory === cluster.directory);
-  const whole = all.filter(isWhole);
-  const shared = all.filter((cluster) => !isWhole(cluster)).flatMap(nodesIn);
-  const keptData = hasLateOptions && io.output === 'json' ? 'its data' : undefined;
-  const results = whole.length === 0 ? [] : [await removeClusters(whole, volumes === true, lifecycle, keptData)];
-  if (shared.length > 0) {
+  const fullClusters = all.filter(isFullySelected);
+  const sharedNodes = all.filter((cluster) => !isFullySelected(cluster)).flatMap(nodesIn);
+  const retainedDataLabel = hasLateOptions && io.output === 'json' ? 'its data' : undefined;
+  const results =
+    fullClusters.length === 0
+      ? []
+      : [await removeClusters(fullClusters, volumes === true, lifecycle, retainedDataLabel)];
+  if (sharedNodes.length > 0) {
     // The rest of the cluster belongs to another file and may need the data of these nodes.
-    await forEachCluster(shared, context, stopInstance);
-    results.push(`${shared.map(({ service }) => service).join(', ')} stopped; the data stays with the cluster`);
+    await forEachCluster(sharedNodes, context, stopInstance);
+    results.push(`${sharedNodes.map(({ service }) => service).join(', ')} stopped; the data stays with the cluster`);
   }
   const running = allNodes(all).flatMap((node) => (isRunning(node) ? node.service : []));
   if (running.length > 0 && services.length === 0)

@@ -1,9 +1,9 @@
 /** Translates container-network addresses in the arguments of `ottla compose exec` to host addresses. */
 import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
-import { pathHere } from '../../../cluster/compose/document/mounts.ts';
+import { hostPathOf } from '../../../cluster/compose/document/mounts.ts';
 import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
 import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
-import { addressHere, type ProjectCluster } from './project.ts';
+import { type ProjectCluster, toHostAddress } from './project.ts';
 
 /** Options of Kafka's tools that take the addresses of brokers. */
 const ADDRESS_OPTION = /^--?(?:b|bootstrap-servers?|broker-list|bootstrap-controller|brokers)$/;
@@ -19,10 +19,8 @@ export function splitOptions(args: readonly string[]): string[] {
   });
 }
 
-export function firstBrokerIn(words: readonly string[]): string | undefined {
-  const lists = words.map((word, i) =>
-    ADDRESS_OPTION.test(words[i - 1] ?? '') ? word : ADDRESS_PROPERTY.exec(word)?.[0],
-  );
+export function firstBrokerIn(args: readonly string[]): string | undefined {
+  const lists = args.map((arg, i) => (ADDRESS_OPTION.test(args[i - 1] ?? '') ? arg : ADDRESS_PROPERTY.exec(arg)?.[0]));
   // The --broker-list of kafka-reassign-partitions has ids.
   return lists
     .find((list) => list && !/^[\d,\s]+$/.test(list))
@@ -30,47 +28,48 @@ export function firstBrokerIn(words: readonly string[]): string | undefined {
     .split(/[,\s]/)[0];
 }
 
-export function namesZooKeeper(tool: string, words: readonly string[]): boolean {
-  return (
-    tool === 'zookeeper-shell' || words.some((word) => /^--?(?:zookeeper|authorizer-properties)(?:=|$)/.test(word))
-  );
+export function usesZooKeeper(tool: string, args: readonly string[]): boolean {
+  return tool === 'zookeeper-shell' || args.some((arg) => /^--?(?:zookeeper|authorizer-properties)(?:=|$)/.test(arg));
 }
 
 /** The address at which the container of a service reaches a broker. */
 export function addressInContainer(clusters: readonly ProjectCluster[], service: string): string {
   const brokers = clusters
-    .flatMap(({ notes }) => Object.entries(notes.addresses ?? {}))
+    .flatMap(({ metadata }) => Object.entries(metadata.addresses ?? {}))
     .filter(([, { ports }]) => ports['0']);
-  const [name = 'localhost', broker] = brokers.find(([own]) => own === service) ?? brokers[0] ?? [];
-  return broker?.inFile.find((address) => addressHere(address, clusters, service)) ?? `${name}:9092`;
+  const [name = 'localhost', broker] = brokers.find(([serviceName]) => serviceName === service) ?? brokers[0] ?? [];
+  return broker?.inFile.find((address) => toHostAddress(address, clusters, service)) ?? `${name}:9092`;
 }
 
 /** Replaces the addresses of the project's brokers and schema registries, and mounted schema files, by those on this machine. */
-export function addressesHere(
-  { words, isOwn }: Credentials,
+export function rewriteArgsForHost(
+  { args, usesOwnConfig }: Credentials,
   { project, file }: ComposeContext,
   service: string,
 ): string[] {
   const clusters = project.clusters();
   const container = file?.services.find(({ name }) => name === service);
-  const brokersHere = (list: string): string =>
+  const toHostBrokers = (list: string): string =>
     normalizeAddresses(list)
       .split(',')
-      .map((address) => addressHere(address.trim(), clusters, service)?.[isOwn ? 'address' : 'internal'] ?? address)
+      .map(
+        (address) =>
+          toHostAddress(address.trim(), clusters, service)?.[usesOwnConfig ? 'address' : 'internal'] ?? address,
+      )
       .join();
-  const registryHere = (url: string): string => {
-    const [, login = '', host = '', path = ''] = /^(?:https?:\/\/)?(.*@)?([^:/]*)(?::\d+)?(.*)$/.exec(url) ?? [];
+  const toHostRegistryUrl = (url: string): string => {
+    const [, userInfo = '', host = '', path = ''] = /^(?:https?:\/\/)?(.*@)?([^:/]*)(?::\d+)?(.*)$/.exec(url) ?? [];
     const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host);
     const name = isLocal ? service : (file?.services.find(({ hostNames }) => hostNames.includes(host))?.name ?? host);
     const [registry] = registriesOf(allNodes(clusters), [name]);
-    return registry === undefined ? url : registryUrl(registry).replace('//', () => `//${login}`) + path;
+    return registry === undefined ? url : registryUrl(registry).replace('//', () => `//${userInfo}`) + path;
   };
-  return words.map((word, i) =>
-    ADDRESS_OPTION.test(words[i - 1] ?? '')
-      ? brokersHere(word)
-      : word
-          .replace(ADDRESS_PROPERTY, brokersHere)
-          .replace(SCHEMA_FILE_PROPERTY, (path) => (container && pathHere(container, path)) ?? path)
-          .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(registryHere).join()),
+  return args.map((arg, i) =>
+    ADDRESS_OPTION.test(args[i - 1] ?? '')
+      ? toHostBrokers(arg)
+      : arg
+          .replace(ADDRESS_PROPERTY, toHostBrokers)
+          .replace(SCHEMA_FILE_PROPERTY, (path) => (container && hostPathOf(container, path)) ?? path)
+          .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(toHostRegistryUrl).join()),
   );
 }

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { pathHere } from '../../../cluster/compose/document/mounts.ts';
+import { hostPathOf } from '../../../cluster/compose/document/mounts.ts';
 import { propertiesText } from '../../../configs/properties.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
@@ -17,12 +17,12 @@ export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]con
 
 export interface Credentials {
   /** The tool's arguments, with the client config option pointing to a file on the host, or removed. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /**
    * True when the tool connects to a listener of the compose file with its own config; false when it authenticates as
    * the launcher's super user.
    */
-  readonly isOwn: boolean;
+  readonly usesOwnConfig: boolean;
   /** The value of OTTLA_COMMAND_CONFIG. */
   readonly commandConfig: string;
   /** Removes the temporary file. */
@@ -34,7 +34,7 @@ interface ExecTarget {
   readonly service: string;
   readonly cluster: Cluster;
   /** False when the tool targets a listener that is not exposed on the host. */
-  readonly isServed: boolean;
+  readonly isExposed: boolean;
 }
 
 /**
@@ -42,32 +42,39 @@ interface ExecTarget {
  * user.
  */
 export function credentialsOf(
-  words: readonly string[],
-  { context, service, cluster, isServed }: ExecTarget,
+  args: readonly string[],
+  { context, service, cluster, isExposed }: ExecTarget,
 ): Credentials {
   const { io, file } = context;
-  const at = words.findIndex((word) => CONFIG_OPTION.test(word));
-  const named = at < 0 ? undefined : words[at + 1];
+  const optionIndex = args.findIndex((arg) => CONFIG_OPTION.test(arg));
+  const configArg = optionIndex < 0 ? undefined : args[optionIndex + 1];
   const container = file?.services.find(({ name }) => name === service);
-  const here = (path: string): string | undefined =>
-    [container && pathHere(container, path), resolve(io.cwd, path)].find(
+  const findOnHost = (path: string): string | undefined =>
+    [container && hostPathOf(container, path), resolve(io.cwd, path)].find(
       (found) => found && nodeFileSystem.exists(found),
     );
-  const path = named && here(named);
+  const path = configArg && findOnHost(configArg);
   const isSecured = cluster.spec.security !== undefined;
-  const hasCredentials = path !== undefined || words.some((word) => word.startsWith('security.protocol='));
-  const isOwn = !isSecured || (hasCredentials && isServed);
-  if (!isOwn && (hasCredentials || named !== undefined)) {
-    const why = hasCredentials ? 'its listener has no published port' : `${named} is not mounted from this machine`;
-    printNotes(io, `the tool runs as a super user, because ${why}`);
+  const hasCredentials = path !== undefined || args.some((arg) => arg.startsWith('security.protocol='));
+  const usesOwnConfig = !isSecured || (hasCredentials && isExposed);
+  if (!usesOwnConfig && (hasCredentials || configArg !== undefined)) {
+    const reason = hasCredentials
+      ? 'its listener has no published port'
+      : `${configArg} is not mounted from this machine`;
+    printNotes(io, `the tool runs as a super user, because ${reason}`);
   }
-  const commandConfig = isOwn ? '' : clientFilesIn(cluster.layout.directory).commandConfig;
-  if (!path || !isOwn) {
-    return { words: named === undefined ? words : words.toSpliced(at, 2), isOwn, commandConfig, remove: () => {} };
+  const commandConfig = usesOwnConfig ? '' : clientFilesIn(cluster.layout.directory).commandConfig;
+  if (!path || !usesOwnConfig) {
+    return {
+      args: configArg === undefined ? args : args.toSpliced(optionIndex, 2),
+      usesOwnConfig,
+      commandConfig,
+      remove: () => {},
+    };
   }
   const settings = readSettingsFile(path, io);
   for (const [name, value] of settings) {
-    if (name.endsWith('.location')) settings.set(name, here(value) ?? value);
+    if (name.endsWith('.location')) settings.set(name, findOnHost(value) ?? value);
     // An unsecured cluster has no authentication, even if the compose file configures it for the tool's listener.
     if (!isSecured && name === 'security.protocol') settings.delete(name);
   }
@@ -80,5 +87,5 @@ export function credentialsOf(
     nodeFileSystem.remove(copy);
     nodeFileSystem.removeDirectory(directory);
   };
-  return { words: words.with(at + 1, copy), isOwn, commandConfig, remove };
+  return { args: args.with(optionIndex + 1, copy), usesOwnConfig, commandConfig, remove };
 }

@@ -28,7 +28,7 @@ const KAFKA_HOMES = ['opt/kafka', 'opt/bitnami/kafka'];
 const STARTUP_FILE = '.shrc';
 
 /** Quotes for any POSIX shell. */
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 function projectArguments({
   file,
@@ -56,8 +56,8 @@ function toolScript(name: string, { service, options }: Shell, cwd: string): str
   if (/-server-(?:start|stop)\b/.test(name))
     return `#!/bin/sh\necho '${name}: this shell is no container. Leave it, and use ottla compose start or stop.' >&2\nexit 1\n`;
   const { program, args } = ottlaCommand();
-  const exec = [program, ...args, 'compose', ...projectArguments(options), 'exec'].map(quoted).join(' ');
-  return `#!/bin/sh\ncd ${quoted(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${quoted(service)} ${name} "$@"\n`;
+  const exec = [program, ...args, 'compose', ...projectArguments(options), 'exec'].map(shellQuote).join(' ');
+  return `#!/bin/sh\ncd ${shellQuote(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${shellQuote(service)} ${name} "$@"\n`;
 }
 
 /** Absolute container paths are emulated only for `cd` and for the tools themselves. */
@@ -78,7 +78,7 @@ cd() {
 for tool in ${paths.join(' ')}; do
   if [ -n "$BASH" ]; then eval "$tool() { \${tool##*/} \\"\\$@\\"; }"; else alias "$tool=\${tool##*/}"; fi
 done 2>/dev/null
-command cd ${quoted(`.${posix.resolve('/', options.workdir ?? '')}`)}
+command cd ${shellQuote(`.${posix.resolve('/', options.workdir ?? '')}`)}
 `;
 }
 

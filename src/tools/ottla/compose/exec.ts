@@ -9,10 +9,16 @@ import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import type { ReadyJson } from '../cluster/print.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
-import { addressesHere, addressInContainer, firstBrokerIn, namesZooKeeper, splitOptions } from './exec-addresses.ts';
+import {
+  addressInContainer,
+  firstBrokerIn,
+  rewriteArgsForHost,
+  splitOptions,
+  usesZooKeeper,
+} from './exec-addresses.ts';
 import { credentialsOf } from './exec-credentials.ts';
 import type { ShellOptions } from './exec-shell.ts';
-import { addressHere } from './project.ts';
+import { toHostAddress } from './project.ts';
 import { defineSubcommand } from './subcommand.ts';
 
 const IGNORED = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user> | -e, --env <env>';
@@ -93,27 +99,27 @@ async function runCommand(
   const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
   if (running === undefined)
     throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: 'Run ottla compose up -d' });
-  const local = addressHere('localhost', clusters, service);
-  const words = splitOptions(tool?.args ?? []);
-  const address = firstBrokerIn(words);
-  const target = address === undefined ? undefined : addressHere(address, clusters, service);
+  const local = toHostAddress('localhost', clusters, service);
+  const argv = splitOptions(tool?.args ?? []);
+  const address = firstBrokerIn(argv);
+  const target = address === undefined ? undefined : toHostAddress(address, clusters, service);
   const { cluster } = target ?? local ?? running;
-  const credentials = credentialsOf(words, {
+  const credentials = credentialsOf(argv, {
     context: { ...context, io },
     service,
     cluster,
-    isServed: target?.isServed ?? true,
+    isExposed: target?.isExposed ?? true,
   });
-  const brokers = credentials.isOwn
+  const brokers = credentials.usesOwnConfig
     ? (local?.address ?? cluster.bootstrapServers)
     : (local?.internal ?? launcherServers(cluster.spec));
   const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: brokers, OTTLA_COMMAND_CONFIG: credentials.commandConfig };
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
   if (tool === undefined) return (await import('./exec-shell.ts')).openShell({ service, options, example, env }, io);
-  const { program, args: first } = ottlaCommand();
+  const { program, args: baseArgs } = ottlaCommand();
   // ottla runs no ZooKeeper, so a command that only has a ZooKeeper address also gets --bootstrap-server.
-  const leading = address === undefined && namesZooKeeper(tool.name, words) ? ['--bootstrap-server', brokers] : [];
-  const args = [...first, ...leading, tool.name, ...addressesHere(credentials, context, service)];
+  const bootstrapArgs = address === undefined && usesZooKeeper(tool.name, argv) ? ['--bootstrap-server', brokers] : [];
+  const args = [...baseArgs, ...bootstrapArgs, tool.name, ...rewriteArgsForHost(credentials, context, service)];
   const child = startCommand(program, args, { cwd: io.cwd, env });
   const release = io.onInterrupt((signal) => child.forward(signal, io.terminal.stdin), 'the command to end');
   return child.exitCode.finally(release).finally(credentials.remove);
@@ -129,8 +135,8 @@ function redirectsInput([name = '', ...args]: readonly string[]): boolean {
   return isInteractiveShell([name]) && /<|\|.*console-producer/s.test(unquoted);
 }
 
-function toolOf(words: readonly string[]): { name: string; args: readonly string[] } | undefined {
-  const [[program = '', ...args] = [], ...others] = commandsOf(words, {});
+function toolOf(argv: readonly string[]): { name: string; args: readonly string[] } | undefined {
+  const [[program = '', ...args] = [], ...others] = commandsOf(argv, {});
   const name = basename(program).replace(/\.(?:sh|bat)$/, '');
   return others.length === 0 && /^(?:(?:kafka|connect)-[a-z\d-]+|zookeeper-shell)$/.test(name)
     ? { name, args }

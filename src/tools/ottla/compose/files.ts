@@ -1,15 +1,15 @@
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Environment } from '../../../cluster/compose/document/interpolation.ts';
-import { Reading } from '../../../cluster/compose/document/reading.ts';
+import { ParseContext } from '../../../cluster/compose/document/reading.ts';
 import { projectVariables } from '../../../cluster/compose/document/variables.ts';
-import { normalProjectName, type ProjectOptions, readComposeFile } from '../../../cluster/compose/project/file.ts';
+import { normalizeProjectName, type ProjectOptions, readComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
 import { clusterEnvironment } from '../../../instances/context.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import type { ComposeContext, ComposeOptions } from './context.ts';
 import { ComposeProject, projectsDirectory } from './project.ts';
 
@@ -29,22 +29,23 @@ const OVERRIDE_NAMES = [
  * and its override file in `cwd` or in the nearest directory above it. Throws CommandError when there is none.
  */
 export function composeFiles(
-  given: readonly string[],
+  explicitPaths: readonly string[],
   cwd: string,
   env: Environment,
-  { envFiles = [], projectDirectory: start = cwd, reading = new Reading(nodeFileSystem) }: ProjectOptions = {},
+  { envFiles = [], projectDirectory: start = cwd, context = new ParseContext(nodeFileSystem) }: ProjectOptions = {},
 ): string[] {
-  if (given.length > 0) return given.map((path) => (path === '-' ? STANDARD_INPUT : resolve(cwd, path)));
-  const { lookup } = projectVariables({ env, envFiles, cwd, folders: [start] }, reading);
-  const listed = lookup('COMPOSE_FILE') ?? '';
-  if (listed !== '')
-    return listed.split(lookup('COMPOSE_PATH_SEPARATOR') || delimiter).map((path) => resolve(cwd, path));
+  if (explicitPaths.length > 0)
+    return explicitPaths.map((path) => (path === '-' ? STANDARD_INPUT : resolve(cwd, path)));
+  const { lookup } = projectVariables({ env, envFiles, cwd, directories: [start] }, context);
+  const composeFileVariable = lookup('COMPOSE_FILE') ?? '';
+  if (composeFileVariable !== '')
+    return composeFileVariable.split(lookup('COMPOSE_PATH_SEPARATOR') || delimiter).map((path) => resolve(cwd, path));
   for (let directory = start; ; directory = dirname(directory)) {
     const find = (names: readonly string[]): string[] => {
       const [first, ...others] = names
         .map((name) => join(directory, name))
         .filter((path) => nodeFileSystem.exists(path));
-      if (others.length > 0) reading.note({ text: `${first} is used, and not ${others.join(', ')}` });
+      if (others.length > 0) context.report({ readText: `${first} is used, and not ${others.join(', ')}` });
       return first === undefined ? [] : [first];
     };
     const found = find(FILE_NAMES);
@@ -56,26 +57,26 @@ export function composeFiles(
 }
 
 function readFiles(options: ComposeOptions, { cwd, env }: CommandContext): ComposeContext['file'] {
-  const { file: given = [], projectName, projectDirectory, profile: profiles = [], envFile = [] } = options;
-  const ofProject = {
+  const { file: explicitPaths = [], projectName, projectDirectory, profile: profiles = [], envFile = [] } = options;
+  const projectOptions = {
     projectName,
     projectDirectory: projectDirectory && resolve(cwd, projectDirectory),
     profiles,
     envFiles: envFile.map((path) => resolve(cwd, path)),
     cwd,
-    areFound: given.length === 0,
-    reading: new Reading(nodeFileSystem),
+    areDiscovered: explicitPaths.length === 0,
+    context: new ParseContext(nodeFileSystem),
   };
   let paths: string[];
   try {
-    paths = composeFiles(given, cwd, env, ofProject);
+    paths = composeFiles(explicitPaths, cwd, env, projectOptions);
   } catch (error) {
     // A project with a known name does not need its file for every command.
     if (projectName !== undefined && (error instanceof ClusterError || error instanceof CommandError)) return undefined;
     throw error;
   }
-  if (paths[0] === STANDARD_INPUT) ofProject.projectDirectory ??= cwd;
-  return readComposeFile(paths, nodeFileSystem, env, ofProject);
+  if (paths[0] === STANDARD_INPUT) projectOptions.projectDirectory ??= cwd;
+  return readComposeFile(paths, nodeFileSystem, env, projectOptions);
 }
 
 export function openProject(options: ComposeOptions, io: CommandContext, readsFile = true): ComposeContext {
@@ -86,7 +87,7 @@ export function openProject(options: ComposeOptions, io: CommandContext, readsFi
   return {
     io,
     environment,
-    lifecycle: lifecycleOf(io, io.name),
+    lifecycle: createLifecycleContext(io, io.name),
     hasLateOptions,
     file,
     // `config` needs no data directory, so it also works for a user without a home directory.
@@ -94,7 +95,7 @@ export function openProject(options: ComposeOptions, io: CommandContext, readsFi
       // This restores a lost cluster.json or compose.json.
       if (project === undefined) syncInstances(io.env);
       project ??= new ComposeProject(
-        file ?? normalProjectName(projectName),
+        file ?? normalizeProjectName(projectName),
         projectsDirectory(dataDir, io),
         environment,
       );

@@ -7,22 +7,24 @@ import { imageName } from '../../../cluster/compose/container/images.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import type { ComposeService } from '../../../cluster/compose/project/service.ts';
 
-type NotedService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;
+type StoredService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;
 
-function notedServices(noted: unknown): readonly NotedService[] {
-  return Array.isArray(noted) ? noted : [];
+function storedServices(stored: unknown): readonly StoredService[] {
+  return Array.isArray(stored) ? stored : [];
 }
 
 /** The project name as version 0.1.0 derived it: ignoring COMPOSE_PROJECT_NAME, and keeping a leading `_` or `-`. */
-export function plainProjectName({ document: { name }, folder }: ComposeFile): string {
-  return (typeof name === 'string' ? name : basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'compose';
+export function legacyProjectName({ document: { name }, directory }: ComposeFile): string {
+  return (
+    (typeof name === 'string' ? name : basename(directory)).toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'compose'
+  );
 }
 
 /** True when the file has not changed. */
-export function areSameServices(noted: unknown, services: readonly ComposeService[]): boolean {
-  const mainFields = (list: readonly NotedService[]): string =>
+export function areSameServices(stored: unknown, services: readonly ComposeService[]): boolean {
+  const mainFields = (list: readonly StoredService[]): string =>
     JSON.stringify(list.map(({ name, image, environment, ports }) => [name, image, environment, ports]));
-  return mainFields(notedServices(noted)) === mainFields(services);
+  return mainFields(storedServices(stored)) === mainFields(services);
 }
 
 /**
@@ -30,27 +32,27 @@ export function areSameServices(noted: unknown, services: readonly ComposeServic
  * enough: the service must also publish one of the same ports, or have the same image and settings.
  */
 export function hasSameBroker(
-  noted: unknown,
+  stored: unknown,
   brokerNames: readonly string[],
   services: readonly ComposeService[],
 ): boolean {
-  return notedServices(noted).some((before) => {
-    const now = services.find(({ name }) => name === before.name);
-    if (now === undefined || !brokerNames.includes(now.name)) return false;
-    const [portsBefore, portsNow] = [hostPorts(before), hostPorts(now)];
+  return storedServices(stored).some((previous) => {
+    const current = services.find(({ name }) => name === previous.name);
+    if (current === undefined || !brokerNames.includes(current.name)) return false;
+    const [portsBefore, portsNow] = [hostPorts(previous), hostPorts(current)];
     if (portsBefore.some((port) => portsNow.includes(port))) return true;
-    if (imageName(before.image) !== imageName(now.image)) return false;
+    if (imageName(previous.image) !== imageName(current.image)) return false;
     const hasNoPorts = portsBefore.length === 0 && portsNow.length === 0;
-    return hasNoPorts || settingsOf(before) === settingsOf(now);
+    return hasNoPorts || settingsOf(previous) === settingsOf(current);
   });
 }
 
-function hostPorts({ ports }: NotedService): number[] {
+function hostPorts({ ports }: StoredService): number[] {
   return ports.map(({ host }) => host).filter((port) => port !== 0);
 }
 
 /** The variables of a service without its published ports, which listeners repeat. */
-function settingsOf(service: NotedService): string {
+function settingsOf(service: StoredService): string {
   const ports = hostPorts(service);
   const text = JSON.stringify(Object.entries(service.environment).sort());
   return text.replaceAll(/:(\d+)/g, (address, port) => (ports.includes(Number(port)) ? ':' : address));

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import type { ComposePlan } from '../../../cluster/compose/planning/plan.ts';
-import type { WantedGrant } from '../../../cluster/compose/planning/topics.ts';
+import type { DeclaredGrant } from '../../../cluster/compose/planning/topics.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../cluster/security/access.ts';
@@ -10,11 +10,11 @@ import { storeUsers } from '../../../cluster/security/users.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import type { ScramUser } from '../../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
-import { addressHere, type ProjectCluster, writeNotes } from './project.ts';
+import { type ProjectCluster, toHostAddress, writeComposeMetadata } from './project.ts';
 
 /** Stores the users, then the ACLs and quotas. Returns messages about removed users and failed commands. */
 export async function createGrants(
-  { grants, grantors }: ComposePlan,
+  { grants, grantServices }: ComposePlan,
   file: ComposeFile,
   clusters: readonly ProjectCluster[],
   isCancelled: () => boolean,
@@ -22,28 +22,28 @@ export async function createGrants(
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
   if (running.length === 0)
     return grants.length === 0 ? [] : ['users, ACLs and quotas were not created: no broker is running'];
-  const texts: string[] = [];
-  for (const found of running) {
-    const { cluster } = found;
-    const own = grantsOf(cluster, grants, running);
-    const removed = await replaceUsers(found, own, grantors, file);
-    if (removed.length > 0) texts.push(`users removed, because the file no longer has them: ${removed.join(', ')}`);
-    for (const { command } of own) {
-      const why = command.length === 0 || isCancelled() ? undefined : await runTool(cluster, command);
-      if (why !== undefined) texts.push(`${command.join(' ')} failed: ${why}`);
+  const messages: string[] = [];
+  for (const projectCluster of running) {
+    const { cluster } = projectCluster;
+    const clusterGrants = grantsOf(cluster, grants, running);
+    const removed = await replaceUsers(projectCluster, clusterGrants, grantServices, file);
+    if (removed.length > 0) messages.push(`users removed, because the file no longer has them: ${removed.join(', ')}`);
+    for (const { command } of clusterGrants) {
+      const failure = command.length === 0 || isCancelled() ? undefined : await runTool(cluster, command);
+      if (failure !== undefined) messages.push(`${command.join(' ')} failed: ${failure}`);
     }
   }
-  return texts;
+  return messages;
 }
 
 function grantsOf(
   cluster: Cluster,
-  grants: readonly WantedGrant[],
+  grants: readonly DeclaredGrant[],
   clusters: readonly ProjectCluster[],
-): WantedGrant[] {
+): DeclaredGrant[] {
   return grants.filter(
     ({ bootstrapServer }) =>
-      (addressHere(bootstrapServer, clusters) ?? clusters[0])?.cluster.layout.directory === cluster.layout.directory,
+      (toHostAddress(bootstrapServer, clusters) ?? clusters[0])?.cluster.layout.directory === cluster.layout.directory,
   );
 }
 
@@ -51,57 +51,65 @@ function grantsOf(
  * The removed users, and the passwords of the remaining ones. These must take effect before a restarted broker serves
  * its first client.
  */
-export function formerUserChanges(
-  found: ProjectCluster,
-  { grants, grantors }: ComposePlan,
+export function existingUserChanges(
+  projectCluster: ProjectCluster,
+  { grants, grantServices }: ComposePlan,
   file: ComposeFile,
   clusters: readonly ProjectCluster[],
 ): UserChanges | undefined {
-  const formerNames = (found.notes.users ?? []).map(({ name }) => name);
-  if (formerNames.length === 0) return undefined;
-  const { users, removed } = usersOfFile(found, grantsOf(found.cluster, grants, clusters), grantors, file);
-  return { users: users.filter(({ name }) => formerNames.includes(name)), droppedNames: removed, storedNames: [] };
+  const existingNames = (projectCluster.metadata.users ?? []).map(({ name }) => name);
+  if (existingNames.length === 0) return undefined;
+  const { users, removed } = usersOfFile(
+    projectCluster,
+    grantsOf(projectCluster.cluster, grants, clusters),
+    grantServices,
+    file,
+  );
+  return { users: users.filter(({ name }) => existingNames.includes(name)), droppedNames: removed, storedNames: [] };
 }
 
 /** Stores the users of the file, and removes those that it had before. Returns the names of the removed ones. */
 async function replaceUsers(
-  found: ProjectCluster,
-  grants: readonly WantedGrant[],
+  projectCluster: ProjectCluster,
+  grants: readonly DeclaredGrant[],
   grantors: readonly string[],
   file: ComposeFile,
 ): Promise<string[]> {
-  const { users, removed, now } = usersOfFile(found, grants, grantors, file);
-  if (users.length + removed.length === 0 || !(await storeUsers(found.cluster, users, removed))) return [];
-  writeNotes(found.cluster, { ...found.notes, users: now });
+  const { users, removed, current } = usersOfFile(projectCluster, grants, grantors, file);
+  if (users.length + removed.length === 0 || !(await storeUsers(projectCluster.cluster, users, removed))) return [];
+  writeComposeMetadata(projectCluster.cluster, { ...projectCluster.metadata, users: current });
   return removed;
 }
 
 function usersOfFile(
-  { notes }: ProjectCluster,
-  grants: readonly WantedGrant[],
+  { metadata }: ProjectCluster,
+  grants: readonly DeclaredGrant[],
   grantors: readonly string[],
   { path, services }: ComposeFile,
-): { users: ScramUser[]; removed: string[]; now: NonNullable<ProjectCluster['notes']['users']> } {
-  const before = notes.users ?? [];
+): { users: ScramUser[]; removed: string[]; current: NonNullable<ProjectCluster['metadata']['users']> } {
+  const previous = metadata.users ?? [];
   // A service keeps its users when this `up` leaves it out, or when it belongs to another file of the project.
-  const kept = before.filter((user) =>
+  const retained = previous.filter((user) =>
     services.some(({ name }) => name === user.service) ? !grantors.includes(user.service) : user.path !== path,
   );
-  const now = [...kept, ...grants.flatMap(({ service, users }) => users.map(({ name }) => ({ name, path, service })))];
-  const removed = [...new Set(before.map(({ name }) => name))].filter((name) =>
-    now.every((user) => user.name !== name),
+  const current = [
+    ...retained,
+    ...grants.flatMap(({ service, users }) => users.map(({ name }) => ({ name, path, service }))),
+  ];
+  const removed = [...new Set(previous.map(({ name }) => name))].filter((name) =>
+    current.every((user) => user.name !== name),
   );
-  return { users: grants.flatMap((grant) => grant.users), removed, now };
+  return { users: grants.flatMap((grant) => grant.users), removed, current };
 }
 
 /** Runs a tool with the launcher's credentials. Resolves to the error message if it fails. */
 function runTool({ spec, layout }: Cluster, command: readonly string[]): Promise<string | undefined> {
   const { program, args } = ottlaCommand();
   const commandConfig = spec.security === undefined ? '' : clientFilesIn(layout.directory).commandConfig;
-  const all = [...args, ...command, '--bootstrap-server', launcherServers(spec)];
+  const argv = [...args, ...command, '--bootstrap-server', launcherServers(spec)];
   const env = { ...process.env, OTTLA_COMMAND_CONFIG: commandConfig };
   return new Promise((resolve) => {
-    execFile(program, all, { env, windowsHide: true }, (error, stdout, stderr) =>
+    execFile(program, argv, { env, windowsHide: true }, (error, stdout, stderr) =>
       resolve(error === null ? undefined : (stderr + stdout).trim().split('\n')[0]),
     );
   });

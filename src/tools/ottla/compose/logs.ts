@@ -2,13 +2,13 @@ import { option } from '../../framework/options/option.ts';
 import { printLogs } from '../../instances/follow-logs.ts';
 import { processesOf } from './context.ts';
 import { logsOf } from './print.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 export const logs = defineSubcommand<{ readonly follow?: true; readonly tail: string; readonly logPrefix: boolean }>({
   name: 'logs',
   summary: 'Print the logs of the brokers',
   description: 'The logs are text, also with --output json.',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   options: () => [
     option('-f, --follow', 'Keep printing new lines'),
     option('-n, --tail <n>', 'Number of last lines to print of each log').default('all'),

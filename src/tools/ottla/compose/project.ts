@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { leftAlone } from '../../../base/system/files/safe-removal.ts';
+import { remainingFilesMessage } from '../../../base/system/files/safe-removal.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
-import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../../cluster/compose/planning/plan.ts';
+import type { ExistingCluster, PlannedCluster, ServiceAddress } from '../../../cluster/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError, ClusterLayout, requireDefaultDirectory } from '../../../cluster/layout.ts';
 import { launcherServers } from '../../../cluster/security/access.ts';
@@ -13,10 +13,10 @@ import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { instanceIn } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
+import { areSameServices, hasSameBroker, legacyProjectName } from './first-release.ts';
 
 /** Compose metadata of a cluster, stored in compose.json in its directory. */
-export interface ClusterNotes {
+export interface ComposeMetadata {
   /** This field must come first: the start of the file identifies it as ottla's. */
   readonly keepsData: boolean | 'always';
   /** The name of each service, by node ID. */
@@ -30,26 +30,26 @@ export interface ClusterNotes {
   readonly zooKeeper?: readonly string[];
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
   /** The SCRAM users that `up` has stored. */
-  readonly users?: readonly UserOfFile[];
+  readonly users?: readonly ComposeUser[];
   /** True when the node IDs and roles in a mounted server.properties apply. Not written up to version 0.2.0. */
   readonly hasMountedQuorum?: boolean;
 }
 
 /** The name of a user, with the compose file and the service that create it. */
-interface UserOfFile {
+interface ComposeUser {
   readonly name: string;
   readonly path: string;
   readonly service: string;
 }
 
-export function writeNotes({ layout }: Cluster, notes: ClusterNotes): void {
-  nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(notes));
+export function writeComposeMetadata({ layout }: Cluster, metadata: ComposeMetadata): void {
+  nodeFileSystem.writeFileAtomically(layout.composeStatePath, JSON.stringify(metadata));
 }
 
-export interface ProjectCluster extends FormerCluster {
+export interface ProjectCluster extends ExistingCluster {
   readonly directory: string;
   readonly cluster: Cluster;
-  readonly notes: ClusterNotes;
+  readonly metadata: ComposeMetadata;
 }
 
 /** The directory with the data of all projects. */
@@ -59,22 +59,28 @@ export function projectsDirectory(dataDir: string | undefined, io: CommandContex
 
 /** Finds the clusters in a directory. `matches` filters by the name of the cluster's directory. */
 export function findClusters(
-  folder: string,
+  parentDir: string,
   environment: ClusterEnvironment,
-  isWanted: (name: string) => boolean = () => true,
+  matches: (name: string) => boolean = () => true,
 ): ProjectCluster[] {
-  const names = nodeFileSystem.isDirectory(folder) ? nodeFileSystem.list(folder) : [];
-  return names.filter(isWanted).flatMap((name): ProjectCluster[] => {
-    const directory = join(folder, name);
+  const names = nodeFileSystem.isDirectory(parentDir) ? nodeFileSystem.list(parentDir) : [];
+  return names.filter(matches).flatMap((name): ProjectCluster[] => {
+    const directory = join(parentDir, name);
     const layout = new ClusterLayout(directory, nodeFileSystem);
-    if (!layout.exists() || !layout.hasComposeNotes()) return [];
-    const notes = JSON.parse(nodeFileSystem.readFile(layout.composeNotesPath).toString()) as ClusterNotes;
+    if (!layout.exists() || !layout.hasComposeState()) return [];
+    const metadata = JSON.parse(nodeFileSystem.readFile(layout.composeStatePath).toString()) as ComposeMetadata;
     const cluster = Cluster.open(directory, environment);
-    const serviceNames = new Map(Object.entries(notes.serviceNames).map(([id, service]) => [Number(id), service]));
-    const openQuorum = cluster.runningIds().length > 0 ? (notes.quorum ?? []) : [];
-    const { keepsData, hasMountedQuorum = false } = notes;
-    const former = { spec: cluster.spec, serviceNames, keepsData, openQuorum, hasQuorumOfVariables: !hasMountedQuorum };
-    return [{ directory, cluster, notes, ...former }];
+    const serviceNames = new Map(Object.entries(metadata.serviceNames).map(([id, service]) => [Number(id), service]));
+    const joinableQuorumKeys = cluster.runningIds().length > 0 ? (metadata.quorum ?? []) : [];
+    const { keepsData, hasMountedQuorum = false } = metadata;
+    const existing = {
+      spec: cluster.spec,
+      serviceNames,
+      keepsData,
+      joinableQuorumKeys,
+      ignoresMountedQuorum: !hasMountedQuorum,
+    };
+    return [{ directory, cluster, metadata, ...existing }];
   });
 }
 
@@ -94,13 +100,14 @@ export class ComposeProject {
     const named = typeof file === 'string' ? { project: file, isNamedByUser: true } : file;
     this.name = named.project;
     this.#file = typeof file === 'string' ? undefined : file;
-    const key = createHash('sha256')
-      .update(this.#file?.folder ?? '')
+    const dirHash = createHash('sha256')
+      .update(this.#file?.directory ?? '')
       .digest('hex')
       .slice(0, 8);
-    const former = this.#file?.formerProject && join(projects, `${this.#file.formerProject}-${key}`);
-    const own = join(projects, named.isNamedByUser ? this.name : `${this.name}-${key}`);
-    this.#base = former && nodeFileSystem.exists(former) && !nodeFileSystem.exists(own) ? former : own;
+    const legacyDir = this.#file?.legacyProjectName && join(projects, `${this.#file.legacyProjectName}-${dirHash}`);
+    const currentDir = join(projects, named.isNamedByUser ? this.name : `${this.name}-${dirHash}`);
+    this.#base =
+      legacyDir && nodeFileSystem.exists(legacyDir) && !nodeFileSystem.exists(currentDir) ? legacyDir : currentDir;
     this.#environment = environment;
   }
 
@@ -111,12 +118,12 @@ export class ComposeProject {
 
   clusters(): ProjectCluster[] {
     const base = basename(this.#base);
-    const own = findClusters(
+    const currentClusters = findClusters(
       dirname(this.#base),
       this.#environment,
       (name) => name === base || name.startsWith(`${base}.`),
     );
-    return [...this.#withPlainName().filter((found) => this.#owns(found, own)), ...own];
+    return [...this.#legacyClusters().filter((found) => this.#owns(found, currentClusters)), ...currentClusters];
   }
 
   /**
@@ -124,55 +131,55 @@ export class ComposeProject {
    */
   unclaimed(): ProjectCluster[] {
     const used = this.clusters().map(({ directory }) => directory);
-    const key = basename(this.#base).slice(-9);
+    const dirHash = basename(this.#base).slice(-9);
     // The project was renamed, or its name is now derived differently.
-    const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(key);
+    const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(dirHash);
     return [
-      ...this.#withPlainName().filter(({ notes }) => !notes.project),
+      ...this.#legacyClusters().filter(({ metadata }) => !metadata.project),
       ...findClusters(dirname(this.#base), this.#environment, isRenamed),
     ].filter(({ directory }) => !used.includes(directory));
   }
 
   /** The clusters whose directory name has no hash suffix, which is how version 0.1.0 stored every project. */
-  #withPlainName(): ProjectCluster[] {
-    const names = [this.name, this.#file && plainProjectName(this.#file)];
-    const isWanted = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
-    return findClusters(dirname(this.#base), this.#environment, isWanted);
+  #legacyClusters(): ProjectCluster[] {
+    const names = [this.name, this.#file && legacyProjectName(this.#file)];
+    const matches = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
+    return findClusters(dirname(this.#base), this.#environment, matches);
   }
 
-  #owns({ notes, serviceNames }: ProjectCluster, own: readonly ProjectCluster[]): boolean {
+  #owns({ metadata, serviceNames }: ProjectCluster, currentClusters: readonly ProjectCluster[]): boolean {
     const file = this.#file;
     if (file === undefined || file.isNamedByUser) return false;
-    if (notes.project !== undefined) return notes.project === this.name && notes.folder === file.folder;
-    if (areSameServices(notes.services, file.services)) return true;
+    if (metadata.project !== undefined) return metadata.project === this.name && metadata.folder === file.directory;
+    if (areSameServices(metadata.services, file.services)) return true;
     // A project that has started again without this data keeps its newer data.
-    return own.length === 0 && hasSameBroker(notes.services, [...serviceNames.values()], file.services);
+    return currentClusters.length === 0 && hasSameBroker(metadata.services, [...serviceNames.values()], file.services);
   }
 
   /** Saves a new or changed cluster. Throws ClusterError when the directory contains other files. */
   write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
     const { spec, serviceNames, keepsData } = planned;
-    const directory = planned.former?.directory ?? this.#freeDirectory(planned);
+    const directory = planned.existing?.directory ?? this.#freeDirectory(planned);
     const layout = new ClusterLayout(directory, nodeFileSystem);
-    if (nodeFileSystem.exists(layout.composeNotesPath) && !layout.hasComposeNotes()) {
-      throw new ClusterError(`${layout.composeNotesPath} is not ottla's; use another --data-dir`);
+    if (nodeFileSystem.exists(layout.composeStatePath) && !layout.hasComposeState()) {
+      throw new ClusterError(`${layout.composeStatePath} is not ottla's; use another --data-dir`);
     }
     const cluster = Cluster.fromSpec(directory, spec, this.#environment);
-    const before = planned.former?.notes;
-    const notes: ClusterNotes = {
+    const previous = planned.existing?.metadata;
+    const metadata: ComposeMetadata = {
       keepsData,
       project: this.name,
-      ...(this.#file === undefined ? {} : { folder: this.#file.folder }),
+      ...(this.#file === undefined ? {} : { folder: this.#file.directory }),
       serviceNames: Object.fromEntries(serviceNames),
-      quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
+      quorum: [...new Set([...(previous?.quorum ?? []), ...planned.quorum])],
       // A file that only adds brokers has no ZooKeeper service.
-      zooKeeper: planned.zooKeeper.length > 0 ? planned.zooKeeper : (before?.zooKeeper ?? []),
-      addresses: { ...before?.addresses, ...planned.addresses },
-      users: before?.users ?? [],
-      hasMountedQuorum: before === undefined || before.hasMountedQuorum === true,
+      zooKeeper: planned.zooKeeper.length > 0 ? planned.zooKeeper : (previous?.zooKeeper ?? []),
+      addresses: { ...previous?.addresses, ...planned.addresses },
+      users: previous?.users ?? [],
+      hasMountedQuorum: previous === undefined || previous.hasMountedQuorum === true,
     };
-    writeNotes(cluster, notes);
-    return { directory, cluster, notes, spec, serviceNames, keepsData, openQuorum: [] };
+    writeComposeMetadata(cluster, metadata);
+    return { directory, cluster, metadata, spec, serviceNames, keepsData, joinableQuorumKeys: [] };
   }
 
   #freeDirectory({ serviceNames }: PlannedCluster): string {
@@ -186,32 +193,41 @@ export async function removeClusters(
   clusters: readonly ProjectCluster[],
   removesVolumes: boolean,
   context: LifecycleContext,
-  keptData = 'data of volumes',
+  retainedDataLabel = 'data of volumes',
 ): Promise<string> {
-  const kept: string[] = [];
-  const left: (string | undefined)[] = [];
-  for (const { notes, directory } of clusters) {
+  const retainedDirs: string[] = [];
+  const retainedFileNotes: (string | undefined)[] = [];
+  for (const { metadata, directory } of clusters) {
     await stopInstance(instanceIn(directory, context.env), context);
-    if (notes.keepsData === 'always' || (notes.keepsData && !removesVolumes)) kept.push(directory);
+    if (metadata.keepsData === 'always' || (metadata.keepsData && !removesVolumes)) retainedDirs.push(directory);
     else
-      left.push(
-        leftAlone(directory, [...(await purgeInstance(instanceIn(directory, context.env), context)).values()].flat()),
+      retainedFileNotes.push(
+        remainingFilesMessage(
+          directory,
+          [...(await purgeInstance(instanceIn(directory, context.env), context)).values()].flat(),
+        ),
       );
   }
   // Docker never deletes bind mounts and external volumes, not even with `down -v`.
-  const why =
+  const reason =
     ', because the file keeps it outside of its own volumes; to delete it: ottla cluster purge --data-dir DIR';
-  const stays = kept.length > 0 && `${keptData} stays in ${kept.join(', ')}${removesVolumes ? why : ''}`;
-  return [kept.length === clusters.length ? 'stopped' : 'stopped, data removed', stays, ...left]
+  const retainedText =
+    retainedDirs.length > 0 &&
+    `${retainedDataLabel} stays in ${retainedDirs.join(', ')}${removesVolumes ? reason : ''}`;
+  return [
+    retainedDirs.length === clusters.length ? 'stopped' : 'stopped, data removed',
+    retainedText,
+    ...retainedFileNotes,
+  ]
     .filter(Boolean)
     .join('; ');
 }
 
 /** The address of a broker on this machine. */
-export interface FoundAddress {
+export interface HostAddress {
   readonly address: string;
   /** False when the compose file's listener is not exposed on the host; `address` is then that of another listener. */
-  readonly isServed: boolean;
+  readonly isExposed: boolean;
   /** The same broker's internal listener, used by the launcher. */
   readonly internal: string;
   readonly cluster: Cluster;
@@ -221,24 +237,29 @@ export interface FoundAddress {
  * Converts an address that the services of the project use, such as `kafka:29092`, to an address on this machine. Undefined when
  * it is not the address of a broker. `localhost` means the container of `service`.
  */
-export function addressHere(
+export function toHostAddress(
   address: string,
   clusters: readonly ProjectCluster[],
   service?: string,
-): FoundAddress | undefined {
+): HostAddress | undefined {
   const { host, port } = parseHostPort(address) ?? { host: address, port: 0 };
   const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|::1|)$/.test(host);
-  for (const { notes, cluster } of clusters) {
-    for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(notes.addresses ?? {})) {
+  for (const { metadata, cluster } of clusters) {
+    for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(metadata.addresses ?? {})) {
       if (isLocal ? name !== service : !hostNames.includes(host)) continue;
       const main = ports['0'] ?? 0;
       // A node that is only a controller has no port for clients.
       if (main === 0)
-        return { address: cluster.bootstrapServers, isServed: false, internal: launcherServers(cluster.spec), cluster };
+        return {
+          address: cluster.bootstrapServers,
+          isExposed: false,
+          internal: launcherServers(cluster.spec),
+          cluster,
+        };
       const mapped = `localhost:${ports[port] ?? main}`;
       const { internalPort } = cluster.nodes.find(({ id }) => id === nodeId) ?? {};
       const internal = internalPort === undefined ? mapped : `localhost:${internalPort}`;
-      return { address: mapped, isServed: servedPorts?.includes(port) ?? true, internal, cluster };
+      return { address: mapped, isExposed: servedPorts?.includes(port) ?? true, internal, cluster };
     }
   }
   return undefined;

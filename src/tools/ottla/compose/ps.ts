@@ -10,7 +10,7 @@ import { type EventJson, eventResult, type StatusJson, statusJson, tableText } f
 import { allNodes, type ComposeContext, nodesOf, registriesOf, startedNodes } from './context.ts';
 import { registryRow, type ServiceRow, serviceRow } from './print.ts';
 import { findClusters, type ProjectCluster, projectsDirectory } from './project.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 type PsOptions = { readonly quiet?: true; readonly services?: true; readonly format?: string };
 
@@ -19,7 +19,7 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
   summary: 'List the services with their addresses',
   description:
     'For the services as JSON, use --format json. With --output json after ps, it prints the status of each cluster.',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   options: () => [
     option('-q, --quiet', 'Print only process IDs'),
     option('--services', 'Print only service names'),
@@ -31,7 +31,7 @@ export const listServices = defineSubcommand<PsOptions, ServiceRow[] | StatusJso
     const { io, project } = context;
     if (io.output === 'json' && context.hasLateOptions && format === undefined) {
       const nodes = names.length === 0 ? allNodes(project.clusters()) : nodesOf(context, names);
-      for (const { cluster } of new Set(nodes.map(({ of }) => of)))
+      for (const { cluster } of new Set(nodes.map(({ projectCluster }) => projectCluster)))
         await printResult(io, { json: statusJson(await clusterStatus(cluster)) });
       return nodes.length > 0 ? {} : eventResult('no service of this file was started; run: ottla compose up -d');
     }
@@ -56,14 +56,14 @@ export const ls = defineSubcommand({
   examples: { 'ottla compose ls': 'Show their status and bootstrap servers' },
   readsFile: false,
   async run({ io, environment }, _args, { dataDir }: { readonly dataDir?: string }) {
-    const keyOf = ({ notes, directory }: ProjectCluster): string =>
-      `${notes.project ?? directory} ${notes.folder ?? ''}`;
+    const keyOf = ({ metadata, directory }: ProjectCluster): string =>
+      `${metadata.project ?? directory} ${metadata.folder ?? ''}`;
     const json = [...groupBy(findClusters(projectsDirectory(dataDir, io), environment), keyOf).values()].map((all) => ({
-      name: all[0]?.notes.project ?? basename(all[0]?.directory ?? ''),
+      name: all[0]?.metadata.project ?? basename(all[0]?.directory ?? ''),
       running: all.flatMap(({ cluster }) => cluster.runningIds()).length,
       nodes: all.flatMap(({ cluster }) => cluster.nodes).length,
       bootstrapServers: all.map(({ cluster }) => cluster.bootstrapServers).join(','),
-      folder: all[0]?.notes.folder ?? null,
+      folder: all[0]?.metadata.folder ?? null,
     }));
     const rows = json.map(({ name, running, nodes, bootstrapServers, folder }) => {
       return [name, running === 0 ? 'stopped' : `running(${running}/${nodes})`, bootstrapServers, folder ?? '-'];
@@ -77,7 +77,8 @@ export const ls = defineSubcommand({
 /** Maps container ports to host ports. */
 function portsOf(context: ComposeContext, service: string): Readonly<Record<string, number>> {
   const [served] = registriesOf(nodesOf(context, []), [service]);
-  if (served === undefined) return startedNodes(context, [service])[0]?.of.notes.addresses?.[service]?.ports ?? {};
+  if (served === undefined)
+    return startedNodes(context, [service])[0]?.projectCluster.metadata.addresses?.[service]?.ports ?? {};
   const registry = context.file?.services.find(({ name }) => name === service);
   return { [registry === undefined ? served.port : registryPort(registry).container]: served.port };
 }
@@ -88,11 +89,11 @@ export const port = defineSubcommand({
   description: 'The address is text, also with --output json.',
   arguments: { '<service>': 'Service name', '<port>': 'Port in the container' },
   examples: { 'ottla compose port kafka 9092': 'Find the published port of a listener' },
-  async run(context, [service = '', inside = '']): Promise<undefined> {
+  async run(context, [service = '', containerPort = '']): Promise<undefined> {
     const { 0: _main, ...ports } = portsOf(context, service);
     const hint = `Its ports: ${Object.keys(ports).join(', ') || 'none'}`;
-    if (!Object.hasOwn(ports, inside))
-      throw new CommandError('NOT_FOUND', `${service} has no listener on port ${inside}`, { hint });
-    context.io.stdout.write(`localhost:${ports[inside]}\n`);
+    if (!Object.hasOwn(ports, containerPort))
+      throw new CommandError('NOT_FOUND', `${service} has no listener on port ${containerPort}`, { hint });
+    context.io.stdout.write(`localhost:${ports[containerPort]}\n`);
   },
 });

@@ -12,7 +12,7 @@ import {
   planCompose,
   quorumSettings,
 } from '../../../cluster/compose/planning/plan.ts';
-import { type ComposeFile, normalProjectName } from '../../../cluster/compose/project/file.ts';
+import { type ComposeFile, normalizeProjectName } from '../../../cluster/compose/project/file.ts';
 import { selectServices } from '../../../cluster/compose/project/selection.ts';
 import { ClusterError, type ClusterSpec } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
@@ -44,7 +44,7 @@ import {
   requireFile,
   warnAll,
 } from './context.ts';
-import { createGrants, formerUserChanges } from './grants.ts';
+import { createGrants, existingUserChanges } from './grants.ts';
 import { logsOf, startedLines } from './print.ts';
 import { type ProjectCluster, removeClusters } from './project.ts';
 import { createMissingTopics } from './topics.ts';
@@ -60,8 +60,8 @@ export interface UpOptions extends StartFlags {
 }
 
 /** A cluster that `up` has started. */
-interface Started {
-  readonly found: ProjectCluster;
+interface StartedCluster {
+  readonly projectCluster: ProjectCluster;
   readonly isNew: boolean;
   readonly wasRunning: boolean;
 }
@@ -105,30 +105,37 @@ async function superviseInForeground({ io }: ComposeContext, clusters: readonly 
   printNotes(io, 'stopping ... (Ctrl-C again kills them)');
   const stopped = Promise.all(clusters.map(({ cluster }) => cluster.stop()));
   if (await interruptible(io, undefined, ({ requested }) => Promise.race([stopped, requested]))) return;
-  await Promise.allSettled(nodes.filter(isRunning).map(({ id, of }) => of.cluster.process(id).kill()));
+  await Promise.allSettled(
+    nodes.filter(isRunning).map(({ id, projectCluster }) => projectCluster.cluster.process(id).kill()),
+  );
   throw new CommandError('CANCELLED', 'killed the brokers', { exitCode: 130 });
 }
 
 async function planFor(
   context: ComposeContext,
-  whole: ComposeFile,
+  fullFile: ComposeFile,
   services: readonly string[],
   orphans: readonly ProjectCluster[],
-  warnOfFile: (text: string) => void,
+  onFileWarning: (text: string) => void,
   hasContainers?: boolean,
 ): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
-  const served = registriesOf(nodesOf(context, [])).map(({ service }) => service);
-  const former = context.project
+  const registryServices = registriesOf(nodesOf(context, [])).map(({ service }) => service);
+  const existing = context.project
     .clusters()
     .filter(({ directory }) => orphans.every((orphan) => orphan.directory !== directory));
-  const file = selectServices(whole, services, served, quorumSettings({ former, fileSystem: nodeFileSystem }));
+  const file = selectServices(
+    fullFile,
+    services,
+    registryServices,
+    quorumSettings({ existing, fileSystem: nodeFileSystem }),
+  );
   const plan = await planCompose(file, {
     random: context.environment.random,
-    former,
+    existing,
     heldPorts: new Set([...nodesOf(context, []), ...allNodes(orphans)].flatMap(portsInUse)),
     fileSystem: nodeFileSystem,
-    isThisMachine,
-    warnOfFile,
+    resolvesToLoopback,
+    onFileWarning,
     hasContainers,
   });
   return { file, plan };
@@ -143,7 +150,8 @@ export async function warnOfChanges(context: ComposeContext, services: readonly 
   const isChanged = await planFor(context, context.file, services, [], () => {}).then(
     ({ plan }) =>
       plan.clusters.some(
-        ({ former, spec }) => former !== undefined && !isDeepStrictEqual(settingsOf(former.spec), settingsOf(spec)),
+        ({ existing, spec }) =>
+          existing !== undefined && !isDeepStrictEqual(settingsOf(existing.spec), settingsOf(spec)),
       ),
     (error: unknown) => error instanceof ClusterError || Promise.reject(error),
   );
@@ -164,79 +172,83 @@ async function startAll(
   isCancelled: () => boolean,
 ): Promise<ProjectCluster[]> {
   const { io, project } = context;
-  const whole = requireFile(context);
-  const known = instanceOfProject(context);
-  await killLostNodes(known, context.lifecycle);
-  reportFreshStart(known, context.lifecycle);
+  const fullFile = requireFile(context);
+  const instance = instanceOfProject(context);
+  await killLostNodes(instance, context.lifecycle);
+  reportFreshStart(instance, context.lifecycle);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const warnOfFile = (text: string): void => warnAll(io, [text]);
-  const { file, plan } = await planFor(context, whole, services, orphans, warnOfFile, options.containers);
+  const { file, plan } = await planFor(context, fullFile, services, orphans, warnOfFile, options.containers);
   warnAll(io, plan.warnings);
-  const other = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
-  if (other !== undefined)
-    throw new ClusterError(`${other} cannot run: ottla runs only Kafka brokers and commands that create topics`);
-  const runs = [plan.clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
-  if (!runs && plan.remarks.length > 0) {
-    const found = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
-    throw new ClusterError(`no service of the file is a Kafka broker to start: ${found.join(', ')}`);
+  const unsupportedService = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
+  if (unsupportedService !== undefined)
+    throw new ClusterError(
+      `${unsupportedService} cannot run: ottla runs only Kafka brokers and commands that create topics`,
+    );
+  const hasWork = [plan.clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
+  if (!hasWork && plan.notices.length > 0) {
+    const serviceLabels = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
+    throw new ClusterError(`no service of the file is a Kafka broker to start: ${serviceLabels.join(', ')}`);
   }
-  printNotes(io, ...notesOnOldData(context, plan.clusters));
+  printNotes(io, ...legacyDataNotes(context, plan.clusters));
   await removeClusters(orphans, false, context.lifecycle);
-  const started: Started[] = [];
-  const usersOf = (found: ProjectCluster): UserChanges | undefined =>
-    formerUserChanges(found, plan, whole, project.clusters());
+  const started: StartedCluster[] = [];
+  const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
+    existingUserChanges(projectCluster, plan, fullFile, project.clusters());
   for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
-  const clusters = started.map(({ found }) => found);
+  const clusters = started.map(({ projectCluster }) => projectCluster);
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, directories);
   if (isCancelled()) return clusters;
-  const grants = options.start === false ? [] : await createGrants(plan, whole, project.clusters(), isCancelled);
+  const grants = options.start === false ? [] : await createGrants(plan, fullFile, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
   if (plan.grants.length + plan.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(clusters));
-  const levels = await setCompatibilityLevels(registries, file);
+  const levelProblems = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
     printNotes(
       io,
-      ...plan.remarks,
+      ...plan.notices,
       allNodes(clusters)
         .flatMap(warningsOfNode)
         .find(({ subject }) => subject?.kind === 'missing-native')?.message,
     );
     warnAll(io, warningsOf(clusters));
   }
-  printNotes(io, ...grants, ...topics.problems, ...levels);
-  for (const { found, wasRunning } of started) {
-    const containers = composeContainers(found, file, plan.notRun);
-    const json = readyJson(found.cluster, containers?.addresses);
-    const text = [...found.serviceNames.values()].map((name) => `${name} is created, and not started`);
-    const view = (): string => startedLines(found, wasRunning) + (containers?.text ?? '');
+  printNotes(io, ...grants, ...topics.problems, ...levelProblems);
+  for (const { projectCluster, wasRunning } of started) {
+    const containers = composeContainers(projectCluster, file, plan.notRun);
+    const json = readyJson(projectCluster.cluster, containers?.addresses);
+    const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
+    const view = (): string => startedLines(projectCluster, wasRunning) + (containers?.text ?? '');
     await printResult(io, options.start === false && !wasRunning ? { json, text } : { json, view });
   }
   if (topics.created.length > 0) await printResult(io, { text: `topics created: ${topics.created.join(', ')}` });
-  if (!runs) await printResult(io, { text: 'nothing to start: ZooKeeper needs no process here' });
+  if (!hasWork) await printResult(io, { text: 'nothing to start: ZooKeeper needs no process here' });
   return clusters;
 }
 
 /** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */
-function notesOnOldData({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
-  const taken = planned.flatMap(({ former }) => (former && former.notes.project === undefined ? [former] : []));
-  const left = planned.some(({ former }) => former === undefined) ? project.unclaimed() : [];
+function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
+  const adopted = planned.flatMap(({ existing }) =>
+    existing && existing.metadata.project === undefined ? [existing] : [],
+  );
+  const unclaimed = planned.some(({ existing }) => existing === undefined) ? project.unclaimed() : [];
   return [
-    ...taken.map(({ directory }) => `the project continues with the data in ${directory}`),
-    ...left.map(({ directory, serviceNames }) => {
+    ...adopted.map(({ directory }) => `the project continues with the data in ${directory}`),
+    ...unclaimed.map(({ directory, serviceNames }) => {
       const data = `${directory} has data of ${[...serviceNames.values()].join(', ')}, which may be another project's`;
       const name = basename(directory);
-      const remedy =
-        name === normalProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
-      return `${data} and is not used; to open it, run down and then: ${remedy}`;
+      const hint =
+        name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
+      return `${data} and is not used; to open it, run down and then: ${hint}`;
     }),
   ];
 }
 
 // Nodes listen on localhost only, so another address of this machine does not count.
-function isThisMachine(host: string): Promise<boolean> {
+function resolvesToLoopback(host: string): Promise<boolean> {
   return lookup(host).then(
     ({ address }) => address === '127.0.0.1' || address === '::1',
     () => false,
@@ -248,25 +260,25 @@ async function startOne(
   planned: PlannedCluster<ProjectCluster>,
   options: UpOptions,
   isCancelled: () => boolean,
-  usersOf: (found: ProjectCluster) => UserChanges | undefined,
-): Promise<Started> {
-  const { former } = planned;
-  const spec = { ...planned.spec, nodeFlags: withFlags(former?.spec.nodeFlags, nodeFlagsOf(options)) };
+  usersOf: (projectCluster: ProjectCluster) => UserChanges | undefined,
+): Promise<StartedCluster> {
+  const { existing } = planned;
+  const spec = { ...planned.spec, nodeFlags: withFlags(existing?.spec.nodeFlags, nodeFlagsOf(options)) };
   const textOf = (version: ClusterSpec): string =>
     JSON.stringify({ ...version, nodeOrigins: undefined, variables: undefined });
-  const isNew = former === undefined || textOf(former.spec) !== textOf(spec);
-  const running = former?.cluster.runningIds() ?? [];
+  const isNew = existing === undefined || textOf(existing.spec) !== textOf(spec);
+  const running = existing?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
-    const [before, after] = [former?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
+    const [before, after] = [existing?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
     return (
-      JSON.stringify([before, former?.spec.security, former?.spec.nodeFlags]) !==
+      JSON.stringify([before, existing?.spec.security, existing?.spec.nodeFlags]) !==
       JSON.stringify([after, spec.security, spec.nodeFlags])
     );
   };
   const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
-  const paused = running.filter((id) => !restarting.includes(id) && former?.cluster.process(id).state() === 'paused');
+  const paused = running.filter((id) => !restarting.includes(id) && existing?.cluster.process(id).state() === 'paused');
   if (paused.length > 0) {
-    const names = paused.map((id) => shellWord(former?.serviceNames.get(id) ?? '')).join(' ');
+    const names = paused.map((id) => shellWord(existing?.serviceNames.get(id) ?? '')).join(' ');
     const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
     throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
   }
@@ -274,33 +286,38 @@ async function startOne(
     ...(options.noUsers === true ? ['--no-users'] : []),
     ...(options.acls === false ? ['--no-acls'] : []),
   ];
-  if (former !== undefined && restarting.length > 0) {
-    former.cluster.weakeningFlags = weakeningFlags;
+  if (existing !== undefined && restarting.length > 0) {
+    existing.cluster.securityDowngradeFlags = weakeningFlags;
     await checkNodes(
-      former.cluster,
+      existing.cluster,
       spec,
       spec.nodes.map(({ id }) => id).filter((id) => restarting.includes(id) || !running.includes(id)),
       context.lifecycle,
     );
-    const why = options.forceRecreate === true ? '' : 'the settings have changed: ';
-    const names = restarting.map((id) => former.serviceNames.get(id)).join(', ');
-    const what = restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their';
-    printNotes(context.io, `${why}${names} ${what} data`);
-    if (restarting.length === former.spec.nodes.length) await former.cluster.stop();
-    else await Promise.all(restarting.map((id) => former.cluster.stopNode(id)));
+    const reason = options.forceRecreate === true ? '' : 'the settings have changed: ';
+    const names = restarting.map((id) => existing.serviceNames.get(id)).join(', ');
+    const action = restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their';
+    printNotes(context.io, `${reason}${names} ${action} data`);
+    if (restarting.length === existing.spec.nodes.length) await existing.cluster.stop();
+    else await Promise.all(restarting.map((id) => existing.cluster.stopNode(id)));
   }
   // Like the compose file, the environment variables are reread when all nodes start.
-  const variables = running.length > restarting.length ? former?.spec.variables : undefined;
-  const found = context.project.write({ ...planned, spec: { ...spec, variables } });
+  const variables = running.length > restarting.length ? existing?.spec.variables : undefined;
+  const projectCluster = context.project.write({ ...planned, spec: { ...spec, variables } });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
-  if (options.start === false) return { found, isNew, wasRunning };
-  found.cluster.allowsControl = options.allowControl === true;
-  found.cluster.weakeningFlags = weakeningFlags;
-  await launchNodes(found.cluster, { isNew: !former, users: usersOf(found), isCancelled }, context.lifecycle);
-  return { found, isNew, wasRunning };
+  if (options.start === false) return { projectCluster, isNew, wasRunning };
+  projectCluster.cluster.allowsTestApi = options.allowControl === true;
+  projectCluster.cluster.securityDowngradeFlags = weakeningFlags;
+  await launchNodes(
+    projectCluster.cluster,
+    { isNew: !existing, users: usersOf(projectCluster), isCancelled },
+    context.lifecycle,
+  );
+  return { projectCluster, isNew, wasRunning };
 }
 
-const warningsOfNode = ({ id, of }: ServiceNode) => of.cluster.launches.get(id)?.eventsOf('message') ?? [];
+const warningsOfNode = ({ id, projectCluster }: ServiceNode) =>
+  projectCluster.cluster.launches.get(id)?.eventsOf('message') ?? [];
 
 /**
  * Surfaces the brokers' warnings about unknown properties, which would go unnoticed in their logs. Identical warnings

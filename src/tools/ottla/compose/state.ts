@@ -5,31 +5,31 @@ import { killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.t
 import { eventResult } from '../cluster/print.ts';
 import type { ComposeContext, ServiceNode } from './context.ts';
 import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 type Change = (nodes: readonly ServiceNode[], context: ComposeContext, names: readonly string[]) => Promise<unknown>;
 
-function defineChange(name: string, summary: string, done: string, change: Change, ignored?: string) {
+function defineChange(name: string, summary: string, pastTense: string, change: Change, ignored?: string) {
   return defineSubcommand({
     name,
     summary,
-    arguments: SERVICES,
-    interrupts: name !== 'start' && name !== 'unpause',
+    arguments: SERVICES_ARGUMENT,
+    isDisruptive: name !== 'start' && name !== 'unpause',
     ...(ignored && { ignored }),
     examples: { [`ottla compose ${name} kafka`]: 'Only the service kafka' },
     async run(context, names) {
       const instance = name === 'stop' && names.length === 0 ? instanceOfProject(context) : undefined;
       await killLostNodes(instance, context.lifecycle);
-      if (instance?.isMissing && instance.isRunning) return eventResult(done);
+      if (instance?.isMissing && instance.isRunning) return eventResult(pastTense);
       const nodes = startedNodes(context, names);
       await change(nodes, context, names);
-      return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${done}`);
+      return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${pastTense}`);
     },
   });
 }
 
 function signal(method: 'kill' | 'pause' | 'resume'): Change {
-  return (nodes) => Promise.all(nodes.map(({ id, of }) => of.cluster.process(id)[method]()));
+  return (nodes) => Promise.all(nodes.map(({ id, projectCluster }) => projectCluster.cluster.process(id)[method]()));
 }
 
 const stopNodes: Change = (nodes, context) => forEachCluster(nodes, context, stopInstance);
@@ -42,10 +42,10 @@ const startNodes: Change = async (nodes, context, names) => {
 const restartNodes: Change = async (nodes, context, names) => {
   await forEachCluster(nodes, context, restartInstance);
   await (await import('./start-project.ts')).warnOfChanges(context, names);
-  const { spreadLeaders } = await import('../../../cluster/leaders.ts');
+  const { rebalanceLeaders } = await import('../../../cluster/leaders.ts');
   // Starting a whole cluster already rebalances the leaders.
-  for (const [{ cluster }, own] of groupBy(nodes, ({ of }) => of))
-    if (own.length < cluster.nodes.length) await spreadLeaders(cluster);
+  for (const [{ cluster }, clusterNodes] of groupBy(nodes, ({ projectCluster }) => projectCluster))
+    if (clusterNodes.length < cluster.nodes.length) await rebalanceLeaders(cluster);
 };
 const TIMEOUT = '-t, --timeout <seconds>';
 

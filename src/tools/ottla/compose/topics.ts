@@ -3,14 +3,14 @@
 import { AlterConfigOpType } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { clientOfAll } from '../../../cluster/cluster-client.ts';
-import type { WantedConfigs, WantedTopic } from '../../../cluster/compose/planning/topics.ts';
+import { clusterAdminClient } from '../../../cluster/cluster-client.ts';
+import type { DeclaredConfigs, DeclaredTopic } from '../../../cluster/compose/planning/topics.ts';
 import { waitForTopics } from '../../../cluster/readiness.ts';
-import { firstLook } from '../../../inspect/silent-brokers.ts';
+import { readInitialMetadata } from '../../../inspect/silent-brokers.ts';
 import { setConfigs } from '../../../operations/alter-steps.ts';
-import { planCreation } from '../../../operations/create-topics.ts';
-import { reportOf } from '../../../operations/outcome.ts';
-import { addressHere, type ProjectCluster } from './project.ts';
+import { planTopicCreation } from '../../../operations/create-topics.ts';
+import { resourceReport } from '../../../operations/outcome.ts';
+import { type ProjectCluster, toHostAddress } from './project.ts';
 
 export interface TopicResults {
   readonly created: string[];
@@ -19,25 +19,26 @@ export interface TopicResults {
 
 /** Creates the topics that do not exist yet, then sets the configs. */
 export async function createMissingTopics(
-  topics: readonly WantedTopic[],
-  configs: readonly WantedConfigs[],
+  topics: readonly DeclaredTopic[],
+  configs: readonly DeclaredConfigs[],
   clusters: readonly ProjectCluster[],
 ): Promise<TopicResults> {
   const results: TopicResults = { created: [], problems: [] };
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
-  const serverOf = ({ bootstrapServer }: WantedTopic | WantedConfigs): Cluster | undefined =>
-    (addressHere(bootstrapServer, running) ?? running[0])?.cluster;
+  const clusterOf = ({ bootstrapServer }: DeclaredTopic | DeclaredConfigs): Cluster | undefined =>
+    (toHostAddress(bootstrapServer, running) ?? running[0])?.cluster;
   if (running.length === 0) {
     results.problems.push(...topics.map(({ name }) => `topic ${name} was not created: no broker is running`));
     return results;
   }
-  for (const server of new Set([...topics, ...configs].map(serverOf))) {
-    if (server === undefined) continue;
-    const client = await clientOfAll(server);
-    const isHere = (wanted: WantedTopic | WantedConfigs): boolean => serverOf(wanted) === server;
+  for (const targetCluster of new Set([...topics, ...configs].map(clusterOf))) {
+    if (targetCluster === undefined) continue;
+    const client = await clusterAdminClient(targetCluster);
+    const isForCluster = (requested: DeclaredTopic | DeclaredConfigs): boolean =>
+      clusterOf(requested) === targetCluster;
     try {
-      await waitForTopics(server, client, await create(client, topics.filter(isHere), results));
-      await configure(client, configs.filter(isHere), results);
+      await waitForTopics(targetCluster, client, await create(client, topics.filter(isForCluster), results));
+      await configure(client, configs.filter(isForCluster), results);
     } finally {
       client.close();
     }
@@ -46,7 +47,7 @@ export async function createMissingTopics(
 }
 
 /** Returns the names of the new topics. */
-async function create(client: KafkaClient, topics: readonly WantedTopic[], results: TopicResults): Promise<string[]> {
+async function create(client: KafkaClient, topics: readonly DeclaredTopic[], results: TopicResults): Promise<string[]> {
   const all = topics.map(({ name, partitions, replicationFactor, configs }) => ({
     name,
     numPartitions: partitions,
@@ -55,9 +56,9 @@ async function create(client: KafkaClient, topics: readonly WantedTopic[], resul
   }));
   if (all.length === 0) return [];
   const unique = [...new Map(all.map((topic) => [topic.name, topic])).values()];
-  const plan = await planCreation({ client, look: await firstLook(client) }, unique, {
+  const plan = await planTopicCreation({ client, initialMetadata: await readInitialMetadata(client) }, unique, {
     ifNotExists: true,
-    isEachAlone: true,
+    skipValidation: true,
   });
   const reports = await plan.apply();
   results.problems.push(...reports.flatMap(({ failure }) => failure?.message ?? []));
@@ -66,12 +67,18 @@ async function create(client: KafkaClient, topics: readonly WantedTopic[], resul
   return created;
 }
 
-async function configure(client: KafkaClient, wanted: readonly WantedConfigs[], results: TopicResults): Promise<void> {
+async function configure(
+  client: KafkaClient,
+  requested: readonly DeclaredConfigs[],
+  results: TopicResults,
+): Promise<void> {
   // One request for each command, because a request may name a topic only once.
-  for (const { topic, configs } of wanted) {
+  for (const { topic, configs } of requested) {
     const ops = Object.entries(configs).map(([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
-    const site = { client, look: await firstLook(client) };
-    for (const ending of (await setConfigs(site, new Map([[topic, ops]]))).values())
-      results.problems.push(...[reportOf(site, 'topic', topic, 'changed', ending).failure?.message ?? []].flat());
+    const context = { client, initialMetadata: await readInitialMetadata(client) };
+    for (const result of (await setConfigs(context, new Map([[topic, ops]]))).values())
+      results.problems.push(
+        ...[resourceReport(context, 'topic', topic, 'changed', result).failure?.message ?? []].flat(),
+      );
   }
 }

@@ -2,14 +2,14 @@ import { option } from '../../framework/options/option.ts';
 import type { ReadyJson } from '../cluster/print.ts';
 import { startOptions } from '../start-options/start-options.ts';
 import type { UpOptions } from './start-project.ts';
-import { defineSubcommand, SERVICES } from './subcommand.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 
 const IGNORED = '--build | --no-build | --pull <policy> | --no-recreate | -y, --yes';
 
 export const up = defineSubcommand<UpOptions, ReadyJson>({
   name: 'up',
   summary: 'Start the brokers on the ports that the file publishes',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   options: () => [
     option('-d, --detach', 'Run in the background'),
     option('--wait', 'Same as --detach, which always waits until the brokers are ready'),
@@ -31,7 +31,7 @@ export const up = defineSubcommand<UpOptions, ReadyJson>({
 export const upWithoutStart = defineSubcommand<object, ReadyJson>({
   name: 'create',
   summary: 'Create the brokers without starting them',
-  arguments: SERVICES,
+  arguments: SERVICES_ARGUMENT,
   ignored: `${IGNORED} | --force-recreate | --remove-orphans`,
   examples: { 'ottla compose create': 'Prepare the brokers for a later start' },
   run: async (context, services) => (await import('./start-project.ts')).up(context, services, { start: false }),

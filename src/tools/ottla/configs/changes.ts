@@ -1,30 +1,30 @@
 /** `ottla configs set` and `ottla configs unset`. */
 import { similarName } from '../../../base/text/closest.ts';
 import { splitList } from '../../../base/text/lists.ts';
-import { configProblem } from '../../../base/text/plain-value.ts';
+import { validateConfigValue } from '../../../base/text/plain-value.ts';
 import { isSecretProperty } from '../../../base/text/secret-names.ts';
 import { type AlterConfigOp, AlterConfigOpType, type ConfigEntry } from '../../../client/admin/configs.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { ifAnswered } from '../../../client/results.ts';
+import { ignoreKafkaError } from '../../../client/results.ts';
 import { BROKER_TABLE, withoutListenerPrefix } from '../../../configs/config-tables.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { adjustedConfigs, changeConfigs, ownSourceOf } from '../../../operations/change-configs.ts';
-import { orHidden } from '../../connection/security/hidden-topics.ts';
+import { adjustedConfigs, changeConfigs, overrideSourceOf } from '../../../operations/change-configs.ts';
+import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { applyChange, changeResult, siteOf } from '../admin/changes.ts';
-import { reportWith } from '../admin/resources.ts';
+import { adminContextOf, applyChange, changeResult } from '../admin/changes.ts';
+import { createItemReport } from '../admin/resources.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
-import { adjustedText, configsText, plainConfigs, splitConfigs, warnOfConfigs } from '../topics/configs.ts';
+import { adjustedText, configsText, normalizeConfigs, splitConfigs, warnOfConfigs } from '../topics/configs.ts';
 import {
   configResourceOf,
   existingConfigs,
   isKnownConfig,
   nameHint,
   permissionFor,
-  unknownConfig,
+  unknownConfigError,
 } from './existing.ts';
 import {
   type ConfigOptions,
@@ -54,21 +54,21 @@ function isSecret(name: string, entries: readonly ConfigEntry[] = []): boolean {
 function resourceToChange(session: Session, subcommand: string): Resource {
   const {
     io,
-    look,
+    initialMetadata,
     names: [first = '', ...rest],
     options,
   } = session;
   requireWritable(session, 'change configs');
   const resource = namedResource(options);
   if (resource !== undefined) return resource;
-  const isShown =
+  const canEchoArgs =
     rest.length > 0 &&
-    rest.every((word) => word.includes('=') === (subcommand === 'set') && !isSecret(word.replace(/=.*/s, '')));
-  const words = isShown ? rest : [subcommand === 'set' ? 'NAME=VALUE' : 'NAME'];
-  const line = suggestOnTarget(io, `ottla configs ${subcommand}`, ['--topic', first, ...words]);
+    rest.every((arg) => arg.includes('=') === (subcommand === 'set') && !isSecret(arg.replace(/=.*/s, '')));
+  const configArgs = canEchoArgs ? rest : [subcommand === 'set' ? 'NAME=VALUE' : 'NAME'];
+  const suggestion = suggestOnTarget(io, `ottla configs ${subcommand}`, ['--topic', first, ...configArgs]);
   throw usageError(
     'the topic, broker or group is missing',
-    look.topics.has(first) ? `For that topic: ${line}` : RESOURCE_HINT,
+    initialMetadata.topics.has(first) ? `For that topic: ${suggestion}` : RESOURCE_HINT,
   );
 }
 
@@ -77,14 +77,14 @@ async function apply(
   session: Session,
   resource: Resource,
   ops: readonly AlterConfigOp[],
-  described: { text: readonly string[]; configs: Change['configs']; hint?: string | undefined },
+  summary: { text: readonly string[]; configs: Change['configs']; hint?: string | undefined },
 ) {
   const { io } = session;
   const showCommand = suggestOnTarget(io, 'ottla configs get', [`--${resource.kind}`, resource.name]);
-  const words = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
+  const wording = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
   const applied = await applyChange(session, async () => {
-    const ending = await changeConfigs(siteOf(session), configResourceOf(resource), ops);
-    const report = reportWith(words, resource.name, resourceText(resource), ending);
+    const result = await changeConfigs(adminContextOf(session), configResourceOf(resource), ops);
+    const report = createItemReport(wording, resource.name, resourceText(resource), result);
     return [{ ...report, differing: await adjustedConfigs(session.admin, configResourceOf(resource), ops, report) }];
   });
   return changeResult(io, applied, ({ outcome, failure, differing }) => {
@@ -92,56 +92,58 @@ async function apply(
     const json: Change = {
       resourceType: resource.kind,
       resourceName: resource.name,
-      configs: isDone ? { ...described.configs, ...Object.fromEntries(differing) } : {},
+      configs: isDone ? { ...summary.configs, ...Object.fromEntries(differing) } : {},
     };
     const isInvalid = failure?.errorName === 'INVALID_CONFIG' || failure?.errorName === 'INVALID_REQUEST';
     const text =
       differing.length === 0
-        ? described.text
+        ? summary.text
         : `The change was accepted, but ${resourceText(resource)} has ${adjustedText(differing)}.`;
-    return { json, text: isDone ? text : [], hint: isInvalid ? described.hint : undefined };
+    return { json, text: isDone ? text : [], hint: isInvalid ? summary.hint : undefined };
   });
 }
 
 /** Kafka stores configs for any group name, because a group may come later. So a typo would go unnoticed. */
-async function warnOfMissingGroup({ admin, io, look }: Session, name: string): Promise<void> {
-  const listing = await ifAnswered(listGroups(admin, { timeoutMs: look.timeoutMs }));
+async function warnOfMissingGroup({ admin, io, initialMetadata }: Session, name: string): Promise<void> {
+  const listing = await ignoreKafkaError(listGroups(admin, { timeoutMs: initialMetadata.timeoutMs }));
   const names = listing?.groups.map(({ groupId }) => groupId) ?? [];
   if (listing === undefined || listing.errors.length > 0 || names.includes(name)) return;
   const similar = similarName(name, names);
-  const next = similar === undefined ? 'Its configs apply once it exists.' : `Did you mean ${nameText(similar)}?`;
-  warn(io, `there is no group ${nameText(name)}${await orHidden(admin)}. ${next}`);
+  const suffix = similar === undefined ? 'Its configs apply once it exists.' : `Did you mean ${nameText(similar)}?`;
+  warn(io, `there is no group ${nameText(name)}${await hiddenByAclsSuffix(admin)}. ${suffix}`);
 }
 
 async function setConfigs(session: Session) {
   const { io } = session;
   const resource = resourceToChange(session, 'set');
-  const { names: others, typed } = splitConfigs(session.names);
+  const { names: others, rawConfigs } = splitConfigs(session.names);
   // The argument may be a secret value, so it is not echoed.
   if (others.length > 0) throw usageError('each config must be NAME=VALUE, without blanks around the =');
   const entries = await existingConfigs(session, resource);
-  const unknown = [...typed.keys()].filter((name) => !isKnownConfig(name, resource, entries));
+  const unknown = [...rawConfigs.keys()].filter((name) => !isKnownConfig(name, resource, entries));
   // Kafka stores any name for a broker, because plugins have their own configs. So a typo would go unnoticed.
   for (const name of resource.kind === 'broker' ? unknown : []) {
-    if (nameHint(name, resource, entries) !== undefined) throw unknownConfig(name, resource, entries);
+    if (nameHint(name, resource, entries) !== undefined) throw unknownConfigError(name, resource, entries);
     warn(io, `Kafka has no broker config ${nameText(name)}, so it affects only a plugin that reads it.`);
   }
-  const plain = [...plainConfigs(typed)];
-  const hidden = (name: string): boolean => isSecret(name, entries);
+  const normalized = [...normalizeConfigs(rawConfigs)];
+  const isHidden = (name: string): boolean => isSecret(name, entries);
   const [hint] = [
     ...unknown.flatMap((name) => nameHint(name, resource, entries) ?? []),
-    ...[...typed].flatMap(([name, value]) => configProblem(name, value)?.concat('.') ?? []),
+    ...[...rawConfigs].flatMap(([name, value]) => validateConfigValue(name, value)?.concat('.') ?? []),
   ];
-  const shown = configsText(new Map([...typed].map(([name, value]) => [name, hidden(name) ? '(hidden)' : value])));
-  warnOfConfigs(io, typed);
+  const displayText = configsText(
+    new Map([...rawConfigs].map(([name, value]) => [name, isHidden(name) ? '(hidden)' : value])),
+  );
+  warnOfConfigs(io, rawConfigs);
   if (resource.kind === 'group') await warnOfMissingGroup(session, resource.name);
   return apply(
     session,
     resource,
-    plain.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
+    normalized.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
     {
-      text: [`Set ${shown} for ${resourceText(resource)}.`],
-      configs: Object.fromEntries(plain.map(([name, value]) => [name, hidden(name) ? '(hidden)' : value])),
+      text: [`Set ${displayText} for ${resourceText(resource)}.`],
+      configs: Object.fromEntries(normalized.map(([name, value]) => [name, isHidden(name) ? '(hidden)' : value])),
       hint,
     },
   );
@@ -149,21 +151,23 @@ async function setConfigs(session: Session) {
 
 async function unsetConfigs(session: Session) {
   const resource = resourceToChange(session, 'unset');
-  if (session.names.some((word) => word.includes('=')))
+  if (session.names.some((arg) => arg.includes('=')))
     throw usageError('unset takes the names of configs, without values');
   const names = [...new Set(session.names.flatMap(splitList))];
   const entries = await existingConfigs(session, resource);
   const unknown = names.find((name) => !isKnownConfig(name, resource, entries));
-  if (unknown !== undefined) throw unknownConfig(unknown, resource, entries);
-  const isOwn = (name: string): boolean =>
-    entries.some((entry) => entry.name === name && entry.source === ownSourceOf(configResourceOf(resource)));
-  const where = resourceText(resource);
+  if (unknown !== undefined) throw unknownConfigError(unknown, resource, entries);
+  const isOverride = (name: string): boolean =>
+    entries.some((entry) => entry.name === name && entry.source === overrideSourceOf(configResourceOf(resource)));
+  const resourceLabel = resourceText(resource);
   return apply(
     session,
     resource,
     names.map((name) => ({ name, op: AlterConfigOpType.DELETE, value: null })),
     {
-      text: names.map((name) => (isOwn(name) ? `Unset ${name} for ${where}.` : `${name} was not set for ${where}.`)),
+      text: names.map((name) =>
+        isOverride(name) ? `Unset ${name} for ${resourceLabel}.` : `${name} was not set for ${resourceLabel}.`,
+      ),
       configs: Object.fromEntries(names.map((name) => [name, null])),
     },
   );
@@ -193,7 +197,7 @@ export const unset = defineCommand({
   options: () => resourceOptions(),
   examples: { 'ottla configs unset retention.ms --topic orders': "Use the broker's default again" },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   run: (args, options: ConfigOptions, io) => withSession(args, options, io, unsetConfigs),
 });

@@ -8,8 +8,8 @@ import {
 } from '../../../client/admin/configs.ts';
 import { BROKER_TABLE, GROUP_TABLE, isBrokerProperty } from '../../../configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
-import { listed, nameText } from '../../../inspect/words.ts';
-import { withPermission } from '../../../operations/outcome.ts';
+import { formatList, nameText } from '../../../inspect/words.ts';
+import { withPermissionHint } from '../../../operations/outcome.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { requireTopics } from '../topics/names.ts';
@@ -35,7 +35,7 @@ export async function existingConfigs(session: AdminSession, resource: Resource)
   const { kind, name } = resource;
   const { brokers } = admin.metadata;
   if (kind === 'broker' && !isClusterDefault(resource) && !brokers.has(Number(name))) {
-    const hint = `Online brokers: ${listed([...brokers.keys()].sort((a, b) => a - b))}.`;
+    const hint = `Online brokers: ${formatList([...brokers.keys()].sort((a, b) => a - b))}.`;
     throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${name} is offline or does not exist`, { hint });
   }
   const [described] = await describeConfigs(admin, [configResourceOf(resource)]);
@@ -47,7 +47,7 @@ export async function existingConfigs(session: AdminSession, resource: Resource)
       'UNSUPPORTED_VERSION',
       `group configs need Kafka 4.0 or newer (${error.message.replace(/\.$/, '')})`,
     );
-  throw withPermission(error, permissionFor(resource, io.writes));
+  throw withPermissionHint(error, permissionFor(resource, io.writes));
 }
 
 /** True when the broker has listed the name, or Kafka 4.4 has it. */
@@ -62,15 +62,17 @@ export function isKnownConfig(name: string, { kind }: Resource, entries: readonl
 export function nameHint(name: string, { kind }: Resource, entries: readonly ConfigEntry[]): string | undefined {
   const known = [...new Set([...entries.map((entry) => entry.name), ...TABLES[kind].keys()])];
   // Many configs of topics and groups have a default on the brokers, with a prefix.
-  const twin = [`log.${name}`, `group.${name}`, name.replace(/^(?:log|group)\./, '')].find((it) => known.includes(it));
-  if (twin !== undefined) return `Did you mean ${twin}?`;
+  const synonym = [`log.${name}`, `group.${name}`, name.replace(/^(?:log|group)\./, '')].find((it) =>
+    known.includes(it),
+  );
+  if (synonym !== undefined) return `Did you mean ${synonym}?`;
   const [owner] = Object.entries(TABLES).find(([, table]) => table.has(name)) ?? [];
   if (owner !== undefined) return `It is a config of a ${owner}, so use --${owner}.`;
   const [similar] = closest(name, known);
   return similar && `Did you mean ${nameText(similar)}?`;
 }
 
-export function unknownConfig(name: string, resource: Resource, entries: readonly ConfigEntry[]): CommandError {
+export function unknownConfigError(name: string, resource: Resource, entries: readonly ConfigEntry[]): CommandError {
   const hint = isKnownConfig(name, resource, entries) ? undefined : nameHint(name, resource, entries);
   return new CommandError('INVALID_CONFIG', `${resourceText(resource)} has no config ${nameText(name)}`, { hint });
 }

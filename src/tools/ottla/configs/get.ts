@@ -1,14 +1,14 @@
-import { configRemarks } from '../../../base/text/plain-value.ts';
+import { explainConfigValue } from '../../../base/text/plain-value.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
-import { ownSourceOf } from '../../../operations/change-configs.ts';
+import { overrideSourceOf } from '../../../operations/change-configs.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminSession, subcommandHint, withSession } from '../admin/session.ts';
 import { paragraph, widthOf } from '../admin/status.ts';
-import { configResourceOf, existingConfigs, isKnownConfig, unknownConfig } from './existing.ts';
+import { configResourceOf, existingConfigs, isKnownConfig, unknownConfigError } from './existing.ts';
 import {
   type ConfigOptions,
   isClusterDefault,
@@ -58,47 +58,47 @@ function configOf(entry: ConfigEntry): Config {
 
 /** On a terminal, durations and sizes are also shown in human-readable units. */
 function rowOf({ name, value, source, isSensitive }: Config, isTerminal: boolean): string[] {
-  const { understood } = isTerminal && Number(value) >= 1000 ? configRemarks(name, value ?? '') : {};
+  const { displayText } = isTerminal && Number(value) >= 1000 ? explainConfigValue(name, value ?? '') : {};
   const text = isSensitive ? '(hidden)' : value === null ? '-' : value || '""';
-  const from = source === 'topic' || source === 'group' ? `${source} override` : source.replace('-', ' ');
-  return [name, understood === undefined ? text : `${text} (${understood})`, from];
+  const sourceText = source === 'topic' || source === 'group' ? `${source} override` : source.replace('-', ' ');
+  return [name, displayText === undefined ? text : `${text} (${displayText})`, sourceText];
 }
 
 /** Without a resource option, the first argument may name a topic, as in `ottla config get orders retention.ms`. */
 function selection(session: AdminSession<ConfigOptions>): { resource: Resource; names: readonly string[] } {
-  const { look, names, options } = session;
+  const { initialMetadata, names, options } = session;
   const resource = namedResource(options);
   if (resource !== undefined) return { resource, names };
   const [first = '', ...rest] = names;
-  if (look.topics.has(first)) return { resource: { kind: 'topic', name: first }, names: rest };
+  if (initialMetadata.topics.has(first)) return { resource: { kind: 'topic', name: first }, names: rest };
   throw usageError('the topic, broker or group is missing', subcommandHint(session) ?? RESOURCE_HINT);
 }
 
 async function getConfigs(session: AdminSession<ConfigOptions>) {
   const { io, options } = session;
-  if (session.names.some((word) => word.includes('=')))
+  if (session.names.some((arg) => arg.includes('=')))
     throw usageError('the name of a config has no =', `To change a config: ${io.name} set NAME=VALUE`);
   const { resource, names } = selection(session);
   const entries = (await existingConfigs(session, resource)).toSorted(
     (a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1),
   );
-  const named = names.flatMap((name): Config[] => {
+  const requested = names.flatMap((name): Config[] => {
     const isMatch = isPattern(name) ? wildcard(name) : (other: string): boolean => other === name;
     const found = entries.filter((entry) => isMatch(entry.name));
     if (found.length > 0 || isPattern(name)) return found.map(configOf);
     if (isClusterDefault(resource) && isKnownConfig(name, resource, entries))
       return [{ name, value: null, source: 'unset', isSensitive: false, isReadOnly: false }];
     const [error, hint] = [
-      unknownConfig(name, resource, entries),
+      unknownConfigError(name, resource, entries),
       name === names[0] ? subcommandHint(session) : undefined,
     ];
     throw hint === undefined ? error : error.with({ hint });
   });
-  const own = entries
-    .filter(({ source }) => source === ownSourceOf(configResourceOf(resource)))
+  const overrideNames = entries
+    .filter(({ source }) => source === overrideSourceOf(configResourceOf(resource)))
     .map(({ name }) => name);
-  const all = names.length === 0 ? entries.map(configOf) : [...new Map(named.map((it) => [it.name, it])).values()];
-  const json = all.filter(({ name }) => !options.overrides || own.includes(name));
+  const all = names.length === 0 ? entries.map(configOf) : [...new Map(requested.map((it) => [it.name, it])).values()];
+  const json = all.filter(({ name }) => !options.overrides || overrideNames.includes(name));
   const rows = json.map((config) => rowOf(config, io.terminal.stdout));
   const head = ['Config', { title: 'Value', shorten: 'end' } as const, 'Source'];
   const empty = names.length > 0 ? 'No config matches.' : `No config is set for ${resourceText(resource)}.`;

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { pastMoment } from '../../framework/options/duration.ts';
+import { pastTimeParser } from '../../framework/options/duration.ts';
 import { option, optionGroup, withAliases } from '../../framework/options/option.ts';
-import { collect, notEmpty, partitionNumbers, wholeNumber } from '../../framework/options/values.ts';
+import { collect, integerInRange, notEmpty, partitionNumbers } from '../../framework/options/values.ts';
 import type { RecordJson } from '../../records/json-line.ts';
 import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../serde/options.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
@@ -19,16 +19,16 @@ export const command = defineCommand<Partial<ConsumeOptions> & { topic?: string[
   options: (io) => [
     option('-g, --group <group>', 'Join this consumer group, and commit offsets', notEmpty),
     option('-e, --exit', 'Exit after the last existing record'),
-    withAliases(option('-n, --max <n>', 'Exit after n records', wholeNumber(1, Number.MAX_SAFE_INTEGER)), '--num'),
+    withAliases(option('-n, --max <n>', 'Exit after n records', integerInRange(1, Number.MAX_SAFE_INTEGER)), '--num'),
     option('-f, --format <pattern>', `Print each record as: ${TOKENS_TEXT}, \\n newline`, parseFormat),
     option('--full', 'Do not truncate large records on a terminal'),
     option('-t, --topic <topic>', 'Same as the argument; repeatable', collect),
     optionGroup('Position', [
       option('--from-beginning', 'Start at the oldest record (default)').conflicts(['tail', 'since', 'offset']),
-      option('--tail <n>', 'Start with the last n records, merged by timestamp', wholeNumber(0, 1_000_000)),
+      option('--tail <n>', 'Start with the last n records, merged by timestamp', integerInRange(0, 1_000_000)),
       option('-o, --offset <offset>', OFFSET_HELP, startOffset).conflicts('since'),
-      option('--since <time>', 'Start at this time: 10m, 2d, 2026-12-17, 2026-12-17T06:00', pastMoment(io)),
-      option('--until <time>', 'Print records from before this time, then exit', pastMoment(io)),
+      option('--since <time>', 'Start at this time: 10m, 2d, 2026-12-17, 2026-12-17T06:00', pastTimeParser(io)),
+      option('--until <time>', 'Print records from before this time, then exit', pastTimeParser(io)),
     ]),
     optionGroup('Filters', [
       option('-p, --partition <n>', 'Only this partition; repeatable', partitionNumbers),
@@ -38,7 +38,7 @@ export const command = defineCommand<Partial<ConsumeOptions> & { topic?: string[
       option('--uncommitted', 'Include records of aborted and open transactions'),
     ]),
     optionGroup('Follower fetching', [
-      option('--replica <node>', 'Fetch from this broker, leader or follower', wholeNumber(0, 2 ** 31 - 1)),
+      option('--replica <node>', 'Fetch from this broker, leader or follower', integerInRange(0, 2 ** 31 - 1)),
       option('--rack <name>', 'Fetch from an in-sync replica in this rack', notEmpty).conflicts('replica'),
     ]),
     optionGroup('Schemas', [option('--raw', 'Print bytes instead of decoding them to JSON'), schemaOptions(io)]),

@@ -3,16 +3,16 @@ import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord, RecordDecoder } from '../../../registry/index.ts';
-import { lengthOfName, type Part, schemaHeaderIn } from '../../../registry/serde/schema-marks.ts';
+import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../registry/serde/schema-marks.ts';
 import type { FileSchema } from '../../../registry/sources/source.ts';
 import type { SchemaFiles } from '../serde/choice.ts';
 import {
-  copyOf,
+  copyRecord,
   type DecodedPart,
+  type DisplayRecord,
+  type DisplayRecordVisitor,
   mayBeEncoded,
-  type ShownRecord,
-  type Source,
-  type VisitReadRecord,
+  type RecordSource,
 } from './sources.ts';
 
 /** Arbitrary binary data can look like a different schema ID in every record. */
@@ -28,17 +28,17 @@ export interface DecodingOptions {
 }
 
 /** Decodes keys and values to JSON, using a schema file or the record's schema ID. Others pass through unchanged. */
-export class SchemaDecoding {
+export class SchemaDecoder {
   /** A fetched record that is held back while its schema is looked up. A consumer group must not commit its offset. */
-  waiting: ShownRecord | undefined;
+  pendingRecord: DisplayRecord | undefined;
   readonly #options: DecodingOptions;
   readonly #hasFiles: boolean;
   readonly #warnings = new Set<string>();
   /** The subjects and ids that were compared with other contexts. */
   readonly #compared = new Set<string>();
-  readonly #misfitCounts = { key: 0, value: 0 };
+  readonly #mismatchCounts = { key: 0, value: 0 };
   #files: typeof import('../../../registry/files.ts') | undefined;
-  #opening: Promise<RecordDecoder> | undefined;
+  #decoderPromise: Promise<RecordDecoder> | undefined;
   #decoder: RecordDecoder | undefined;
 
   constructor(options: DecodingOptions) {
@@ -50,66 +50,70 @@ export class SchemaDecoding {
    * Wraps a source so that it yields decoded records. Its poll rejects when a request to a remote schema registry
    * fails.
    */
-  of(source: Source): Source {
+  wrap(source: RecordSource): RecordSource {
     return {
-      isAtEnd: () => this.waiting === undefined && source.isAtEnd(),
+      isAtEnd: () => this.pendingRecord === undefined && source.isAtEnd(),
       poll: (timeoutMs, visit) => this.#poll(source, timeoutMs, visit),
     };
   }
 
   close(): void {
     for (const part of PARTS) {
-      const [count, path] = [this.#misfitCounts[part], this.#options.files[part]?.path];
+      const [count, path] = [this.#mismatchCounts[part], this.#options.files[part]?.path];
       if (count > 1) this.#options.warn(safeLine(`${count} ${part}s did not fit ${path}`));
     }
-    void this.#opening?.then((decoder) => decoder.close()).catch(() => {});
+    void this.#decoderPromise?.then((decoder) => decoder.close()).catch(() => {});
   }
 
   /** A record whose schema must be looked up ends a poll, so that the records before it are printed first. */
-  async #poll(source: Source, timeoutMs: number, visit: VisitReadRecord): Promise<void> {
+  async #poll(source: RecordSource, timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
     if (this.#hasFiles) this.#files ??= await import('../../../registry/files.ts');
-    if (this.waiting !== undefined) {
-      const ready = await this.#decodeLater(this.waiting);
-      this.waiting = undefined;
+    if (this.pendingRecord !== undefined) {
+      const ready = await this.#decodeAfterLookup(this.pendingRecord);
+      this.pendingRecord = undefined;
       visit(ready);
       return;
     }
     await source.poll(timeoutMs, (record) => {
       if (!this.#hasFiles && !mayBeEncoded(record)) return visit(record);
-      const [key, value] = [this.#decodeKnown(record, 'key'), this.#decodeKnown(record, 'value')];
-      if (key !== 'unknown' && value !== 'unknown') return visit(this.#shown(record, key, value));
-      this.waiting = copyOf(record);
+      const [key, value] = [this.#decodeCached(record, 'key'), this.#decodeCached(record, 'value')];
+      if (key !== 'unknown' && value !== 'unknown') return visit(this.#toDisplayRecord(record, key, value));
+      this.pendingRecord = copyRecord(record);
       return false;
     });
   }
 
-  #namesSchema(record: ReadRecord, part: Part, bytes: Buffer): boolean {
+  #hasSchemaId(record: ReadRecord, part: KeyOrValue, bytes: Buffer): boolean {
     if (this.#options.files[part] !== undefined) return false;
-    return lengthOfName(bytes) !== undefined || schemaHeaderIn(record.headers, part) !== undefined;
+    return schemaPrefixLength(bytes) !== undefined || schemaHeaderIn(record.headers, part) !== undefined;
   }
 
-  #decodeKnown(record: ReadRecord, part: Part): DecodedRecord | 'unknown' | undefined {
+  #decodeCached(record: ReadRecord, part: KeyOrValue): DecodedRecord | 'unknown' | undefined {
     const bytes = record[part];
-    if (bytes === null || !this.#namesSchema(record, part, bytes)) return undefined;
+    if (bytes === null || !this.#hasSchemaId(record, part, bytes)) return undefined;
     return this.#decoder === undefined
       ? 'unknown'
-      : this.#decoder.decodeKnown(record.topic, part, bytes, record.headers);
+      : this.#decoder.decodeCached(record.topic, part, bytes, record.headers);
   }
 
-  async #decodeLater(record: ReadRecord): Promise<ShownRecord> {
-    this.#opening ??= this.#options.openDecoder();
-    const decoder = await this.#opening;
+  async #decodeAfterLookup(record: ReadRecord): Promise<DisplayRecord> {
+    this.#decoderPromise ??= this.#options.openDecoder();
+    const decoder = await this.#decoderPromise;
     this.#decoder = decoder;
-    const decode = async (part: Part) =>
+    const decode = async (part: KeyOrValue) =>
       this.#options.files[part] === undefined
         ? decoder.decode(record.topic, part, record[part], record.headers)
         : undefined;
     const [key, value] = await Promise.all([decode('key'), decode('value')]);
-    return this.#shown(record, key, value);
+    return this.#toDisplayRecord(record, key, value);
   }
 
-  #shown(record: ReadRecord, namedKey: DecodedRecord | undefined, namedValue: DecodedRecord | undefined): ShownRecord {
-    const [key, value] = [this.#partOf(record, 'key', namedKey), this.#partOf(record, 'value', namedValue)];
+  #toDisplayRecord(
+    record: ReadRecord,
+    registryKey: DecodedRecord | undefined,
+    registryValue: DecodedRecord | undefined,
+  ): DisplayRecord {
+    const [key, value] = [this.#partOf(record, 'key', registryKey), this.#partOf(record, 'value', registryValue)];
     if (key === undefined && value === undefined) return record;
     const { topic, partition, offset, timestampMs, timestampType, headers } = record;
     return {
@@ -128,51 +132,53 @@ export class SchemaDecoding {
   /** Undefined when a key or value has no schema, or does not match it. */
   #partOf(
     record: ReadRecord,
-    part: Part,
-    named: DecodedRecord | undefined,
+    part: KeyOrValue,
+    fromRegistry: DecodedRecord | undefined,
   ): { bytes: Buffer; schema: DecodedPart } | undefined {
     const [bytes, file] = [record[part], this.#options.files[part]];
     if (bytes === null) return undefined;
     const schema =
-      file === undefined ? this.#checked(record, part, bytes, named) : this.#readWith(file, record, part, bytes);
+      file === undefined
+        ? this.#checkDecoded(record, part, bytes, fromRegistry)
+        : this.#decodeWithFile(file, record, part, bytes);
     return schema && { bytes, schema };
   }
 
-  #readWith(file: FileSchema, record: ReadRecord, part: Part, bytes: Buffer): DecodedPart | undefined {
+  #decodeWithFile(file: FileSchema, record: ReadRecord, part: KeyOrValue, bytes: Buffer): DecodedPart | undefined {
     const { type, message, path } = file;
-    const which = (): string => `the ${part} at ${record.topic} ${record.partition}:${record.offset}`;
+    const location = (): string => `the ${part} at ${record.topic} ${record.partition}:${record.offset}`;
     const onUnknownFields = (): void =>
       this.#warnOnce(
         `fields ${part}`,
-        () => `${which()} has fields that ${message} of ${path} lacks; such fields are not shown`,
+        () => `${location()} has fields that ${message} of ${path} lacks; such fields are not shown`,
       );
     try {
       const content = this.#files?.readWithFile(file, bytes, onUnknownFields);
       if (content?.prefixBytes !== 0)
         this.#warnOnce(
           `prefix ${part}`,
-          () => `${which()} has a registry's prefix; such ${part}s are read with ${path}, too`,
+          () => `${location()} has a registry's prefix; such ${part}s are read with ${path}, too`,
         );
       const withDefaults = () => file.toJsonWithDefaults?.(bytes.subarray(content?.prefixBytes));
       return { json: content?.json, type, message, withDefaults };
     } catch (error) {
-      if (this.#misfitCounts[part]++ > 0) return undefined;
-      const problem = `${which()} does not fit ${message ?? 'the schema'} of ${path}: ${messageOf(error)}`;
+      if (this.#mismatchCounts[part]++ > 0) return undefined;
+      const problem = `${location()} does not fit ${message ?? 'the schema'} of ${path}: ${messageOf(error)}`;
       this.#options.warn(safeLine(`${problem}; such ${part}s are shown as bytes`));
       return undefined;
     }
   }
 
-  #checked(
+  #checkDecoded(
     record: ReadRecord,
-    part: Part,
+    part: KeyOrValue,
     bytes: Buffer,
     decoded: DecodedRecord | undefined,
   ): DecodedRecord | undefined {
     const decoder = this.#decoder;
     if (decoder === undefined) return undefined;
-    if (decoded === undefined && this.#namesSchema(record, part, bytes) && decoder.isDenied(record.topic, part)) {
-      const denial = `${decoder.source.place} denies their lookup (HTTP 403)`;
+    if (decoded === undefined && this.#hasSchemaId(record, part, bytes) && decoder.isDenied(record.topic, part)) {
+      const denial = `${decoder.source.displayName} denies their lookup (HTTP 403)`;
       this.#warnOnce(
         `denied ${part}`,
         () => `some ${part}s begin like a schema id, but ${denial}; they are shown as bytes`,
@@ -180,13 +186,13 @@ export class SchemaDecoding {
       return undefined;
     }
     if (decoded === undefined) {
-      const name = decoder.missingName(part, bytes, record.headers);
+      const name = decoder.unresolvedSchemaId(part, bytes, record.headers);
       if (name === undefined) return undefined;
-      const { isRefused, place } = decoder.source;
-      this.#warnOfBytes(
+      const { isAccessDenied, displayName } = decoder.source;
+      this.#warnUndecodable(
         name,
-        isRefused ? `cannot be looked up: this user may not read ${place}` : `is not in ${place}`,
-        place === SCHEMAS_TOPIC ? ' (--schema-registry URL names another registry)' : '',
+        isAccessDenied ? `cannot be looked up: this user may not read ${displayName}` : `is not in ${displayName}`,
+        displayName === SCHEMAS_TOPIC ? ' (--schema-registry URL names another registry)' : '',
       );
       return undefined;
     }
@@ -196,13 +202,13 @@ export class SchemaDecoding {
         `number ${schemaId}`,
         () => `${part}s of 8 bytes are read with schema ${schemaId} of ${subject}; if they are numbers, use --raw`,
       );
-    this.#warnOfContexts(decoder, record, part, decoded);
+    this.#warnOfAmbiguousId(decoder, record, part, decoded);
     if (json !== undefined) return decoded;
-    this.#warnOfBytes(schemaId, `does not fit a ${part}: ${error}`);
+    this.#warnUndecodable(schemaId, `does not fit a ${part}: ${error}`);
     return undefined;
   }
 
-  #warnOfContexts(decoder: RecordDecoder, record: ReadRecord, part: Part, decoded: DecodedRecord): void {
+  #warnOfAmbiguousId(decoder: RecordDecoder, record: ReadRecord, part: KeyOrValue, decoded: DecodedRecord): void {
     const { schemaId: id, guid } = decoded;
     const subject = `${record.topic}-${part}`;
     const name = schemaHeaderIn(record.headers, part) ?? record[part];
@@ -210,14 +216,16 @@ export class SchemaDecoding {
     // A GUID (magic byte 1) is unique across all schema contexts.
     if (name?.[0] !== 0 || this.#compared.has(kind)) return;
     this.#compared.add(kind);
-    const rival = decoder.source.rivalOf?.({ id, guid }, subject);
-    if (rival === undefined) return;
+    const conflictingSubject = decoder.source.conflictingSubjectOf?.({ id, guid }, subject);
+    if (conflictingSubject === undefined) return;
     const used = `${part}s of ${record.topic} are read with schema ${id} of ${decoded.subject}`;
-    this.#options.warn(safeLine(`${used}, which may be the wrong one: ${rival} has another schema with this id`));
+    this.#options.warn(
+      safeLine(`${used}, which may be the wrong one: ${conflictingSubject} has another schema with this id`),
+    );
   }
 
-  #warnOfBytes(name: number | string, problem: string, advice = ''): void {
-    this.#warnOnce(`bytes ${name}`, () => `schema ${name} ${problem}; its records are shown as bytes${advice}`);
+  #warnUndecodable(name: number | string, problem: string, hint = ''): void {
+    this.#warnOnce(`bytes ${name}`, () => `schema ${name} ${problem}; its records are shown as bytes${hint}`);
   }
 
   #warnOnce(kind: string, text: () => string): void {

@@ -1,8 +1,8 @@
 import { ByteSearch, keySpan, valueSpan } from '../../../client/consumer/fetched-record.ts';
 import type { ConsumeOptions } from './options.ts';
-import type { ShownRecord } from './sources.ts';
+import type { DisplayRecord } from './sources.ts';
 
-export type Filter = (record: ShownRecord) => boolean;
+export type Filter = (record: DisplayRecord) => boolean;
 
 function keyFilter(key: string): Filter {
   const plain = Buffer.from(key);

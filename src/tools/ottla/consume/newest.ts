@@ -2,16 +2,16 @@ import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../client/index.ts';
 import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
-import { copyOf, type ShownRecord, type Source, type VisitReadRecord } from './sources.ts';
+import { copyRecord, type DisplayRecord, type DisplayRecordVisitor, type RecordSource } from './sources.ts';
 
 /** Each step reads this many times more offsets than the one before, so that rare records are found soon. */
 const GROWTH = 4;
 
 /** Reads a source to its end, or until the command is stopped. */
-export type ReadToEnd = (source: Source, visit: VisitReadRecord) => Promise<void>;
+export type ReadToEnd = (source: RecordSource, visit: DisplayRecordVisitor) => Promise<void>;
 
 interface Candidate {
-  readonly record: ShownRecord;
+  readonly record: DisplayRecord;
   /**
    * The minimum timestamp of this record and the later ones of its partition, so that sorting by it preserves offset
    * order.
@@ -29,10 +29,10 @@ interface Tail {
   boundMs: number;
   foundCount: number;
   /** The matching records of the present step, in the order of their offsets. */
-  found: ShownRecord[];
+  found: DisplayRecord[];
 }
 
-const timeOf = ({ timestampMs }: ShownRecord): number => timestampMs ?? 0;
+const timeOf = ({ timestampMs }: DisplayRecord): number => timestampMs ?? 0;
 
 /**
  * Finds the last `count` matching records of the ranges, merged by timestamp. Partitions are read backwards in steps,
@@ -45,7 +45,7 @@ export async function newestRecords(
   count: number,
   matches: Filter | undefined,
   readToEnd: ReadToEnd,
-): Promise<ShownRecord[]> {
+): Promise<DisplayRecord[]> {
   const tails = ranges.map(
     (range): Tail => ({ range, unreadTo: range.to, boundMs: Number.POSITIVE_INFINITY, foundCount: 0, found: [] }),
   );
@@ -53,25 +53,25 @@ export async function newestRecords(
   for (let length = Math.ceil(count / ranges.length) + 1; count > 0; length *= GROWTH) {
     // Only a later record can take the place of one that was found.
     const oldestMs = newest.length < count ? Number.NEGATIVE_INFINITY : (newest[0]?.timeMs ?? 0);
-    const open = tails.filter(({ range, unreadTo, boundMs }) => unreadTo > range.from && boundMs > oldestMs);
-    if (open.length === 0) break;
-    const byName = new Map(open.map((tail) => [partitionName(tail.range.topic, tail.range.partition), tail]));
-    const pieces = open.map((tail) => {
+    const active = tails.filter(({ range, unreadTo, boundMs }) => unreadTo > range.from && boundMs > oldestMs);
+    if (active.length === 0) break;
+    const byName = new Map(active.map((tail) => [partitionName(tail.range.topic, tail.range.partition), tail]));
+    const stepRanges = active.map((tail) => {
       const to = tail.unreadTo;
       tail.unreadTo = Math.max(tail.range.from, to - length);
       return { ...tail.range, from: tail.unreadTo, to };
     });
     const tooOld = new Set<Tail>();
-    await readToEnd(new RangeSource(fetcher).add(pieces), (record) => {
+    await readToEnd(new RangeSource(fetcher).add(stepRanges), (record) => {
       const tail = byName.get(partitionName(record.topic, record.partition));
       if (tail === undefined || matches?.(record) === false) return true;
       if (timeOf(record) <= oldestMs) {
         tooOld.add(tail);
         tail.found = [];
-      } else if (tail.found.push(copyOf(record)) > 2 * count) tail.found = tail.found.slice(-count);
+      } else if (tail.found.push(copyRecord(record)) > 2 * count) tail.found = tail.found.slice(-count);
       return true;
     });
-    newest = [...newest, ...open.flatMap(candidatesOf)].sort(byAge).slice(-count);
+    newest = [...newest, ...active.flatMap(candidatesOf)].sort(byAge).slice(-count);
     for (const tail of tooOld) tail.boundMs = oldestMs;
   }
   return newest.map(({ record }) => record);

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from 'commander';
-import type { Moment } from '../../../base/text/moments.ts';
+import type { ParsedTimestamp } from '../../../base/text/moments.ts';
 import type { OutputFormat } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import type { Start } from '../../records/offset-ranges.ts';
+import type { StartPosition } from '../../records/offset-ranges.ts';
 import type { SchemaOptions } from '../serde/options.ts';
 import type { Format } from './format.ts';
 
@@ -10,9 +10,9 @@ import type { Format } from './format.ts';
 export interface ConsumeOptions extends SchemaOptions {
   readonly fromBeginning?: boolean;
   readonly tail?: number;
-  readonly since?: Moment;
-  readonly until?: Moment;
-  readonly offset?: Start;
+  readonly since?: ParsedTimestamp;
+  readonly until?: ParsedTimestamp;
+  readonly offset?: StartPosition;
   readonly partition: readonly number[];
   readonly key?: string;
   readonly grep?: string;
@@ -42,7 +42,7 @@ function offsetHint(text: string): string {
 }
 
 /** Parses `--offset`. */
-export function startOffset(text: string): Start {
+export function startOffset(text: string): StartPosition {
   if (['start', 'beginning', 'earliest', 'oldest'].includes(text)) return { kind: 'beginning' };
   if (['end', 'latest', 'newest'].includes(text)) return { kind: 'end' };
   const offset = Number(text);
@@ -55,8 +55,8 @@ export function startOffset(text: string): Start {
 /** The options that a consumer group rules out. */
 export function groupConflicts({ since, offset, tail, until, partition }: ConsumeOptions): string[] {
   const numeric = offset?.kind === 'offset' ? offset : undefined;
-  const given = { '--since': since, 'a numeric --offset': numeric, '--tail': tail, '--until': until };
-  return Object.entries({ ...given, '--partition': partition[0] }).flatMap(([name, value]) =>
+  const valuesByOption = { '--since': since, 'a numeric --offset': numeric, '--tail': tail, '--until': until };
+  return Object.entries({ ...valuesByOption, '--partition': partition[0] }).flatMap(([name, value]) =>
     value === undefined ? [] : name,
   );
 }
@@ -78,12 +78,12 @@ export function checkOptions(options: ConsumeOptions, output: OutputFormat): voi
 }
 
 /** The start position; the beginning by default. */
-export function startOf(options: ConsumeOptions): Start {
+export function startOf(options: ConsumeOptions): StartPosition {
   if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since.timeMs) };
   return options.offset ?? { kind: 'beginning' };
 }
 
 /** True when the command reads only the records that exist at its start. */
-export function isEnding({ exit, until }: ConsumeOptions): boolean {
+export function isBounded({ exit, until }: ConsumeOptions): boolean {
   return exit === true || until !== undefined;
 }

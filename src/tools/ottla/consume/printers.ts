@@ -4,11 +4,11 @@ import { valueSpan } from '../../../client/consumer/fetched-record.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
 import { JsonLineWriter } from '../../records/json-line.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
-import type { ShownRecord } from './sources.ts';
+import type { DisplayRecord } from './sources.ts';
 
 /** Prints records in one of the formats of `ottla consume`. */
 export interface RecordPrinter {
-  print(record: ShownRecord, output: OutputBuffer): void;
+  print(record: DisplayRecord, output: OutputBuffer): void;
 }
 
 const NULL_LINE = Buffer.from('null\n');
@@ -37,7 +37,7 @@ const LINE_ENDS = /[\r\n]+/g;
 export class JsonPrinter implements RecordPrinter {
   readonly #writer = new JsonLineWriter();
 
-  print(record: ShownRecord, output: OutputBuffer): void {
+  print(record: DisplayRecord, output: OutputBuffer): void {
     const { encoded } = record;
     if (encoded === undefined) this.#writer.begin(record, output);
     else {
@@ -49,7 +49,7 @@ export class JsonPrinter implements RecordPrinter {
   }
 }
 
-function decodedMembers({ encoded, headers }: ShownRecord): string {
+function decodedMembers({ encoded, headers }: DisplayRecord): string {
   let members = '';
   for (const [part, name] of DECODED_FIELDS) {
     const found = encoded?.[part];

@@ -3,12 +3,12 @@ import type { CommandContext } from '../../framework/context.ts';
 import { RecordOutput } from '../../records/record-output.ts';
 import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
-import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
+import type { DisplayRecord, DisplayRecordVisitor, RecordSource } from './sources.ts';
 
 /** The longest wait of one poll. The end of a source is noticed after this time at the latest. */
 const SHORT_POLL_MS = 100;
 
-export interface ReadingOptions {
+export interface ConsumeLoopOptions {
   readonly matches: Filter | undefined;
   /** Infinity means no limit. */
   readonly maxRecords: number;
@@ -17,7 +17,7 @@ export interface ReadingOptions {
 }
 
 /** Prints records until the record limit, the end of a source, a closed output or {@link ConsumeLoop.stop}. */
-export class Reading {
+export class ConsumeLoop {
   readonly #io: CommandContext;
   readonly #printer: RecordPrinter;
   readonly #maxRecords: number;
@@ -27,14 +27,14 @@ export class Reading {
   /** The partitions that were unfinished when stdout was last drained. */
   #unwritten: readonly string[] = [];
   /** Aborts the final offset commit when the grace period after a signal expires. */
-  abandon: () => void = () => {};
+  abortCommit: () => void = () => {};
   /** The consumer whose records are printed. */
   consumer: Pick<Fetcher, 'hasUnread' | 'fail'> | undefined;
   failure: Error | undefined;
   /** True while the command follows partitions indefinitely, without a group. */
   isFollowing = false;
 
-  constructor(io: CommandContext, printer: RecordPrinter, { matches, maxRecords, commits }: ReadingOptions) {
+  constructor(io: CommandContext, printer: RecordPrinter, { matches, maxRecords, commits }: ConsumeLoopOptions) {
     this.#io = io;
     this.#printer = printer;
     this.matches = matches;
@@ -63,7 +63,7 @@ export class Reading {
   }
 
   /** @param unread returns the partitions that a bounded read has not finished */
-  track(unread: () => readonly string[]): void {
+  trackUnfinished(unread: () => readonly string[]): void {
     this.#unread = unread;
     this.#unwritten = unread();
   }
@@ -73,7 +73,7 @@ export class Reading {
     return [...new Set([...(this.failure === undefined ? this.#unwritten : []), ...this.#unread()])];
   }
 
-  #noteProgress(): void {
+  #recordProgress(): void {
     const unread = this.#unread();
     if (unread.length === this.#unwritten.length) return;
     void this.#io.stdout.drained().then(() => {
@@ -85,17 +85,17 @@ export class Reading {
     return this.#maxRecords - this.output.count;
   }
 
-  get isOver(): boolean {
+  get isDone(): boolean {
     return this.isStopped || this.remainingCount <= 0;
   }
 
   /** Resolves to the result of `work`, or to undefined as soon as reading is stopped. */
   unlessStopped<T>(work: Promise<T>): Promise<T | undefined> {
-    return this.output.stop.unless(work);
+    return this.output.stop.race(work);
   }
 
   /** Passes all records of a source to `visit`, until the end of the source. */
-  async readToEnd(source: Source, visit: VisitReadRecord): Promise<void> {
+  async readToEnd(source: RecordSource, visit: DisplayRecordVisitor): Promise<void> {
     while (!this.isStopped && !source.isAtEnd()) {
       await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.output.stop.isStopped && visit(record)));
     }
@@ -105,20 +105,20 @@ export class Reading {
    * Prints the matching records of a source until its end. `onFlushed` is called whenever all records so far have been
    * written.
    */
-  async printAll(source: Source, onTaken: () => void = () => {}): Promise<void> {
-    const visit = (record: ShownRecord): boolean => {
+  async printAll(source: RecordSource, onFlushed: () => void = () => {}): Promise<void> {
+    const visit = (record: DisplayRecord): boolean => {
       if (this.output.stop.isStopped) return false;
       return this.matches === undefined || this.matches(record) ? this.print(record) : true;
     };
     const confirm = (): void => {
-      onTaken();
-      this.#noteProgress();
+      onFlushed();
+      this.#recordProgress();
     };
-    while (!this.isOver && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), confirm);
+    while (!this.isDone && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), confirm);
   }
 
   /** Returns false when the poll must end. */
-  print(record: ShownRecord): boolean {
+  print(record: DisplayRecord): boolean {
     this.#printer.print(record, this.output.buffer);
     return this.output.endRecord() && this.output.count < this.#maxRecords;
   }

@@ -1,13 +1,13 @@
 import { ByteSearch, FetchedRecord } from '../../../client/consumer/fetched-record.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord } from '../../../registry/index.ts';
-import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_ENDING } from '../../../registry/serde/schema-marks.ts';
+import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../../registry/serde/schema-marks.ts';
 import type { ConsumeOptions } from './options.ts';
 
-const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_ENDING));
+const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_SUFFIX));
 
 /** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
-export interface ShownRecord extends ReadRecord {
+export interface DisplayRecord extends ReadRecord {
   /** The parts that were decoded. */
   readonly encoded?: { readonly key: EncodedPart | undefined; readonly value: EncodedPart | undefined };
 }
@@ -22,19 +22,19 @@ interface EncodedPart {
 export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message' | 'withDefaults'> &
   Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
 
-/** Receives a record, which is only valid during the call; see {@link copyOf}. Returns false to stop the current poll. */
-export type VisitReadRecord = (record: ShownRecord) => boolean;
+/** Receives a record, which is only valid during the call; see {@link copyRecord}. Returns false to stop the current poll. */
+export type DisplayRecordVisitor = (record: DisplayRecord) => boolean;
 
 /** The partitions that are being read, in a group or not. */
-export interface Source {
+export interface RecordSource {
   /** Waits up to `timeoutMs` for records. */
-  poll(timeoutMs: number, visit: VisitReadRecord): Promise<void>;
+  poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void>;
   /** True when all requested records were read; never true for a source that waits for new records. */
   isAtEnd(): boolean;
 }
 
 /** Like `mayHaveSchema`, but without allocating the key, value and headers of a plain record. */
-export function mayBeEncoded(record: ShownRecord): boolean {
+export function mayBeEncoded(record: DisplayRecord): boolean {
   if (!(record instanceof FetchedRecord)) return mayHaveSchema(record);
   const { buffer, keyStart, keyLength, valueStart, valueLength, headerCount, headersStart, end } = record.cursor;
   if (hasSchemaAt(buffer, valueStart, valueLength) || hasSchemaAt(buffer, keyStart, keyLength)) return true;
@@ -42,7 +42,7 @@ export function mayBeEncoded(record: ShownRecord): boolean {
 }
 
 /** Copies a record, so that it can be kept. */
-export function copyOf(record: ShownRecord): ShownRecord {
+export function copyRecord(record: DisplayRecord): DisplayRecord {
   const { topic, partition, offset, timestampMs, timestampType, encoded } = record;
   const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
   const headers = record.headers.map(({ key, keyBytes, value }) => ({
@@ -69,14 +69,14 @@ export function copyOf(record: ShownRecord): ShownRecord {
  * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
  * range.
  */
-export function withinBounds(source: Source, { offset, since, until }: ConsumeOptions): Source {
+export function withinBounds(source: RecordSource, { offset, since, until }: ConsumeOptions): RecordSource {
   const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
   const hasTimes = sinceMs !== undefined || untilMs !== undefined;
   if (firstOffset <= 0 && !hasTimes) return source;
-  const isInTime = (timestampMs: number | undefined): boolean =>
+  const isInTimeRange = (timestampMs: number | undefined): boolean =>
     timestampMs !== undefined && timestampMs >= (sinceMs ?? 0) && timestampMs < (untilMs ?? Number.POSITIVE_INFINITY);
-  const isWithin = (record: ShownRecord): boolean =>
-    record.offset >= firstOffset && (!hasTimes || isInTime(record.timestampMs));
+  const isWithin = (record: DisplayRecord): boolean =>
+    record.offset >= firstOffset && (!hasTimes || isInTimeRange(record.timestampMs));
   return {
     isAtEnd: () => source.isAtEnd(),
     poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),

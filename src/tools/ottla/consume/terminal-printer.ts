@@ -1,19 +1,19 @@
 import { isUtf8 } from 'node:buffer';
 import type { ChalkInstance } from 'chalk';
 import { logDate } from '../../../base/java/log-date.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { prettyJson } from '../../terminal/pretty-json.ts';
-import { startOfLines } from '../../terminal/table-width.ts';
+import { truncateToLines } from '../../terminal/table-width.ts';
 import { loadChalk } from '../../terminal/terminal.ts';
 import type { ConsumeOptions } from './options.ts';
 import type { RecordPrinter } from './printers.ts';
 import { binaryText } from './safe-text.ts';
-import type { ShownRecord } from './sources.ts';
+import type { DisplayRecord } from './sources.ts';
 
 /** A value is truncated after this many terminal lines. */
 const MAX_VALUE_LINES = 100;
@@ -32,19 +32,20 @@ export async function terminalPrinter(
   hasManyTopics: boolean,
   io: CommandContext,
 ): Promise<RecordPrinter> {
-  const suggest = options.full === true ? undefined : (record: ShownRecord) => fullRecordCommand(record, options, io);
+  const truncationHint =
+    options.full === true ? undefined : (record: DisplayRecord) => fullRecordCommand(record, options, io);
   return new TerminalPrinter({
     chalk: await loadChalk(),
     columns: io.columns,
     nowMs: io.clock.nowMs(),
     hasManyTopics,
-    suggest,
+    truncationHint,
   });
 }
 
 /** The hint for a truncated record, with the command that prints it in full. */
 function fullRecordCommand(
-  { topic, partition, offset }: ShownRecord,
+  { topic, partition, offset }: DisplayRecord,
   options: ConsumeOptions,
   io: CommandContext,
 ): string {
@@ -60,7 +61,7 @@ function fullRecordCommand(
     ['--key-message', options.keyMessage],
     ...(options.importPath ?? []).map((directory) => ['--import-path', directory] as const),
   ] as const;
-  const words = [
+  const args = [
     ...(topic.startsWith('-') ? ['--topic', topic] : [topic]),
     ...['-p', String(partition), '-o', String(offset), '-n', '1', '-e', '--full'],
     ...(options.raw === true ? ['--raw'] : []),
@@ -70,7 +71,7 @@ function fullRecordCommand(
   const missing = [...(hasSettings ? ['-X settings'] : []), ...(hasCredentials ? ['--schema-registry'] : [])].join(
     ' and ',
   );
-  return `This shows all of it${missing && `, if you add your ${missing}`}:\n  ${suggestOnTarget(io, 'ottla consume', words)}`;
+  return `This shows all of it${missing && `, if you add your ${missing}`}:\n  ${suggestOnTarget(io, 'ottla consume', args)}`;
 }
 
 interface TerminalSettings {
@@ -80,7 +81,7 @@ interface TerminalSettings {
   /** True when records come from several topics; each record is then printed with its topic. */
   readonly hasManyTopics: boolean;
   /** Returns the hint for a truncated record. When undefined, nothing is truncated. */
-  readonly suggest: ((record: ShownRecord) => string) | undefined;
+  readonly truncationHint: ((record: DisplayRecord) => string) | undefined;
 }
 
 /** Formats a time in the local time zone; today's times have no date. */
@@ -101,81 +102,84 @@ class TerminalPrinter implements RecordPrinter {
     this.#settings = settings;
   }
 
-  print(record: ShownRecord, output: OutputBuffer): void {
-    const { chalk, nowMs, hasManyTopics, suggest } = this.#settings;
+  print(record: DisplayRecord, output: OutputBuffer): void {
+    const { chalk, nowMs, hasManyTopics, truncationHint } = this.#settings;
     const { timestampMs, topic, partition, offset, headers, key, value } = record;
     const time = timestampMs === undefined ? 'no time' : timeText(timestampMs, nowMs);
-    const place = `${hasManyTopics ? `${topic} ` : ''}${partition}:${offset}`;
-    const parts = [chalk.dim(`${time}  ${place}`)];
-    const cuts: string[] = [];
+    const position = `${hasManyTopics ? `${topic} ` : ''}${partition}:${offset}`;
+    const parts = [chalk.dim(`${time}  ${position}`)];
+    const truncations: string[] = [];
     if (headers.length > 0) {
-      const { text, isCut } = this.#headersText(headers);
+      const { text, isTruncated } = this.#headersText(headers);
       parts.push(chalk.dim(text));
-      if (isCut) cuts.push(`${counted(headers.length, 'header')} of ${sizeText(sizeOf(headers))}`);
+      if (isTruncated) truncations.push(`${pluralize(headers.length, 'header')} of ${sizeText(sizeOf(headers))}`);
     }
     if (key !== null) {
-      const { text, isCut } = this.#fieldText(key);
+      const { text, isTruncated } = this.#fieldText(key);
       parts.push(chalk.cyan(text || '""'));
-      if (isCut) cuts.push(`a key of ${sizeText(key.length)}`);
+      if (isTruncated) truncations.push(`a key of ${sizeText(key.length)}`);
     }
     const message = record.encoded?.value?.schema.message;
     if (message !== undefined) parts.push(chalk.dim(safeLine(message)));
-    const { text, isCut } = this.#valueText(value);
-    if (isCut) cuts.push(`a value of ${sizeText(value?.length ?? 0)}${record.encoded?.value ? ' as JSON' : ''}`);
+    const { text, isTruncated } = this.#valueText(value);
+    if (isTruncated)
+      truncations.push(`a value of ${sizeText(value?.length ?? 0)}${record.encoded?.value ? ' as JSON' : ''}`);
     output.text(`${parts.join('  ')}${text.includes('\n') ? '\n' : '  '}${text}\n`);
-    if (cuts.length > 0) output.text(`${chalk.yellow(`Cut: ${cuts.join(', ')}.`)} ${suggest?.(record)}\n`);
+    if (truncations.length > 0)
+      output.text(`${chalk.yellow(`Cut: ${truncations.join(', ')}.`)} ${truncationHint?.(record)}\n`);
   }
 
-  #headersText(headers: ShownRecord['headers']): Piece {
-    let [text, isCut] = ['', false];
+  #headersText(headers: DisplayRecord['headers']): FieldText {
+    let [text, isTruncated] = ['', false];
     for (const { key, keyBytes, value } of headers) {
-      if (text.length > MAX_HEADERS_LENGTH && this.#settings.suggest !== undefined)
-        return { text: `${text}  …`, isCut: true };
+      if (text.length > MAX_HEADERS_LENGTH && this.#settings.truncationHint !== undefined)
+        return { text: `${text}  …`, isTruncated: true };
       const name = this.#fieldText(keyBytes ?? Buffer.from(key));
-      const content = value === null ? whole('null') : this.#fieldText(value);
+      const content = value === null ? untruncated('null') : this.#fieldText(value);
       text += `${text === '' ? '' : '  '}${name.text}=${content.text}`;
-      isCut ||= name.isCut || content.isCut;
+      isTruncated ||= name.isTruncated || content.isTruncated;
     }
-    return { text, isCut };
+    return { text, isTruncated };
   }
 
-  #fieldText(bytes: Buffer): Piece {
+  #fieldText(bytes: Buffer): FieldText {
     if (!isUtf8(bytes)) return this.#binaryText(bytes);
-    if (this.#settings.suggest === undefined) return whole(safeLine(bytes.toString()));
-    return cut(safeLine(bytes.toString('utf8', 0, (MAX_FIELD_LENGTH + 2) * CHARACTER_BYTES)), 1, MAX_FIELD_LENGTH);
+    if (this.#settings.truncationHint === undefined) return untruncated(safeLine(bytes.toString()));
+    return truncate(safeLine(bytes.toString('utf8', 0, (MAX_FIELD_LENGTH + 2) * CHARACTER_BYTES)), 1, MAX_FIELD_LENGTH);
   }
 
-  #binaryText(bytes: Buffer): Piece {
-    if (bytes.length <= MAX_BINARY_BYTES || this.#settings.suggest === undefined) return whole(binaryText(bytes));
-    return { text: `${binaryText(bytes.subarray(0, MAX_BINARY_BYTES))}…`, isCut: true };
+  #binaryText(bytes: Buffer): FieldText {
+    if (bytes.length <= MAX_BINARY_BYTES || this.#settings.truncationHint === undefined)
+      return untruncated(binaryText(bytes));
+    return { text: `${binaryText(bytes.subarray(0, MAX_BINARY_BYTES))}…`, isTruncated: true };
   }
 
-  #valueText(value: Buffer | null): Piece {
-    const { chalk, columns, suggest } = this.#settings;
-    if (value === null) return whole(chalk.dim('null'));
-    if (value.length === 0) return whole(chalk.dim('""'));
+  #valueText(value: Buffer | null): FieldText {
+    const { chalk, columns, truncationHint } = this.#settings;
+    if (value === null) return untruncated(chalk.dim('null'));
+    if (value.length === 0) return untruncated(chalk.dim('""'));
     if (!isUtf8(value)) return this.#binaryText(value);
     const text = value.toString();
     const width = Math.min(columns, MAX_COLUMNS);
     // Only the start is formatted. It is far longer than the part that is shown.
-    const length = suggest === undefined ? text.length : 4 * MAX_VALUE_LINES * (width + 1);
-    const shown = prettyJson(text, columns, (name) => chalk.blue(name), length) ?? safeText(text.slice(0, length));
-    return suggest === undefined ? whole(shown) : cut(shown, MAX_VALUE_LINES, width);
+    const length = truncationHint === undefined ? text.length : 4 * MAX_VALUE_LINES * (width + 1);
+    const formatted = prettyJson(text, columns, (name) => chalk.blue(name), length) ?? safeText(text.slice(0, length));
+    return truncationHint === undefined ? untruncated(formatted) : truncate(formatted, MAX_VALUE_LINES, width);
   }
 }
 
-interface Piece {
+interface FieldText {
   readonly text: string;
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
-const whole = (text: string): Piece => ({ text, isCut: false });
+const untruncated = (text: string): FieldText => ({ text, isTruncated: false });
 
-function cut(text: string, lineCount: number, width: number): Piece {
-  const start = startOfLines(text, lineCount, width);
-  return start === undefined ? whole(text) : { text: `${start}…`, isCut: true };
+function truncate(text: string, lineCount: number, width: number): FieldText {
+  const start = truncateToLines(text, lineCount, width);
+  return start === undefined ? untruncated(text) : { text: `${start}…`, isTruncated: true };
 }
 
-function sizeOf(headers: ShownRecord['headers']): number {
+function sizeOf(headers: DisplayRecord['headers']): number {
   return headers.reduce((sum, { key, value }) => sum + Buffer.byteLength(key) + (value?.length ?? 0), 0);
 }

@@ -1,28 +1,28 @@
 /** `--where`: the search language of the web UI, applied to the records of `ottla consume`. */
 
 import { safeLine } from '../../../base/text/escape.ts';
-import { type Place, type QueriedRecord, sizeOfHeaders } from '../../../inspect/search/conditions.ts';
+import { type QueriedRecord, sizeOfHeaders, type TopicPartitionRef } from '../../../inspect/search/conditions.ts';
 import { parseQuery, type Query, QueryError } from '../../../inspect/search/query.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printNote } from '../../records/messages.ts';
-import { shownWidth } from '../../terminal/table-width.ts';
-import type { ShownRecord } from './sources.ts';
+import { displayWidth } from '../../terminal/table-width.ts';
+import type { DisplayRecord } from './sources.ts';
 
-export interface Where {
-  readonly matches: (record: ShownRecord) => boolean;
+export interface WhereFilter {
+  readonly matches: (record: DisplayRecord) => boolean;
   /** Warns when the query excludes all consumed partitions. */
-  warnIfExcluded(partitions: readonly Place[]): void;
+  warnIfExcluded(partitions: readonly TopicPartitionRef[]): void;
   /** Warns about queried fields that no record had. */
   warnAtEnd(): void;
 }
 
 /** Adapts a record for one call of `matches`. Fields are read lazily, as the query accesses them. */
-class Searched implements QueriedRecord {
-  readonly #record: ShownRecord;
+class QueryRecordAdapter implements QueriedRecord {
+  readonly #record: DisplayRecord;
   #valueText: string | null | undefined;
 
-  constructor(record: ShownRecord) {
+  constructor(record: DisplayRecord) {
     this.#record = record;
   }
 
@@ -42,7 +42,7 @@ class Searched implements QueriedRecord {
     return this.#record.timestampMs ?? -1;
   }
 
-  get headers(): ShownRecord['headers'] {
+  get headers(): DisplayRecord['headers'] {
     return this.#record.headers;
   }
 
@@ -79,13 +79,13 @@ async function queryOf(search: string, io: CommandContext): Promise<Query> {
     return query;
   } catch (error) {
     if (!(error instanceof QueryError)) throw error;
-    const pointer = `${' '.repeat(shownWidth(safeLine(search.slice(0, error.at))))}^`;
+    const pointer = `${' '.repeat(displayWidth(safeLine(search.slice(0, error.at))))}^`;
     throw usageError(`--where, character ${error.at + 1}: ${error.message}\n  ${safeLine(search)}\n  ${pointer}`);
   }
 }
 
 /** Parses the queries and prints their warnings. A record must match all of them. */
-export async function whereOf(searches: readonly string[], io: CommandContext): Promise<Where> {
+export async function parseWhere(searches: readonly string[], io: CommandContext): Promise<WhereFilter> {
   const queries: Query[] = [];
   for (const search of searches) queries.push(await queryOf(search, io));
   const warn = (textsOf: (query: Query) => readonly string[]): void => {
@@ -97,11 +97,14 @@ export async function whereOf(searches: readonly string[], io: CommandContext): 
   warn(({ remarks }) => remarks);
   return {
     matches: (record) => {
-      const searched = new Searched(record);
-      return queries.every(({ matches }) => matches(searched));
+      const adapter = new QueryRecordAdapter(record);
+      return queries.every(({ matches }) => matches(adapter));
     },
     warnIfExcluded: (partitions) => {
-      if (partitions.length === 0 || partitions.some((place) => queries.every(({ covers }) => covers(place) !== false)))
+      if (
+        partitions.length === 0 ||
+        partitions.some((partition) => queries.every(({ covers }) => covers(partition) !== false))
+      )
         return;
       printNote(io, '--where leaves out all partitions that are read; only the topics in the arguments are searched');
     },

@@ -1,19 +1,19 @@
 /** Declarations shared by the test API commands: `wait`, `clear`, `seed`, `fault`, `requests` and `force`. */
 import type { Option } from 'commander';
 import { option } from '../../framework/options/option.ts';
-import { notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import type { sendCall } from './send-call.ts';
 
-export const CONTROL_READ = { connects: true, json: 'document', watch: 'hidden' } as const;
-export const CONTROL_WRITE = { ...CONTROL_READ, writes: true } as const;
-export const USES_URL = 'If OTTLA_URL is set, it is the default address.';
-export const NEEDS_CONTROL = `A broker with persistent data must have been started with --allow-control.\n${USES_URL}`;
+export const TEST_API_READ = { connects: true, json: 'document', watch: 'hidden' } as const;
+export const TEST_API_WRITE = { ...TEST_API_READ, writes: true } as const;
+export const OTTLA_URL_HELP = 'If OTTLA_URL is set, it is the default address.';
+export const ALLOW_CONTROL_HELP = `A broker with persistent data must have been started with --allow-control.\n${OTTLA_URL_HELP}`;
 
-export const nonNegative = wholeNumber(0, 0x7fffffff);
-export const positive = wholeNumber(1, 0x7fffffff);
+export const nonNegative = integerInRange(0, 0x7fffffff);
+export const positive = integerInRange(1, 0x7fffffff);
 
 /** {@link sendCall}, loaded on first use. */
-export const callBroker: typeof sendCall = (...call) =>
+export const callTestApi: typeof sendCall = (...call) =>
   import('./send-call.ts').then((module) => module.sendCall(...call));
 
 export const requestFilters = (): Option[] => [

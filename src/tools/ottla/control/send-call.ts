@@ -7,8 +7,8 @@ import { KafkaClient } from '../../../client/index.ts';
 import { Wait } from '../../../client/waits.ts';
 import type { Call } from '../../../control/call.ts';
 import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
-import { errorIn } from '../../../control/remote.ts';
-import { CONTROL_PATH } from '../../../http/answer.ts';
+import { parseErrorResponse } from '../../../control/remote.ts';
+import { TEST_API_PATH } from '../../../http/answer.ts';
 import {
   type HttpCall,
   type HttpResponse,
@@ -24,8 +24,8 @@ import { WaitReporter } from '../../connection/wait-reporter.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { isListening } from '../../instances/local-broker.ts';
-import { classified } from '../../records/messages.ts';
-import { isAmong } from '../../targeting/local-default.ts';
+import { toCommandError } from '../../records/messages.ts';
+import { sharesAddress } from '../../targeting/local-default.ts';
 import { TargetError } from '../../targeting/words.ts';
 
 /** The timeout of a call, in addition to its own `timeoutMs`. */
@@ -35,19 +35,19 @@ const RESEED_TIMEOUT_MS = 3_600_000;
 const PROBE_MS = 5000;
 
 /** The broker that gets the requests of a call. */
-interface Receiver {
+interface Endpoint {
   readonly target: HttpTarget;
   /** Watches the cluster during the call. Undefined with OTTLA_URL, whose port may not speak Kafka's protocol. */
   readonly client: KafkaClient | undefined;
 }
 
 /** Picks the first broker that responds. Connecting is not enough, because a frozen broker also accepts connections. */
-async function receiverOf(changesData: boolean, io: CommandContext): Promise<Receiver> {
+async function findEndpoint(changesData: boolean, io: CommandContext): Promise<Endpoint> {
   const { target, settings } = await openTarget(io, { takesUrl: true, changesData });
   const { url, bootstrapServers: addresses } = target;
   const isHttps = url?.protocol === 'https:';
-  const used = io.env['OTTLA_USE'];
-  if (used && isAmong(addresses, used)) {
+  const externalServers = io.env['OTTLA_USE'];
+  if (externalServers && sharesAddress(addresses, externalServers)) {
     const hint = 'Run it inside ottla exec, without --bootstrap-server and --command-config.';
     throw new TargetError(`${addresses} is the Kafka of OTTLA_USE, which takes no calls by HTTP`, hint);
   }
@@ -55,7 +55,7 @@ async function receiverOf(changesData: boolean, io: CommandContext): Promise<Rec
   const properties = new Map([['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'], ...settings]);
   // The settings are for the external cluster. `ottla exec` serves OTTLA_URL with the same authentication, but without
   // TLS.
-  if (used && url !== undefined && !isHttps)
+  if (externalServers && url !== undefined && !isHttps)
     properties.set('security.protocol', properties.get('security.protocol')?.replace(/SSL$/i, 'PLAINTEXT') ?? '');
   const client = await KafkaClient.create('admin', properties, { guard: target.guard });
   const route = await routeOf(client).finally(() => client.close());
@@ -63,16 +63,16 @@ async function receiverOf(changesData: boolean, io: CommandContext): Promise<Rec
     .split(',')
     .flatMap((text) => parseHostPort(text.trim()) ?? [])
     .map((address) => ({ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }));
-  const answered = new AbortController();
+  const probeAbort = new AbortController();
   const probe = async (target: HttpTarget): Promise<HttpTarget> => {
     route.checkOwner?.(target.address);
     if (targets.length > 1)
-      await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: answered.signal });
+      await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: probeAbort.signal });
     return target;
   };
   const first = await Promise.any(targets.map(probe))
     .catch((error: AggregateError) => Promise.reject(error.errors[0]))
-    .finally(() => answered.abort());
+    .finally(() => probeAbort.abort());
   const watcher =
     url === undefined ? KafkaClient.create('admin', properties, new WaitReporter(io).environment) : undefined;
   return { target: first, client: await watcher };
@@ -88,7 +88,7 @@ export function requestOf({ method, path }: Call, input: Readonly<Record<string,
   });
   const workMs = input['reseed'] === true ? RESEED_TIMEOUT_MS : TIMEOUT_MS;
   const timeoutMs = Math.min(workMs + Number(input['timeoutMs'] ?? 0), 0x7fffffff);
-  const request = { method, path: CONTROL_PATH + filled, timeoutMs };
+  const request = { method, path: TEST_API_PATH + filled, timeoutMs };
   if (method === 'POST') return { ...request, body: Buffer.from(JSON.stringify(Object.fromEntries(fields))) };
   const query = new URLSearchParams(Array.from(fields, ([name, value]): [string, string] => [name, String(value)]));
   return query.size === 0 ? request : { ...request, path: `${request.path}?${query}` };
@@ -100,26 +100,26 @@ export function sendCall<Name extends CallName>(
   input: Readonly<Record<string, unknown>>,
   io: CommandContext,
 ): Promise<ResultOf<Name>> {
-  return resultOf(name, io, (target) => sendRequest(target, requestOf(CALLS[name], input)));
+  return executeCall(name, io, (target) => sendRequest(target, requestOf(CALLS[name], input)));
 }
 
 /** Explains why a call got no response. Without an endpoint, it was never sent. */
-async function noResponseError(error: unknown, receiver: Receiver | undefined): Promise<CommandError> {
+async function noResponseError(error: unknown, endpoint: Endpoint | undefined): Promise<CommandError> {
   if (error instanceof CommandError) return error;
-  if (hasReason(error, 'read-only', 'other-cluster')) return (await classified(error)).with({ outcome: 'refused' });
+  if (hasReason(error, 'read-only', 'other-cluster')) return (await toCommandError(error)).with({ outcome: 'refused' });
   const failed = (code: ErrorCode, message: string, hint?: string): CommandError =>
-    new CommandError(code, message, { hint, outcome: receiver === undefined ? 'refused' : 'unknown' });
-  const { address = { host: '', port: 0 }, route } = receiver?.target ?? {};
+    new CommandError(code, message, { hint, outcome: endpoint === undefined ? 'refused' : 'unknown' });
+  const { address = { host: '', port: 0 }, route } = endpoint?.target ?? {};
   const { host, port } = tunnelTo(route?.tunnels ?? [], address) ?? address;
-  const unknown = receiver === undefined ? '' : '; it is not known how much of the work was done';
-  if (receiver !== undefined && !(await isListening(host, port)))
+  const unknown = endpoint === undefined ? '' : '; it is not known how much of the work was done';
+  if (endpoint !== undefined && !(await isListening(host, port)))
     return failed('BROKER_UNREACHABLE', `the broker at ${host}:${port} has stopped before it answered${unknown}`);
   const message = `no answer by HTTP: ${messageOf(error)}`;
   const hint =
     'This call needs an ottla broker that was not started with --no-page, and its TLS settings in --command-config.';
   if (!(error instanceof HttpTimeout)) return failed('BROKER_UNREACHABLE', message, hint);
   const { problemOf } = await import('../../../inspect/cause.ts');
-  const cause = receiver?.client && (await problemOf(receiver.client, new Wait({}, 0)));
+  const cause = endpoint?.client && (await problemOf(endpoint.client, new Wait({}, 0)));
   return failed('REQUEST_TIMED_OUT', `${cause?.text ?? message}${unknown}`);
 }
 
@@ -128,7 +128,7 @@ function responseError(name: CallName, { status, body }: HttpResponse): CommandE
     const details = { hint: 'It may be an older ottla.', outcome: 'refused' } as const;
     return new CommandError('UNSUPPORTED_VERSION', `this broker does not know the call ${name}`, details);
   }
-  const { errorName, message } = errorIn(body);
+  const { errorName, message } = parseErrorResponse(body);
   // `seed` and `clear` take many steps, so an error may come after some changes.
   const hasSteps = name === 'seed' || name === 'clear';
   const isDenied = status === 401 || (status === 403 && errorName === 'POLICY_VIOLATION');
@@ -141,22 +141,24 @@ function responseError(name: CallName, { status, body }: HttpResponse): CommandE
  * Runs the requests of a call. `send` returns the last response.
  * @param topics the topics that the call writes to
  */
-export async function resultOf<Name extends CallName>(
+export async function executeCall<Name extends CallName>(
   name: Name,
   io: CommandContext,
   send: (target: HttpTarget) => Promise<HttpResponse>,
   topics: readonly string[] = [],
 ): Promise<ResultOf<Name>> {
   const isWrite = CALLS[name].method !== 'GET';
-  let receiver: Receiver | undefined;
+  let endpoint: Endpoint | undefined;
   const exchange = async (): Promise<HttpResponse> => {
-    receiver = await receiverOf(isWrite, io);
-    const { target, client } = receiver;
+    endpoint = await findEndpoint(isWrite, io);
+    const { target, client } = endpoint;
     if (client === undefined) return send(target);
     // The broker does the work, so only the state of its cluster can tell why that takes long.
-    return client.waits.during({ topics, isLongWork: true, isWrite }, () => send(target)).finally(() => client.close());
+    return client.waits
+      .track({ topics, isLongRunning: true, isWrite }, () => send(target))
+      .finally(() => client.close());
   };
-  const response = await exchange().catch(async (error) => Promise.reject(await noResponseError(error, receiver)));
+  const response = await exchange().catch(async (error) => Promise.reject(await noResponseError(error, endpoint)));
   const result = parseObject(response.body);
   if (response.status !== 200 || result === undefined) throw responseError(name, response);
   return result as ResultOf<Name>;

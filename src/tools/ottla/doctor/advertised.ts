@@ -5,12 +5,12 @@
 
 import { UNKNOWN_HOST } from '../../../client/connections/address-watch.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from '../../../client/connections/broker-identity.ts';
-import { isSamePlace } from '../../../client/connections/link.ts';
-import type { Exchange, NodeNews } from '../../../client/environment.ts';
+import { isSameAddress } from '../../../client/connections/link.ts';
+import type { ConnectionEvent, Exchange } from '../../../client/environment.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { otherClusterFinding, unreachableFinding } from '../../../doctor/addresses.ts';
 import { requestOptions } from '../../../doctor/collect-cluster.ts';
-import type { ClusterFacts } from '../../../doctor/facts.ts';
+import type { ClusterHealth } from '../../../doctor/facts.ts';
 import { findingOf } from '../../../doctor/rule.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { hostPortText } from '../../../network/tunnels.ts';
@@ -18,16 +18,16 @@ import { isUnknownHost } from '../../connection/broker-watch.ts';
 
 /** Records the outcomes of the doctor's own connections to advertised addresses. */
 export class AdvertisedAddresses {
-  readonly #events = new Map<string, NodeNews>();
+  readonly #events = new Map<string, ConnectionEvent>();
 
   readonly #clusterIds = new Set<string>();
 
-  readonly answered = ({ response }: Exchange): void => {
+  readonly onResponse = ({ response }: Exchange): void => {
     if ('clusterId' in response && typeof response.clusterId === 'string') this.#clusterIds.add(response.clusterId);
   };
 
   /** True when a broker has reported its cluster id, so the address and the credentials are right. */
-  get hasAnswered(): boolean {
+  get hasResponded(): boolean {
     return this.#clusterIds.size > 0;
   }
 
@@ -37,14 +37,14 @@ export class AdvertisedAddresses {
     return otherClusterFinding(addresses, [...this.#clusterIds], [...this.#events.keys()]);
   }
 
-  onConnectionEvent(event: NodeNews): void {
+  onConnectionEvent(event: ConnectionEvent): void {
     const address = `${event.host}:${event.port}`;
     const wasReached = ['accepted', 'serving'].includes(this.#events.get(address)?.state ?? '');
     if (!event.isBootstrap && event.state !== 'connecting' && !wasReached) this.#events.set(address, event);
   }
 
   /** Replaces the finding about an unresponsive broker when its advertised address is the cause. */
-  explain(finding: Finding, { nodes }: ClusterFacts): Finding {
+  explain(finding: Finding, { nodes }: ClusterHealth): Finding {
     const node = finding.rule === 'broker-silent' ? nodes.get(finding.about.node ?? -1) : undefined;
     const event = node && this.#events.get(node.address);
     const isUnknown = isUnknownHost(event?.error);
@@ -76,20 +76,20 @@ export async function misroutedFindings(client: KafkaClient): Promise<Finding[]>
 }
 
 /** One finding for each broker whose address is unreachable, when all are. The last one has the hint. */
-export function cutOffFindings(client: KafkaClient | undefined): Finding[] {
-  const { brokers = [], hint = '' } = client?.environment.guard?.addresses?.cutOff ?? {};
+export function unreachableAddressFindings(client: KafkaClient | undefined): Finding[] {
+  const { brokers = [], hint = '' } = client?.environment.guard?.addresses?.unreachable ?? {};
   return brokers.map((address, i) => {
-    const node = client?.knownNodes.find((broker) => isSamePlace(broker, address));
-    const unknownHost = address.why === UNKNOWN_HOST ? address.host : undefined;
+    const node = client?.knownNodes.find((broker) => isSameAddress(broker, address));
+    const unknownHost = address.reason === UNKNOWN_HOST ? address.host : undefined;
     const finding = unreachableFinding(node?.id ?? -1, hostPortText(address), unknownHost);
     return i === brokers.length - 1 ? { ...finding, evidence: [hint] } : finding;
   });
 }
 
 /** Replaces the findings that report these brokers as unresponsive with {@link unreachableAddressFindings}. */
-export function withCutOff(findings: readonly Finding[], client: KafkaClient): Finding[] {
-  const cutOff = cutOffFindings(client);
+export function withUnreachableAddresses(findings: readonly Finding[], client: KafkaClient): Finding[] {
+  const unreachable = unreachableAddressFindings(client);
   const isExplained = ({ rule, about }: Finding): boolean =>
-    rule === 'broker-silent' && cutOff.some((finding) => finding.about.node === about.node);
-  return [...cutOff, ...findings.filter((finding) => !isExplained(finding))];
+    rule === 'broker-silent' && unreachable.some((finding) => finding.about.node === about.node);
+  return [...unreachable, ...findings.filter((finding) => !isExplained(finding))];
 }

@@ -20,5 +20,5 @@ export const command = defineCommand({
   json: 'document',
   exitCodes: { 0: 'No problems', 1: 'Problems were found', 2: 'No broker answers' },
   hints: CLUSTER_HINTS,
-  run: async (_args, options: DoctorOptions, io) => (await import('./examine.ts')).examine(options, io),
+  run: async (_args, options: DoctorOptions, io) => (await import('./examine.ts')).runDoctor(options, io),
 });

@@ -8,7 +8,7 @@ const SETTINGS_FILE = 'into a file and name it with --command-config';
 
 /** The rule names for the reasons why no broker responds at an address. */
 export type ConnectionRule =
-  | keyof ReturnType<typeof sentencesFor>
+  | keyof ReturnType<typeof messagesFor>
   | 'wrong-address'
   | 'unknown-host'
   | 'nothing-listens'
@@ -17,14 +17,14 @@ export type ConnectionRule =
   | 'no-answer';
 
 /** The result of probing a port. */
-interface Port {
+interface PortProbe {
   readonly isTls: boolean;
-  readonly isPlain: boolean;
+  readonly isPlaintext: boolean;
   /** True when the broker has answered ApiVersions and then closed the connection. */
   readonly requiresSasl: boolean;
 }
 
-function sentencesFor(address: string, protocol: string, codes: string) {
+function messagesFor(address: string, protocol: string, codes: string) {
   const certificate = `The certificate of ${address}`;
   return {
     'certificate-expired': `${certificate} ${codes.includes('EXPIRED') ? 'has expired' : 'is not valid yet'}. The broker needs a new one, unless the clock of this machine is wrong.`,
@@ -42,24 +42,24 @@ function sentencesFor(address: string, protocol: string, codes: string) {
 }
 
 /** The rule and message for a failed TLS handshake or authentication, or for a security protocol mismatch. */
-export function connectionProblemOf(address: string, error: unknown, protocol: string, port: Port) {
+export function connectionProblemOf(address: string, error: unknown, protocol: string, port: PortProbe) {
   const causes = causesOf(error);
   const codes = causes.map((cause) => (cause as NodeJS.ErrnoException).code ?? '').join(' ');
   const hasName = (name: string) => causes.some((cause) => cause instanceof KafkaError && cause.errorName === name);
   const isHandshake = causes.some((cause) => cause instanceof TlsError);
-  const sentences = sentencesFor(address, protocol, codes);
-  const problem = (rule: keyof typeof sentences) => ({ rule, sentence: sentences[rule] });
+  const messages = messagesFor(address, protocol, codes);
+  const problem = (rule: keyof typeof messages) => ({ rule, sentence: messages[rule] });
   if (/CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/.test(codes)) return problem('certificate-expired');
   if (/SELF_SIGNED|UNABLE_TO_(?:GET_ISSUER|VERIFY)|CERT_SIGNATURE_FAILURE/.test(codes))
     return problem('certificate-untrusted');
   if (codes.includes('ALTNAME_INVALID')) return problem('certificate-of-other-host');
   if (/ALERT_\w*(?:CERTIFICATE|UNKNOWN_CA)/.test(codes)) return problem('client-certificate');
-  if (isHandshake && !port.isPlain) return problem('tls-failed');
+  if (isHandshake && !port.isPlaintext) return problem('tls-failed');
   if (hasName('ILLEGAL_SASL_STATE')) return problem('needless-login');
   if (hasName('UNSUPPORTED_SASL_MECHANISM')) return problem('wrong-mechanism');
   if (hasName('SASL_AUTHENTICATION_FAILED') && !isHandshake) return problem('wrong-password');
   if (port.isTls && !protocol.endsWith('SSL')) return problem('tls-port');
-  if (port.isPlain && protocol.endsWith('SSL')) return problem('needless-tls');
+  if (port.isPlaintext && protocol.endsWith('SSL')) return problem('needless-tls');
   if (port.requiresSasl && !protocol.startsWith('SASL')) return problem('missing-login');
   // With TLS 1.3 the broker checks the client's certificate after the handshake, and may only close the connection.
   return port.isTls && !port.requiresSasl && protocol === 'SSL' ? problem('client-certificate') : undefined;

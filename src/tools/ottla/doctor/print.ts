@@ -1,6 +1,6 @@
-import { count, counted, plural } from '../../../base/text/counts.ts';
+import { formatCount, plural, pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { forDisplay } from '../../../doctor/display.ts';
+import { findingsForDisplay } from '../../../doctor/display.ts';
 import { groupsText } from '../../../doctor/gaps.ts';
 import type { Diagnosis, Finding } from '../../../doctor/types.ts';
 import { suggestionLines } from '../../../inspect/suggestion.ts';
@@ -40,7 +40,7 @@ export async function diagnosisText(diagnosis: Required<Diagnosis>, group: strin
   const chalk = await loadChalk();
   const bold = (text: string) => (io.terminal.stdout ? chalk.bold(text) : text);
   const lines: string[] = [];
-  for (const finding of forDisplay(
+  for (const finding of findingsForDisplay(
     findings.filter((it) => !isSkippedCheck(it)),
     group !== undefined,
   ))
@@ -49,12 +49,12 @@ export async function diagnosisText(diagnosis: Required<Diagnosis>, group: strin
     rule === 'group-unclear' && !group ? (about.group ?? []) : [],
   );
   const status = unknown.length === 0 ? '' : `The status of ${groupsText(unknown)} is unknown; --group shows why.`;
-  const skipped = unchecked.length === 0 ? '' : `, ${count(unchecked.length)} skipped`;
-  const passed = `${counted(checked.length, 'check')} passed${skipped}${status ? `. ${status}` : '; --output json lists them.'}`;
+  const skipped = unchecked.length === 0 ? '' : `, ${formatCount(unchecked.length)} skipped`;
+  const passed = `${pluralize(checked.length, 'check')} passed${skipped}${status ? `. ${status}` : '; --output json lists them.'}`;
   if (headline !== null) lines.push(`${bold(`${headline}.`)} ${passed}`);
   else if (status) lines.push(status);
   lines.push(...findings.filter(isSkippedCheck).map(({ sentence }) => safeLine(sentence)));
-  const more = `${count(leftOutCount)} more ${plural(leftOutCount, 'problem or warning', 'problems or warnings')}`;
+  const more = `${formatCount(leftOutCount)} more ${plural(leftOutCount, 'problem or warning', 'problems or warnings')}`;
   if (leftOutCount > 0) lines.push(`Without --group and --topic, the doctor shows ${more}.`);
   return lines.map((line) => `${line}\n`).join('');
 }

@@ -35,10 +35,10 @@ export const command = defineCommand({
     127: 'The command was not found',
   },
   configure: (parser) => parser.usage('[options] -- <command> [arguments]').passThroughOptions(),
-  async run(words, options: StartFlags, io) {
-    if (words.length === 0 && options.untilStdinEnds !== true)
+  async run(args, options: StartFlags, io) {
+    if (args.length === 0 && options.untilStdinEnds !== true)
       throw usageError("missing required argument 'command'", 'For example: ottla exec -- npm test');
-    if (words.length > 0 && options.untilStdinEnds === true) throw usageError('--until-stdin-ends takes no command');
-    return { exitCode: await (await import('./execute.ts')).execute(words, options, io) };
+    if (args.length > 0 && options.untilStdinEnds === true) throw usageError('--until-stdin-ends takes no command');
+    return { exitCode: await (await import('./execute.ts')).execute(args, options, io) };
   },
 });

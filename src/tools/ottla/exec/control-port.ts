@@ -13,21 +13,24 @@ export function report(io: CommandContext, message: string): void {
  * Listens on the local port of OTTLA_URL. The server is loaded on the first connection, because many commands never use
  * it.
  */
-export async function openControlPort(given: Omit<LauncherServerOptions, 'clock' | 'logger'>, io: CommandContext) {
+export async function openTestApiPort(
+  serverOptions: Omit<LauncherServerOptions, 'clock' | 'logger'>,
+  io: CommandContext,
+) {
   const logger = { ...silentLogger, error: (message: string, cause: unknown) => report(io, `${message}: ${cause}`) };
-  const options = { ...given, clock: io.clock, logger };
+  const options = { ...serverOptions, clock: io.clock, logger };
   let loaded: Promise<LauncherServer> | undefined;
   const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
     socket.on('error', () => {});
-    loaded ??= import('../../../control/http/launcher-server.ts').then((part) => new part.LauncherServer(options));
-    loaded.then((calls) => calls.accept(socket)).catch(() => socket.destroy());
+    loaded ??= import('../../../control/http/launcher-server.ts').then((module) => new module.LauncherServer(options));
+    loaded.then((apiServer) => apiServer.accept(socket)).catch(() => socket.destroy());
   });
   const port = await listenOn(server, '127.0.0.1', 0);
   return {
     url: `${options.keyStore === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
     close() {
       server.close();
-      loaded?.then((calls) => calls.close()).catch(() => {});
+      loaded?.then((apiServer) => apiServer.close()).catch(() => {});
     },
   };
 }

@@ -1,6 +1,6 @@
 import { startCommand } from '../../../base/system/processes/user-command.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
-import { type CommandContext, EXIT_CODE_OF, type Interrupt } from '../../framework/context.ts';
+import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { readStartValues } from '../start-options/start-values.ts';
 import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
@@ -50,24 +50,24 @@ async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io
 
 /** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
 export async function execute(command: readonly string[], options: StartFlags, io: CommandContext): Promise<number> {
-  let interrupted: Interrupt | undefined;
+  let interrupted: ShutdownSignal | undefined;
   // Handle signals for the whole lifetime of the brokers: an unhandled one would kill this process and orphan the
   // command.
   const unhook = io.onInterrupt((signal) => {
     interrupted = signal;
   }, 'the brokers to stop cleanly');
   try {
-    const start = io.env['OTTLA_USE'] ? (await import('./real-kafka.ts')).useRealKafka : startPrivateCluster;
+    const start = io.env['OTTLA_USE'] ? (await import('./real-kafka.ts')).useExternalCluster : startPrivateCluster;
     const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
     try {
-      if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
+      if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);
       return await runCommand(command, { ...io.env, OTTLA_PROFILE: undefined, ...cluster.variables }, io);
     } finally {
       await cluster.close();
     }
   } catch (error) {
-    if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
+    if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
     throw error;
   } finally {
     unhook();

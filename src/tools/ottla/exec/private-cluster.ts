@@ -5,7 +5,7 @@ import { type ContainerAddresses, containerAddressesOf } from '../../../cluster/
 import { launchCluster } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
-import { clusterTarget } from '../../../control/cluster-target.ts';
+import { launchedTestCluster } from '../../../control/cluster-target.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { planOf } from '../../../node/options/cluster-plan.ts';
@@ -14,8 +14,8 @@ import { NO_SECURITY } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { missingBridgeText } from '../../instances/container-access.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
-import { openControlPort, report } from './control-port.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { openTestApiPort, report } from './control-port.ts';
 import { addressVariables } from './variables.ts';
 
 /** Brokers on free ports with a temporary data directory. */
@@ -41,15 +41,15 @@ export async function startPrivateCluster(
   checkOverrides(config, 'ottla exec chooses ports and directories; for authentication and TLS see --user and --tls');
   const plan = planOf({ brokers: 1, ...options });
   const security = { ...NO_SECURITY, ...plan.security };
-  const environment = { fileSystem: unsyncedFileSystem, clock, random, skipsSyncs: true };
+  const environment = { fileSystem: unsyncedFileSystem, clock, random, skipsFsync: true };
   const { running, cluster } = await launchCluster(plan, { ...options, environment, isCancelled });
-  const folder = running.dataDir;
+  const dataDir = running.dataDir;
   try {
-    const target = clusterTarget(cluster, running);
+    const target = launchedTestCluster(cluster, running);
     if (seed !== undefined && !isCancelled())
-      await writeStartSeed(target, { seed, startedMs: 0 }, lifecycleOf(io, io.name));
-    const keyStore = security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined;
-    const control = await openControlPort({ target, security, keyStore, brokerUrl: () => running.url }, io);
+      await writeStartSeed(target, { seed, startedMs: 0 }, createLifecycleContext(io, io.name));
+    const keyStore = security.tls ? nodeFileSystem.readFile(join(dataDir, SECURITY_FILE_NAMES.keyStore)) : undefined;
+    const testApi = await openTestApiPort({ target, security, keyStore, brokerUrl: () => running.url }, io);
     for (const warning of cluster.startWarnings()) report(io, warning);
     const access = userAccess(cluster);
     const containers = containerAddressesOf(cluster.spec);
@@ -57,16 +57,16 @@ export async function startPrivateCluster(
     if (missingBridge !== undefined) report(io, missingBridge);
     const variables = {
       ...addressVariables(cluster.bootstrapServers, access.tls),
-      ...clientVariables(access, folder),
-      OTTLA_URL: control.url,
+      ...clientVariables(access, dataDir),
+      OTTLA_URL: testApi.url,
       OTTLA_CONTAINER_BOOTSTRAP_SERVERS: containers?.bootstrapServers,
       OTTLA_CONTAINER_SCHEMA_REGISTRY_URL: containers?.registryUrl,
       OTTLA_CONTAINER_URL: containers?.registryUrl,
       [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
-      [EXEC_DIRECTORY_VARIABLE]: folder,
+      [EXEC_DIRECTORY_VARIABLE]: dataDir,
     };
     const close = (): Promise<void> => {
-      control.close();
+      testApi.close();
       return running.close();
     };
     return { variables, containers, close };

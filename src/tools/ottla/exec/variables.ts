@@ -26,7 +26,7 @@ export const REGISTRY_VARIABLES = [
   'RPK_REGISTRY_HOSTS',
 ] as const;
 
-const OF_ONE: ReadonlySet<string> = new Set(['KAFKA_BROKER', 'KAFKA_URL']);
+const SINGLE_BROKER_VARIABLES: ReadonlySet<string> = new Set(['KAFKA_BROKER', 'KAFKA_URL']);
 
 /**
  * Returns the environment variables for a command that uses the brokers at `bootstrapServers`. The first broker is the schema
@@ -35,7 +35,7 @@ const OF_ONE: ReadonlySet<string> = new Set(['KAFKA_BROKER', 'KAFKA_URL']);
 export function addressVariables(bootstrapServers: string, hasTls: boolean): Record<string, string> {
   const [first = ''] = bootstrapServers.split(',');
   return Object.fromEntries([
-    ...ADDRESS_VARIABLES.map((name) => [name, OF_ONE.has(name) ? first : bootstrapServers]),
+    ...ADDRESS_VARIABLES.map((name) => [name, SINGLE_BROKER_VARIABLES.has(name) ? first : bootstrapServers]),
     ...REGISTRY_VARIABLES.map((name) => [
       name,
       name.endsWith('_URL') ? `${hasTls ? 'https' : 'http'}://${first}` : first,

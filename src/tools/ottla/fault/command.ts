@@ -1,12 +1,12 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { CONTROL_WRITE, NEEDS_CONTROL } from '../control/options.ts';
+import { ALLOW_CONTROL_HELP, TEST_API_WRITE } from '../control/options.ts';
 
 export const command = defineCommand({
-  ...CONTROL_WRITE,
+  ...TEST_API_WRITE,
   name: 'fault',
   aliases: ['faults'],
   summary: 'Inject errors, delays and disconnects into requests',
-  description: NEEDS_CONTROL,
+  description: ALLOW_CONTROL_HELP,
   examples: {
     'ottla fault add --api Produce --topic orders --error NOT_ENOUGH_REPLICAS --times 2': 'Fail two writes to a topic',
     'ottla fault list': 'List the faults and their hits',

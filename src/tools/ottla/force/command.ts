@@ -1,11 +1,11 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { CONTROL_WRITE, NEEDS_CONTROL } from '../control/options.ts';
+import { ALLOW_CONTROL_HELP, TEST_API_WRITE } from '../control/options.ts';
 
 export const command = defineCommand({
-  ...CONTROL_WRITE,
+  ...TEST_API_WRITE,
   name: 'force',
   summary: 'Trigger a rebalance, timeout, log cleanup or leader change',
-  description: `Each subcommand returns when clients can see its effect. ${NEEDS_CONTROL}`,
+  description: `Each subcommand returns when clients can see its effect. ${ALLOW_CONTROL_HELP}`,
   examples: {
     'ottla force rebalance billing': 'Rebalance a consumer group',
     'ottla force compact prices': 'Compact a topic now',

@@ -1,13 +1,13 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { fullDurationText } from '../../../base/text/durations.ts';
 import type { CallName, ResultOf } from '../../../control/calls.ts';
 import type { Cleanup, CoordinatorMove } from '../../../control/force/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandDeclaration } from '../../framework/declaration.ts';
-import { duration } from '../../framework/options/duration.ts';
+import { durationParser } from '../../framework/options/duration.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { CONTROL_WRITE, callBroker, NEEDS_CONTROL, nonNegative } from '../control/options.ts';
+import { ALLOW_CONTROL_HELP, callTestApi, nonNegative, TEST_API_WRITE } from '../control/options.ts';
 
 /** Declares a subcommand whose arguments and options map to the fields of a test API call. */
 function subcommandFor<Name extends CallName>(
@@ -19,13 +19,13 @@ function subcommandFor<Name extends CallName>(
   const parserOf = (i: number): ((text: string) => string | number) =>
     fields[i] === 'partition' || fields[i] === 'node' ? nonNegative : notEmpty;
   return {
-    ...CONTROL_WRITE,
+    ...TEST_API_WRITE,
     ...declaration,
-    description: NEEDS_CONTROL,
+    description: ALLOW_CONTROL_HELP,
     configure: (command) => command.registeredArguments.map((argument, i) => argument.argParser(parserOf(i))),
     async run(args, options, io) {
       const input = Object.fromEntries(args.map((text, i) => [fields[i], parserOf(i)(text)]));
-      const json = await callBroker(call, { ...options, ...input }, io);
+      const json = await callTestApi(call, { ...options, ...input }, io);
       if (options.afterMs !== undefined)
         io.stderr.write(`${io.name}: acted as if ${fullDurationText(options.afterMs)} had passed\n`);
       return { json, text: textOf(json) };
@@ -39,42 +39,43 @@ const TRANSACTION = { '<transactional-id>': 'The transactional.id of the produce
 const NODE = { '[node]': 'Broker to move to (default: the next in-sync replica)' };
 
 const cleanupOptions = (io: CommandContext) => [
-  storedAs('afterMs', option('--after <duration>', 'Act as if this time had passed, such as 8d', duration(io))),
+  storedAs('afterMs', option('--after <duration>', 'Act as if this time had passed, such as 8d', durationParser(io))),
 ];
-const removed = ({ removedRecords }: Cleanup): string => `removed ${counted(removedRecords, 'record')}`;
-const moved = ({ coordinator, previousCoordinator }: CoordinatorMove): string =>
+const formatCleanup = ({ removedRecords }: Cleanup): string => `removed ${pluralize(removedRecords, 'record')}`;
+const formatCoordinatorMove = ({ coordinator, previousCoordinator }: CoordinatorMove): string =>
   coordinator === previousCoordinator
     ? `node ${coordinator} is the coordinator already`
     : `moved the coordinator from node ${previousCoordinator} to ${coordinator}`;
-const elected = ({ leader, previousLeader }: ResultOf<'moveLeader'>): string =>
+const formatLeaderMove = ({ leader, previousLeader }: ResultOf<'moveLeader'>): string =>
   leader === previousLeader
     ? `node ${leader} leads already`
     : `moved the leader from node ${previousLeader} to ${leader}`;
-const unlocked = ({ records }: ResultOf<'expireLocks'>): string => `ended the locks of ${counted(records, 'record')}`;
-const expired = ({ memberId, clientId }: ResultOf<'expireMember'>): string =>
+const formatExpiredLocks = ({ records }: ResultOf<'expireLocks'>): string =>
+  `ended the locks of ${pluralize(records, 'record')}`;
+const formatExpiredMember = ({ memberId, clientId }: ResultOf<'expireMember'>): string =>
   `removed the member ${memberId} of the client ${clientId}`;
-const aborted = ({ partitions }: ResultOf<'expireTransaction'>): string =>
-  `aborted the transaction in ${counted(partitions.length, 'partition')}`;
-const rebalanced = ({ members }: ResultOf<'rebalance'>): string =>
-  `started a rebalance of ${counted(members.length, 'member')}`;
+const formatAbortedTransaction = ({ partitions }: ResultOf<'expireTransaction'>): string =>
+  `aborted the transaction in ${pluralize(partitions.length, 'partition')}`;
+const formatRebalance = ({ members }: ResultOf<'rebalance'>): string =>
+  `started a rebalance of ${pluralize(members.length, 'member')}`;
 
-export const compact = subcommandFor('compact', removed, {
+export const compact = subcommandFor('compact', formatCleanup, {
   name: 'compact',
-  destroys: true,
+  isDestructive: true,
   summary: 'Compact a topic',
   arguments: TOPIC,
   options: cleanupOptions,
   examples: { 'ottla force compact prices': 'Keep only the newest record of each key' },
 });
 
-export const expireLocks = subcommandFor('expireLocks', unlocked, {
+export const expireLocks = subcommandFor('expireLocks', formatExpiredLocks, {
   name: 'expire-locks',
   summary: 'Expire the record locks of a share group',
   arguments: GROUP,
   examples: { 'ottla force expire-locks workers': 'Redeliver the acquired records' },
 });
 
-export const expireMember = subcommandFor('expireMember', expired, {
+export const expireMember = subcommandFor('expireMember', formatExpiredMember, {
   name: 'expire-member',
   summary: 'Remove a group member as if its session had timed out',
   arguments: GROUP,
@@ -86,45 +87,45 @@ export const expireMember = subcommandFor('expireMember', expired, {
   examples: { 'ottla force expire-member billing --client-id worker-1': 'Evict a consumer from its group' },
 });
 
-export const expireTransaction = subcommandFor('expireTransaction', aborted, {
+export const expireTransaction = subcommandFor('expireTransaction', formatAbortedTransaction, {
   name: 'expire-transaction',
-  destroys: true,
+  isDestructive: true,
   summary: 'Abort an open transaction as if it had timed out',
   arguments: TRANSACTION,
   examples: { 'ottla force expire-transaction billing-1': 'Abort the open transaction of a producer' },
 });
 
-export const moveCoordinator = subcommandFor('moveCoordinator', moved, {
+export const moveCoordinator = subcommandFor('moveCoordinator', formatCoordinatorMove, {
   name: 'move-coordinator',
   summary: 'Move the coordinator of a group',
   arguments: { ...GROUP, ...NODE },
   examples: { 'ottla force move-coordinator billing': 'Move a group to the next broker' },
 });
 
-export const moveLeader = subcommandFor('moveLeader', elected, {
+export const moveLeader = subcommandFor('moveLeader', formatLeaderMove, {
   name: 'move-leader',
   summary: 'Move the leader of a partition',
   arguments: { ...TOPIC, '<partition>': 'Partition number', ...NODE },
   examples: { 'ottla force move-leader orders 0': 'Elect another leader for partition 0' },
 });
 
-export const moveTransactionCoordinator = subcommandFor('moveTransactionCoordinator', moved, {
+export const moveTransactionCoordinator = subcommandFor('moveTransactionCoordinator', formatCoordinatorMove, {
   name: 'move-transaction-coordinator',
   summary: 'Move the coordinator of a transactional id',
   arguments: { ...TRANSACTION, ...NODE },
   examples: { 'ottla force move-transaction-coordinator billing-1 2': 'Move a transactional id to broker 2' },
 });
 
-export const rebalance = subcommandFor('rebalance', rebalanced, {
+export const rebalance = subcommandFor('rebalance', formatRebalance, {
   name: 'rebalance',
   summary: 'Start a rebalance of a group',
   arguments: GROUP,
   examples: { 'ottla force rebalance billing': 'Reassign the partitions of a group' },
 });
 
-export const retention = subcommandFor('applyRetention', removed, {
+export const retention = subcommandFor('applyRetention', formatCleanup, {
   name: 'retention',
-  destroys: true,
+  isDestructive: true,
   aliases: ['apply-retention'],
   summary: 'Apply the retention limits of a topic',
   arguments: TOPIC,

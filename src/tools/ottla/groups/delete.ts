@@ -2,8 +2,8 @@ import { nameText } from '../../../inspect/words.ts';
 import { planGroupDeletion } from '../../../operations/delete-groups.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { askBeforeDeletion } from '../../terminal/terminal.ts';
-import { applyChange, changeResult, deletionOf, siteOf } from '../admin/changes.ts';
+import { confirmDeletion } from '../../terminal/terminal.ts';
+import { adminContextOf, applyChange, changeResult, deletionOf } from '../admin/changes.ts';
 import { type AdminOptions, groupOptions } from '../admin/options.ts';
 import { requireGroups, selectGroups, withGroups } from './session.ts';
 
@@ -19,15 +19,15 @@ export const remove = defineCommand({
   ],
   examples: { 'ottla groups delete billing': 'Delete a group' },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   run: (args, options: AdminOptions, io) =>
     withGroups(args, options, io, async (session) => {
       const names = await selectGroups(session, 'delete');
-      if (!options.ifExists || session.gap !== undefined) await requireGroups(session, names);
-      const plan = await planGroupDeletion(siteOf(session), names, options.ifExists);
+      if (!options.ifExists || session.incompleteReason !== undefined) await requireGroups(session, names);
+      const plan = await planGroupDeletion(adminContextOf(session), names, options.ifExists);
       if (session.names.length === 0 && !options.yes)
-        await askBeforeDeletion(io, `Delete group ${nameText(names[0] ?? '')} with its offsets?`);
+        await confirmDeletion(io, `Delete group ${nameText(names[0] ?? '')} with its offsets?`);
       return changeResult(io, await applyChange(session, plan.apply), (report) => {
         const { deleted, text } = deletionOf(io, 'group', report);
         return { json: { group: report.name, deleted }, text };

@@ -1,4 +1,4 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
@@ -10,7 +10,7 @@ import { option } from '../../framework/options/option.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
 import { historyNote, lagText, observerFor, paragraph, widthOf } from '../admin/status.ts';
-import { requireGroups, selectGroups, unavailableOfGroups, withGroups } from './session.ts';
+import { groupUnavailableNotes, requireGroups, selectGroups, withGroups } from './session.ts';
 
 export const describe = defineCommand({
   name: 'describe',
@@ -24,14 +24,14 @@ export const describe = defineCommand({
   run: (args, options: AdminOptions, io) =>
     withGroups(args, options, io, async (session) => {
       const listings = await requireGroups(session, await selectGroups(session, 'describe'));
-      const groups = await groupOverviews(session.admin, listings, session.look, await observerFor(session));
+      const groups = await groupOverviews(session.admin, listings, session.initialMetadata, await observerFor(session));
       if (io.output === 'json') io.stderr.write(historyNote(io));
       const view = async () => (await Promise.all(groups.map((group) => groupText(group, io)))).join('\n');
-      return { json: groups, view, notes: () => unavailableOfGroups(groups, io) + historyNote(io) };
+      return { json: groups, view, notes: () => groupUnavailableNotes(groups, io) + historyNote(io) };
     }),
 });
 
-const PARTITION_COLUMNS = ['Topic', 'Partition', 'Committed', { title: 'End offset', leaveOut: 1 }, 'Lag'] as const;
+const PARTITION_COLUMNS = ['Topic', 'Partition', 'Committed', { title: 'End offset', dropOrder: 1 }, 'Lag'] as const;
 /** Each of these columns is shown only when it has records. */
 const MISSED_COLUMNS = [
   { title: 'Skipped', field: 'skipped' },
@@ -40,18 +40,18 @@ const MISSED_COLUMNS = [
 const CLIENT_COLUMN = { title: 'Client', shorten: 'middle' } as const;
 const MEMBER_COLUMNS = [
   'Client',
-  { title: 'Host', leaveOut: 2 },
+  { title: 'Host', dropOrder: 2 },
   { title: 'Partitions', shorten: 'end' },
-  { title: 'Member id', leaveOut: 1, shorten: 'middle' },
+  { title: 'Member id', dropOrder: 1, shorten: 'middle' },
 ] as const;
 
 async function groupText(overview: GroupOverview, io: CommandContext): Promise<string> {
   const { group, type, state, lag, verdict: status, partitions } = overview;
   const members = overview.members ?? [];
-  const facts = [type, state, ...(overview.members ? [counted(members.length, 'member')] : ['members unknown'])];
-  if (lag !== null) facts.push(`lag ${lagText(overview)}`);
-  else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) facts.push('lag unknown');
-  const headline = `Group ${nameText(group)}: ${facts.join(', ')}`;
+  const summary = [type, state, ...(overview.members ? [pluralize(members.length, 'member')] : ['members unknown'])];
+  if (lag !== null) summary.push(`lag ${lagText(overview)}`);
+  else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
+  const headline = `Group ${nameText(group)}: ${summary.join(', ')}`;
   const parts = [paragraph(headline, io) + (status === null ? '' : paragraph(status.sentence, io))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
   if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))
@@ -60,7 +60,7 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
       .join('');
   const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
   const missed = MISSED_COLUMNS.filter(({ field }) => overview.records[field] > 0);
-  const positions = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>
+  const partitionRows = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>
     [
       topic,
       partition,
@@ -72,11 +72,11 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
     ].map((cell) => String(cell ?? '-')),
   );
   const columns = [...PARTITION_COLUMNS, ...missed.map(({ title }) => title), CLIENT_COLUMN];
-  if (positions.length > 0) parts.push(await terminalTable(columns, positions, widthOf(io)));
-  const owners = members.map(({ clientId, host, memberId, partitions: own }) => {
-    const owned = partitionsByTopic(own).map(([topic, numbers]) => `${topic}:${numbers.join(',')}`);
+  if (partitionRows.length > 0) parts.push(await terminalTable(columns, partitionRows, widthOf(io)));
+  const memberRows = members.map(({ clientId, host, memberId, partitions: assignment }) => {
+    const owned = partitionsByTopic(assignment).map(([topic, numbers]) => `${topic}:${numbers.join(',')}`);
     return [clientId, host, owned.join(' ') || 'none', memberId];
   });
-  if (owners.length > 0) parts.push(await terminalTable(MEMBER_COLUMNS, owners, widthOf(io)));
+  if (memberRows.length > 0) parts.push(await terminalTable(MEMBER_COLUMNS, memberRows, widthOf(io)));
   return parts.join('\n');
 }

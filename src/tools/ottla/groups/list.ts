@@ -1,15 +1,15 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
-import { stateWord } from '../../../inspect/state-words.ts';
+import { groupStateLabel } from '../../../inspect/state-words.ts';
 import { STATUS_LABELS } from '../../../inspect/status/kinds.ts';
-import { mayMissTopics } from '../../connection/security/hidden-topics.ts';
+import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { type Cell, terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
 import { estimatesNote, historyNote, lagText, observerFor, paragraph, statusNotes, widthOf } from '../admin/status.ts';
-import { type GroupsSession, rejectedGroups, requireGroups, unavailableOfGroups, withGroups } from './session.ts';
+import { type GroupsSession, groupUnavailableNotes, rejectedGroups, requireGroups, withGroups } from './session.ts';
 
 export const list = defineCommand({
   name: 'list',
@@ -23,12 +23,12 @@ export const list = defineCommand({
   run: (args, options: AdminOptions, io) => withGroups(args, options, io, listGroups),
 });
 
-const TOPICS_COLUMN = { title: 'Topics', leaveOut: 2, shorten: 'middle' } as const;
-const COLUMNS = ['Group', { title: 'Type', leaveOut: 1 }, 'Members', 'Lag', TOPICS_COLUMN, 'Status'];
+const TOPICS_COLUMN = { title: 'Topics', dropOrder: 2, shorten: 'middle' } as const;
+const COLUMNS = ['Group', { title: 'Type', dropOrder: 1 }, 'Members', 'Lag', TOPICS_COLUMN, 'Status'];
 
 /** The partition and offset of a problem are in the note below the table. */
 function statusCell({ verdict, state }: GroupOverview, io: CommandContext): Cell {
-  if (verdict === null) return stateWord(state);
+  if (verdict === null) return groupStateLabel(state);
   const { kind, label, place, severity } = verdict;
   const text = place !== null && (kind === 'standing' || kind === 'crashing') ? STATUS_LABELS[kind] : label;
   if (!io.terminal.stdout) return text;
@@ -38,21 +38,22 @@ function statusCell({ verdict, state }: GroupOverview, io: CommandContext): Cell
 
 async function rejectionNote(session: GroupsSession): Promise<string> {
   const [first, ...others] = (await rejectedGroups(session)).values();
-  const more = others.length === 0 ? '' : ` "ottla doctor" reports ${counted(others.length, 'more such group')}.`;
+  const more = others.length === 0 ? '' : ` "ottla doctor" reports ${pluralize(others.length, 'more such group')}.`;
   return first === undefined ? '' : paragraph(first + more, session.io);
 }
 
-async function listGroups(session: GroupsSession): Promise<Result<GroupOverview[]>> {
-  const { admin, gap, io, look, names } = session;
+async function listGroups(session: GroupsSession): Promise<CommandResult<GroupOverview[]>> {
+  const { admin, incompleteReason, io, initialMetadata, names } = session;
   const listings = names.length === 0 ? session.listings : await requireGroups(session, names);
-  const groups = await groupOverviews(admin, listings, look, await observerFor(session));
-  const gapNote = gap === undefined ? '' : paragraph(`${gap}, so groups and numbers may be missing.`, io);
+  const groups = await groupOverviews(admin, listings, initialMetadata, await observerFor(session));
+  const incompleteNote =
+    incompleteReason === undefined ? '' : paragraph(`${incompleteReason}, so groups and numbers may be missing.`, io);
   if (io.output === 'json') {
-    io.stderr.write(gapNote + historyNote(io));
+    io.stderr.write(incompleteNote + historyNote(io));
     return { json: groups };
   }
-  if (groups.length === 0 && gap === undefined) {
-    const isLimited = await mayMissTopics(admin);
+  if (groups.length === 0 && incompleteReason === undefined) {
+    const isLimited = await aclsMayHideTopics(admin);
     const end = isLimited ? ', or none that you may see.' : ' yet. To create one: ottla consume TOPIC -g NAME';
     io.stderr.write(`There are no groups${end}\n`);
   }
@@ -63,9 +64,10 @@ async function listGroups(session: GroupsSession): Promise<Result<GroupOverview[
   });
   const statuses = groups.flatMap(({ verdict }) => verdict ?? []);
   const estimates = groups.some(({ isLagEstimate }) => isLagEstimate) ? estimatesNote(session) : '';
-  const rejections = names.length === 0 && gap === undefined ? await rejectionNote(session) : '';
+  const rejections = names.length === 0 && incompleteReason === undefined ? await rejectionNote(session) : '';
   return {
     view: () => (rows.length === 0 ? '' : terminalTable(COLUMNS, rows, widthOf(io))),
-    notes: () => gapNote + unavailableOfGroups(groups, io) + estimates + statusNotes(statuses, io) + rejections,
+    notes: () =>
+      incompleteNote + groupUnavailableNotes(groups, io) + estimates + statusNotes(statuses, io) + rejections,
   };
 }

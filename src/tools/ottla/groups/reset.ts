@@ -1,10 +1,10 @@
 import { InvalidArgumentError, type Option } from 'commander';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { splitList } from '../../../base/text/lists.ts';
 import type { DefaultZone } from '../../../base/text/moments.ts';
 import { nameOfPartition } from '../../../client/types.ts';
-import type { GroupFacts } from '../../../inspect/groups.ts';
-import { listed, nameText } from '../../../inspect/words.ts';
+import type { GroupInfo } from '../../../inspect/groups.ts';
+import { formatList, nameText } from '../../../inspect/words.ts';
 import { activeGroupError } from '../../../operations/delete-groups.ts';
 import type { Outcome } from '../../../operations/outcome.ts';
 import { applyReset } from '../../../operations/reset-group.ts';
@@ -12,7 +12,7 @@ import {
   committedTopics,
   type OffsetMove,
   planReset,
-  type ResetPlace,
+  type ResetSpec,
   readGroup,
 } from '../../../operations/reset-plan.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -20,9 +20,9 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, type ErrorCode, usageError } from '../../framework/error.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
 import { notEmpty, partitionNumbers } from '../../framework/options/values.ts';
-import { printResult, type Result } from '../../framework/render.ts';
-import { askName, askText, askYesNo, canAsk, terminalTable } from '../../terminal/terminal.ts';
-import { addHints, applyChange, type OutcomeFields, siteOf, unlessUnknown } from '../admin/changes.ts';
+import { type CommandResult, printResult } from '../../framework/render.ts';
+import { canPrompt, promptName, promptText, promptYesNo, terminalTable } from '../../terminal/terminal.ts';
+import { addHints, adminContextOf, applyChange, nullIfOutcomeUnknown, type OutcomeFields } from '../admin/changes.ts';
 import { type AdminOptions, groupOptions, unsupportedOption } from '../admin/options.ts';
 import { paragraph, widthOf } from '../admin/status.ts';
 import { type Position, parsePosition } from './position.ts';
@@ -41,7 +41,7 @@ interface Options extends AdminOptions {
 }
 
 /** A dry run has no outcomes. */
-interface Reset extends Partial<OutcomeFields> {
+interface ResetJson extends Partial<OutcomeFields> {
   readonly group: string;
   /** Null when the outcome is unknown. */
   readonly isSet: boolean | null;
@@ -50,8 +50,8 @@ interface Reset extends Partial<OutcomeFields> {
 
 type Session = GroupsSession<Options>;
 
-function topicNames(typed: string, previous: string[] = []): string[] {
-  const text = splitList(typed).join();
+function topicNames(input: string, previous: string[] = []): string[] {
+  const text = splitList(input).join();
   if (/^[^:,]+:\d{1,9}(?:,\d{1,9})*$/.test(text)) return [...previous, text];
   if (/^[^:,]+(?:,[^:,]+)*$/.test(text)) return [...previous, ...text.split(',')];
   throw new InvalidArgumentError('It must be like orders, orders,prices or orders:0,2.');
@@ -106,56 +106,59 @@ export const reset = defineCommand({
     'ottla groups reset billing -t orders -p 0 --shift-by 1': 'Skip one record',
   },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   configure: (parser) => parser.usage('[options] [group]'),
   run: (args, options: Options, io) => withGroups(args, options, io, resetGroup),
 });
 
-async function namedGroup(session: Session, groupId: string, mayBeNew: boolean, hint?: string): Promise<GroupFacts> {
-  if (!mayBeNew || session.gap !== undefined) await requireGroups(session, [groupId], hint);
-  return readGroup(siteOf(session), groupId, mayBeNew);
+async function namedGroup(session: Session, groupId: string, mayBeNew: boolean, hint?: string): Promise<GroupInfo> {
+  if (!mayBeNew || session.incompleteReason !== undefined) await requireGroups(session, [groupId], hint);
+  return readGroup(adminContextOf(session), groupId, mayBeNew);
 }
 
 /** The position on the command line, or else the one that the user types. */
-async function positionOf(session: Session): Promise<Position | Exclude<ResetPlace, { kind: 'to-time' }>> {
+async function positionOf(session: Session): Promise<Position | Exclude<ResetSpec, { kind: 'to-time' }>> {
   const { io, options } = session;
   const { to, toEarliest, toLatest, shiftBy, toGroup } = options;
   if (to !== undefined) return to;
   if (shiftBy !== undefined) return { kind: 'shift-by', count: shiftBy };
   if (toGroup !== undefined) return { kind: 'to-group', group: await namedGroup(session, toGroup, false) };
   if (toEarliest || toLatest) return { kind: toEarliest ? 'to-earliest' : 'to-latest' };
-  if (!canAsk(io)) throw usageError('the position is missing', 'Add --to with start, end, a time or an offset.');
+  if (!canPrompt(io)) throw usageError('the position is missing', 'Add --to with start, end, a time or an offset.');
   const parse = (text: string) => parsePosition(text, io.clock.nowMs());
   const problemOf = (text: string) => [parse(text)].find((parsed) => typeof parsed === 'string');
-  return parse(await askText('To (start, end, an offset, or a time such as 10m):', undefined, problemOf)) as Position;
+  return parse(
+    await promptText('To (start, end, an offset, or a time such as 10m):', undefined, problemOf),
+  ) as Position;
 }
 
 /** Plans the reset. The user is asked for the topic when the offsets of the group do not determine it. */
-async function plan(session: Session, group: GroupFacts, place: ResetPlace) {
-  const { io, look, options } = session;
-  const site = siteOf(session);
+async function plan(session: Session, group: GroupInfo, resetTarget: ResetSpec) {
+  const { io, initialMetadata, options } = session;
+  const context = adminContextOf(session);
   let topics = options.topic?.map((text) => {
     const [name = '', numbers] = text.split(':');
     if (numbers !== undefined && options.partition !== undefined)
       throw usageError(`both -p and ${text} name partitions`, 'Use only one.');
     return { name, partitions: numbers?.split(',').map(Number) };
   });
-  if (topics === undefined && canAsk(io)) {
-    const read = await committedTopics(site, place.kind === 'to-group' ? place.group : group);
-    const all = [...look.topics.values()].flatMap(({ name, isInternal }) => (isInternal ? [] : name)).sort();
-    const isOneNeeded = read.length > 1 && (options.partition !== undefined || place.kind === 'to-offset');
-    const choices = read.length === 0 ? all : isOneNeeded ? read : [];
-    if (choices.length > 0) topics = [{ name: await askName('Topic:', choices), partitions: undefined }];
+  if (topics === undefined && canPrompt(io)) {
+    const consumedTopics = await committedTopics(context, resetTarget.kind === 'to-group' ? resetTarget.group : group);
+    const all = [...initialMetadata.topics.values()].flatMap(({ name, isInternal }) => (isInternal ? [] : name)).sort();
+    const needsSingleTopic =
+      consumedTopics.length > 1 && (options.partition !== undefined || resetTarget.kind === 'to-offset');
+    const choices = consumedTopics.length === 0 ? all : needsSingleTopic ? consumedTopics : [];
+    if (choices.length > 0) topics = [{ name: await promptName('Topic:', choices), partitions: undefined }];
   }
-  const mayBeTime = place.kind === 'to-offset' && /^\d{10}$/.test(String(place.offset));
-  return planReset(site, group, { place, topics, partitions: options.partition }).catch(
+  const mayBeTime = resetTarget.kind === 'to-offset' && /^\d{10}$/.test(String(resetTarget.offset));
+  return planReset(context, group, { spec: resetTarget, topics, partitions: options.partition }).catch(
     addHints({
       'no-topic-named': 'Name a topic with -t.',
       'several-topics': 'Name the topic with -t.',
       'no-offset': 'Set one with --to.',
       'no-leader': 'Try again, or choose the others with -t and -p.',
-      'past-the-end': `Write --to end${mayBeTime ? `, or --to @${place.offset} for seconds since 1970` : ''}.`,
+      'past-the-end': `Write --to end${mayBeTime ? `, or --to @${resetTarget.offset} for seconds since 1970` : ''}.`,
     }),
   );
 }
@@ -166,51 +169,53 @@ function previewRow({ topic, partition, oldOffset, newOffset }: OffsetMove): str
   return [topic, String(partition), String(oldOffset ?? '-'), String(newOffset), change];
 }
 
-async function resetGroup(session: Session): Promise<Result<Reset>> {
+async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
   const { io, names, options } = session;
   if (names.length > 1)
-    throw usageError(`a reset takes one group, not ${listed(names, nameText)}`, 'The position follows --to.');
+    throw usageError(`a reset takes one group, not ${formatList(names, nameText)}`, 'The position follows --to.');
   const positions = [options.to, options.toEarliest, options.toLatest, options.shiftBy, options.toGroup];
   if (positions.filter((position) => position !== undefined).length > 1)
     throw usageError('more than one position is given', 'Use only one of --to, --shift-by and --to-group.');
   const [name = ''] = await selectGroups(session, 'reset');
   const group = await namedGroup(session, name, options.create === true && name !== '', 'Add --create to create it.');
   // Fail before prompting for a position. A dry run is allowed while the group is active.
-  const active = options.dryRun ? undefined : activeGroupError(group);
-  if (active !== undefined) throw active;
+  const activeError = options.dryRun ? undefined : activeGroupError(group);
+  if (activeError !== undefined) throw activeError;
   const position = await positionOf(session);
   const planned = await plan(session, group, position);
-  const { moves, remarks, refusal: rejection } = planned;
+  const { moves, warnings, validationError: rejection } = planned;
   if (rejection !== undefined && !options.dryRun) throw rejection;
 
   const head = ['Topic', 'Partition', 'Old offset', 'New offset', 'Change'];
   const since = position.kind === 'to-time' ? position : undefined;
   const isDenied = rejection !== undefined && rejection.errorName !== 'NON_EMPTY_GROUP';
   const notes = [
-    since && `The group continues with the records since ${since.understood}.`,
+    since && `The group continues with the records since ${since.displayText}.`,
     since?.warning,
-    ...remarks,
+    ...warnings,
     isDenied ? `This reset would be refused: ${rejection.message}.` : undefined,
   ]
     .map((note) => (note === undefined ? '' : paragraph(note, io)))
     .join('');
   await printResult(io, { view: () => terminalTable(head, moves.map(previewRow), widthOf(io)), notes: () => notes });
-  if (!options.dryRun && !options.yes && !canAsk(io))
+  if (!options.dryRun && !options.yes && !canPrompt(io))
     throw usageError('nothing was changed', 'Add -y to set the offsets, or --dry-run.');
   if (io.output === 'json') io.stderr.write(notes);
   if (options.dryRun) {
     const json = { group: name, isSet: false, partitions: moves };
     return { json, notes: () => `This is a preview; group ${nameText(name)} was not changed.\n` };
   }
-  if (!options.yes && !(await askYesNo(io, 'Set these offsets?')))
+  if (!options.yes && !(await promptYesNo(io, 'Set these offsets?')))
     throw new CommandError('CANCELLED', 'nothing was changed');
 
-  const { reports: report, failureCode } = await applyChange(session, () => applyReset(siteOf(session), planned));
+  const { reports: report, failureCode } = await applyChange(session, () =>
+    applyReset(adminContextOf(session), planned),
+  );
   const { outcome, outcomes, failure } = report;
   const partitions = moves.map((move) => ({ ...move, outcome: outcomes.get(nameOfPartition(move)) }));
-  const json = { group: name, isSet: unlessUnknown(report, outcome === 'done'), outcome, partitions };
+  const json = { group: name, isSet: nullIfOutcomeUnknown(report, outcome === 'done'), outcome, partitions };
   if (failure === undefined)
-    return { json, notes: () => `Set ${counted(moves.length, 'offset')} of group ${nameText(name)}.\n` };
+    return { json, notes: () => `Set ${pluralize(moves.length, 'offset')} of group ${nameText(name)}.\n` };
   const error = new CommandError(failure.errorName as ErrorCode, failure.message);
   return { json: { ...json, error: error.message, code: error.code }, errors: [error], exitCode: failureCode };
 }

@@ -3,20 +3,20 @@
 import { OFFSETS_TOPIC } from '../../../base/internal-topics.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
-import { ifAnswered, succeeded } from '../../../client/results.ts';
-import { absenceOf } from '../../../inspect/cause.ts';
+import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
+import { explainUnavailableBrokers } from '../../../inspect/cause.ts';
 import { type GroupOverview, type VisibleGroups, visibleGroups } from '../../../inspect/group-overview.ts';
 import { describeGroups } from '../../../inspect/groups.ts';
 import { awaitedBrokers } from '../../../inspect/silent-brokers.ts';
-import { refusedMissingGroups } from '../../../inspect/status/rejections.ts';
+import { rejectedMissingGroups } from '../../../inspect/status/rejections.ts';
 import { isPattern } from '../../../inspect/wildcard.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { isMissingGroup } from '../../../operations/delete-groups.ts';
-import { orHidden } from '../../connection/security/hidden-topics.ts';
+import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import { localAccounts } from '../../instances/local-accounts.ts';
-import { askName, canAsk } from '../../terminal/terminal.ts';
+import { localDiagnostics } from '../../instances/local-accounts.ts';
+import { canPrompt, promptName } from '../../terminal/terminal.ts';
 import type { AdminOptions } from '../admin/options.ts';
 import { type AdminSession, requireWritable, subcommandHint, withSession } from '../admin/session.ts';
 import { unavailableNotes } from '../admin/status.ts';
@@ -31,22 +31,24 @@ export function withGroups<Options extends AdminOptions, T>(
 ): Promise<T> {
   return withSession(args, options, io, async (session) => {
     if (io.writes && options.dryRun !== true) requireWritable(session, 'change groups');
-    const { listings, gap } = await visibleGroups(session.admin, session.look);
-    const unlisted = gap === undefined ? await unlistedGroups(session, listings) : [];
-    return work({ ...session, listings: [...listings, ...unlisted], gap });
+    const { listings, incompleteReason } = await visibleGroups(session.admin, session.initialMetadata);
+    const unlisted = incompleteReason === undefined ? await unlistedGroups(session, listings) : [];
+    return work({ ...session, listings: [...listings, ...unlisted], incompleteReason });
   });
 }
 
 /** The named groups that the listing lacks, but that their coordinators describe. */
 async function unlistedGroups(
-  { admin, look, names }: AdminSession,
+  { admin, initialMetadata, names }: AdminSession,
   listings: readonly GroupListing[],
 ): Promise<GroupListing[]> {
-  const listed = new Set(listings.map(({ groupId }) => groupId));
-  const ids = names.filter((name) => !listed.has(name) && !isPattern(name));
+  const listedIds = new Set(listings.map(({ groupId }) => groupId));
+  const ids = names.filter((name) => !listedIds.has(name) && !isPattern(name));
   // Without __consumer_offsets there is no group, and FindCoordinator would create that topic.
-  if (ids.length === 0 || (listed.size === 0 && !look.topics.has(OFFSETS_TOPIC))) return [];
-  const described = succeeded(await ifAnswered(describeGroups(admin, ids, { timeoutMs: look.timeoutMs })));
+  if (ids.length === 0 || (listedIds.size === 0 && !initialMetadata.topics.has(OFFSETS_TOPIC))) return [];
+  const described = successfulResults(
+    await ignoreKafkaError(describeGroups(admin, ids, { timeoutMs: initialMetadata.timeoutMs })),
+  );
   return [...described.values()]
     .filter((group) => !isMissingGroup(group))
     .map(({ groupId, protocolType, state, groupType }) => ({ groupId, protocolType, groupState: state, groupType }));
@@ -54,7 +56,7 @@ async function unlistedGroups(
 
 /** The error responses that keep groups from being created, by group id. */
 export function rejectedGroups({ admin, io, listings }: GroupsSession): Promise<Map<string, string>> {
-  return refusedMissingGroups(localAccounts(admin, io), listings, io.clock.nowMs());
+  return rejectedMissingGroups(localDiagnostics(admin, io), listings, io.clock.nowMs());
 }
 
 /** The named groups. Throws when one is missing, with a similar name or else with `fallbackHint`. */
@@ -63,24 +65,28 @@ export async function requireGroups(
   names: readonly string[],
   fallbackHint = subcommandHint(session) ?? `Run ${session.io.name} for a list.`,
 ): Promise<GroupListing[]> {
-  const { admin, gap, listings, look } = session;
+  const { admin, incompleteReason, listings, initialMetadata } = session;
   const byName = new Map(listings.map((listing) => [listing.groupId, listing]));
   const missing = names.find((name) => !byName.has(name));
   if (missing === undefined) return names.flatMap((name) => byName.get(name) ?? []);
   const group = `group ${nameText(missing)}`;
-  if (gap !== undefined) {
-    const silent = await look.silent;
-    const awaited = awaitedBrokers(look.topics.get(OFFSETS_TOPIC)?.partitions ?? [], silent);
-    const cause = await absenceOf(admin, [...silent, ...awaited]);
-    const message = `${group} cannot be found now${cause === undefined ? `. ${gap}` : `, because ${cause}`}`;
+  if (incompleteReason !== undefined) {
+    const unresponsive = await initialMetadata.unresponsive;
+    const awaited = awaitedBrokers(initialMetadata.topics.get(OFFSETS_TOPIC)?.partitions ?? [], unresponsive);
+    const cause = await explainUnavailableBrokers(admin, [...unresponsive, ...awaited]);
+    const message = `${group} cannot be found now${cause === undefined ? `. ${incompleteReason}` : `, because ${cause}`}`;
     throw new CommandError('COORDINATOR_NOT_AVAILABLE', message, { hint: 'Run ottla doctor for details.' });
   }
   const rejection = (await rejectedGroups(session)).get(missing);
   const similar = similarName(missing, byName.keys());
   const hint = rejection ?? (similar === undefined ? fallbackHint : `Did you mean ${nameText(similar)}?`);
-  throw new CommandError('GROUP_ID_NOT_FOUND', `there is no ${group}${rejection ? '' : await orHidden(admin)}`, {
-    hint,
-  });
+  throw new CommandError(
+    'GROUP_ID_NOT_FOUND',
+    `there is no ${group}${rejection ? '' : await hiddenByAclsSuffix(admin)}`,
+    {
+      hint,
+    },
+  );
 }
 
 /** The names on the command line. Without one, the user selects a group. */
@@ -89,14 +95,14 @@ export async function selectGroups(
   subcommand: string,
 ): Promise<readonly string[]> {
   if (names.length > 0) return names;
-  if (!canAsk(io)) throw usageError('the group is missing', `Name it: ${io.name} ${subcommand} NAME`);
+  if (!canPrompt(io)) throw usageError('the group is missing', `Name it: ${io.name} ${subcommand} NAME`);
   if (listings.length === 0) throw new CommandError('GROUP_ID_NOT_FOUND', `there is no group to ${subcommand}`);
   const existing = listings.map(({ groupId }) => groupId);
-  return [await askName(`Group to ${subcommand}:`, existing)];
+  return [await promptName(`Group to ${subcommand}:`, existing)];
 }
 
 /** Reports which fields of the groups could not be read. */
-export function unavailableOfGroups(groups: readonly GroupOverview[], io: CommandContext): string {
+export function groupUnavailableNotes(groups: readonly GroupOverview[], io: CommandContext): string {
   const reasons = groups.map(({ group, unavailable }) => [group, unavailable] as const);
   return unavailableNotes(reasons, { members: 'the members', offsets: 'the offsets', lag: 'the whole lag' }, io);
 }

@@ -4,7 +4,7 @@ import { type CommandDeclaration, defineCommand } from '../../framework/declarat
 import { usageError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 
-function unsupported(name: string, purpose: string, command: string, words: string): CommandDeclaration {
+function unsupported(name: string, purpose: string, command: string, exampleArgs: string): CommandDeclaration {
   return defineCommand({
     name,
     summary: `Suggest ${command}`,
@@ -15,7 +15,10 @@ function unsupported(name: string, purpose: string, command: string, words: stri
     configure: (parser) => parser.helpOption(false).allowUnknownOption(),
     async run(_args, _options, io) {
       await openTarget(io);
-      throw usageError(`unknown command "${name}"`, `${purpose}: ${suggestOnTarget(io, command, words.split(' '))}`);
+      throw usageError(
+        `unknown command "${name}"`,
+        `${purpose}: ${suggestOnTarget(io, command, exampleArgs.split(' '))}`,
+      );
     },
   });
 }

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { tailCount, wholeNumber } from '../../framework/options/values.ts';
+import { integerInRange, tailCount } from '../../framework/options/values.ts';
 import type { LogOptions } from '../../instances/follow-logs.ts';
 import type { LogLine } from './logs.ts';
 
@@ -10,7 +10,7 @@ export const command = defineCommand<LogOptions, LogLine>({
   arguments: { '[instance]': 'A name from ottla ps' },
   options: () => [
     option('-f, --follow', 'Keep printing new lines'),
-    option('-n, --lines <n>', 'Number of last lines for each node', wholeNumber(0, 1_000_000)).default(100),
+    option('-n, --lines <n>', 'Number of last lines for each node', integerInRange(0, 1_000_000)).default(100),
     option('--tail <n>', 'Same as --lines; "all" prints the whole log', tailCount),
   ],
   examples: {

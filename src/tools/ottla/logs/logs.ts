@@ -1,12 +1,12 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { titleOf } from '../../../instances/instance.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import type { NodeLog } from '../../../instances/lifecycle/status.ts';
 import { logFilesOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { instanceToRead } from '../../instances/choose-instance.ts';
-import { type LogOptions, labelledLogs, printLogs, ShownLog } from '../../instances/follow-logs.ts';
+import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
+import { type LogOptions, LogTail, labelledLogs, printLogs } from '../../instances/follow-logs.ts';
 
 export interface LogLine {
   readonly name: string;
@@ -16,19 +16,19 @@ export interface LogLine {
   readonly line: string;
 }
 
-function shownLogs({ name, kind }: LocalInstance, all: readonly NodeLog[], { output }: CommandContext): ShownLog[] {
-  if (output === 'text') return kind === 'broker' ? all.map(({ path }) => new ShownLog(path)) : labelledLogs(all);
+function logReaders({ name, kind }: LocalInstance, all: readonly NodeLog[], { output }: CommandContext): LogTail[] {
+  if (output === 'text') return kind === 'broker' ? all.map(({ path }) => new LogTail(path)) : labelledLogs(all);
   return all.map(({ path, nodeId, label }) => {
     const service = kind === 'compose' ? label : undefined;
-    return new ShownLog(path, (line) => JSON.stringify({ name, nodeId, service, line } satisfies LogLine));
+    return new LogTail(path, (line) => JSON.stringify({ name, nodeId, service, line } satisfies LogLine));
   });
 }
 
 export async function logs(names: readonly string[], options: LogOptions, io: CommandContext): Promise<undefined> {
-  const instance = await instanceToRead(names, localInstances(io.env), io);
-  const found = logFilesOf(instance);
-  const ofRunning = instance.isRunning ? '; it prints only where it was started' : '';
-  const why = instance.isMissing ? `; its directory is missing: ${safeLine(instance.directory)}` : ofRunning;
-  if (found.length === 0) io.stderr.write(`${io.name}: ${titleOf(instance)} has no log${why}\n`);
-  else await printLogs(shownLogs(instance, found, io), options, io);
+  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
+  const logFiles = logFilesOf(instance);
+  const runningNote = instance.isRunning ? '; it prints only where it was started' : '';
+  const reason = instance.isMissing ? `; its directory is missing: ${safeLine(instance.directory)}` : runningNote;
+  if (logFiles.length === 0) io.stderr.write(`${io.name}: ${instanceLabel(instance)} has no log${reason}\n`);
+  else await printLogs(logReaders(instance, logFiles, io), options, io);
 }

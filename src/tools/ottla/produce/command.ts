@@ -26,10 +26,10 @@ function separator(text: string): Buffer {
 }
 
 /** The error for an extra argument after the topic. kcat takes files there, and users also try a record value. */
-function surplusError(word: string, io: CommandContext): CommandError {
-  const isFile = word === '-' || attempt(() => statSync(resolve(io.cwd, word)).isFile());
+function extraArgumentError(arg: string, io: CommandContext): CommandError {
+  const isFile = arg === '-' || attempt(() => statSync(resolve(io.cwd, arg)).isFile());
   const hint = isFile
-    ? `To send the file as one record, use --file ${shellWord(word)}; to send its lines, use < FILE`
+    ? `To send the file as one record, use --file ${shellWord(arg)}; to send its lines, use < FILE`
     : 'To send a text, use echo TEXT | ottla produce TOPIC; to send a file as one record, use --file PATH';
   return usageError('too many arguments: expected one topic', safeLine(hint));
 }
@@ -46,8 +46,8 @@ function partitionCount(text: string): number {
 }
 
 /** Parses `--header`. A value may begin or end with blanks. Without a `=`, a colon ends the name, as in rpk and kaf. */
-function header(given: string, previous: readonly string[] = []): string[] {
-  const text = given.includes('=') ? given : given.replace(':', '=');
+function header(input: string, previous: readonly string[] = []): string[] {
+  const text = input.includes('=') ? input : input.replace(':', '=');
   if (text.indexOf('=') <= 0) throw new InvalidArgumentError('It must be NAME=VALUE.');
   return [...previous, text];
 }
@@ -113,10 +113,10 @@ export const command = defineCommand({
     '-l': 'To send the lines of a file, use < FILE.',
   },
   configure: (parser) => parser.allowExcessArguments(),
-  async run(args, { topic: named, ...given }: Partial<ProduceOptions> & { topic?: string }, io) {
-    const [topic, surplus] = named === undefined ? args : [named, ...args];
-    if (surplus !== undefined) throw surplusError(surplus, io);
-    const options = withImpliedSchema({ input: 'text', encoding: 'auto', header: [], file: [], ...given });
+  async run(args, { topic: topicOption, ...cliOptions }: Partial<ProduceOptions> & { topic?: string }, io) {
+    const [topic, extraArg] = topicOption === undefined ? args : [topicOption, ...args];
+    if (extraArg !== undefined) throw extraArgumentError(extraArg, io);
+    const options = withImpliedSchema({ input: 'text', encoding: 'auto', header: [], file: [], ...cliOptions });
     return (await import('./produce.ts')).produce(topic, options, io);
   },
 });

@@ -1,14 +1,14 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { BatchResult } from '../../../client/producer/producer.ts';
 import type { CommandError } from '../../framework/error.ts';
-import { classified } from '../../records/messages.ts';
+import { toCommandError } from '../../records/messages.ts';
 
-interface Place {
+interface PartitionStats {
   readonly topic: string;
   readonly partition: number;
   count: number;
-  first: number;
-  last: number;
+  firstOffset: number;
+  lastOffset: number;
 }
 
 export interface ProduceJson {
@@ -30,75 +30,86 @@ export interface ProduceJson {
 const MAX_LISTED = 5;
 
 /** Counts delivered and failed records, and summarizes them. */
-export class Deliveries {
-  #places = new Map<string, Place>();
+export class DeliveryStats {
+  #partitions = new Map<string, PartitionStats>();
   delivered = 0;
-  lost = 0;
+  failed = 0;
   /** The failed records that were sent but not acknowledged, and so may have been written. */
   inDoubt = 0;
   /** The error of the first failed record. */
   #error: Error | undefined;
   #reason: Promise<CommandError> | undefined;
 
-  take({ topic, partition, recordCount, baseOffset, error, isInDoubt }: BatchResult): void {
+  recordBatch({ topic, partition, recordCount, baseOffset, error, isPossiblyPersisted }: BatchResult): void {
     if (error !== undefined) {
-      this.lost += recordCount;
-      if (isInDoubt) this.inDoubt += recordCount;
+      this.failed += recordCount;
+      if (isPossiblyPersisted) this.inDoubt += recordCount;
       this.#error ??= error;
       return;
     }
     this.delivered += recordCount;
     const name = `${topic}-${partition}`;
-    const place = this.#places.get(name) ?? { topic, partition, count: 0, first: baseOffset, last: baseOffset };
-    place.count += recordCount;
-    place.first = Math.min(place.first, baseOffset);
-    place.last = Math.max(place.last, baseOffset + recordCount - 1);
-    this.#places.set(name, place);
+    const stats = this.#partitions.get(name) ?? {
+      topic,
+      partition,
+      count: 0,
+      firstOffset: baseOffset,
+      lastOffset: baseOffset,
+    };
+    stats.count += recordCount;
+    stats.firstOffset = Math.min(stats.firstOffset, baseOffset);
+    stats.lastOffset = Math.max(stats.lastOffset, baseOffset + recordCount - 1);
+    this.#partitions.set(name, stats);
   }
 
   /** Counts records that were never sent. */
-  dropped(count: number): void {
-    this.lost += count;
+  recordDropped(count: number): void {
+    this.failed += count;
   }
 
   /** Counts a record that the producer rejected. */
-  rejected(error: KafkaError, place: string): void {
-    this.lost++;
-    this.#error ??= new KafkaError(error.errorName, `${place}: ${error.message}`);
+  recordRejected(error: KafkaError, location: string): void {
+    this.failed++;
+    this.#error ??= new KafkaError(error.errorName, `${location}: ${error.message}`);
   }
 
   /** The cause of the first failure. */
   reason(): Promise<CommandError> {
-    this.#reason ??= classified(this.#error ?? '');
+    this.#reason ??= toCommandError(this.#error ?? '');
     return this.#reason;
   }
 
-  #sortedPlaces(): Place[] {
-    return [...this.#places.values()].sort((a, b) => a.partition - b.partition);
+  #sortedPartitions(): PartitionStats[] {
+    return [...this.#partitions.values()].sort((a, b) => a.partition - b.partition);
   }
 
   toJson(topic: string | undefined): ProduceJson {
-    const partitions = this.#sortedPlaces().map(({ count, first, last, ...place }) => {
-      return { ...place, records: count, firstOffset: first < 0 ? null : first, lastOffset: first < 0 ? null : last };
+    const partitions = this.#sortedPartitions().map(({ count, firstOffset, lastOffset, ...stats }) => {
+      return {
+        ...stats,
+        records: count,
+        firstOffset: firstOffset < 0 ? null : firstOffset,
+        lastOffset: firstOffset < 0 ? null : lastOffset,
+      };
     });
     return { topic: topic ?? null, records: this.delivered, partitions };
   }
 
   /** Describes the partitions and offsets of the records that were delivered since the last call; empty when there were none. */
   takeSummary(): string {
-    const places = this.#sortedPlaces();
-    this.#places = new Map();
-    const count = places.reduce((sum, place) => sum + place.count, 0);
+    const sorted = this.#sortedPartitions();
+    this.#partitions = new Map();
+    const count = sorted.reduce((sum, stats) => sum + stats.count, 0);
     if (count === 0) return '';
-    if (count === 1) return places.map(placeText).join('');
-    const listed = places.length > MAX_LISTED ? `${places.length} partitions` : places.map(placeText).join('; ');
-    return `${count} records: ${listed}`;
+    if (count === 1) return sorted.map(formatPartition).join('');
+    const details = sorted.length > MAX_LISTED ? `${sorted.length} partitions` : sorted.map(formatPartition).join('; ');
+    return `${count} records: ${details}`;
   }
 }
 
-function placeText({ partition, first, last }: Place): string {
-  if (first < 0) return `partition ${partition}`;
-  return first === last
-    ? `partition ${partition}, offset ${first}`
-    : `partition ${partition}, offsets ${first} to ${last}`;
+function formatPartition({ partition, firstOffset, lastOffset }: PartitionStats): string {
+  if (firstOffset < 0) return `partition ${partition}`;
+  return firstOffset === lastOffset
+    ? `partition ${partition}, offset ${firstOffset}`
+    : `partition ${partition}, offsets ${firstOffset} to ${lastOffset}`;
 }

@@ -5,16 +5,16 @@ import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { readStreamOf } from '../../../base/system/files/read-stream.ts';
-import { count } from '../../../base/text/counts.ts';
+import { formatCount } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { fromLatin1, Input } from '../../../base/text/lines/input.ts';
+import { fromLatin1, RecordInput } from '../../../base/text/lines/input.ts';
 import { checkRecordSize } from '../../../client/producer/record-size.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import { commonParts } from './line-reader.ts';
+import { commonKeyAndHeaders } from './line-reader.ts';
 import { inputError, sendLines } from './piped-lines.ts';
-import type { ProduceOptions, Sending } from './sending.ts';
+import type { ProduceOptions, RecordSender } from './sending.ts';
 
 interface InputFile {
   readonly name: string;
@@ -24,7 +24,7 @@ interface InputFile {
 }
 
 const STDIN_NAMES = ['-', '/dev/stdin'];
-const MARK = /^(?:efbbbf|fffe|feff)/;
+const BOM_HEX = /^(?:efbbbf|fffe|feff)/;
 const DIRECTORY_HINT = { hint: 'To send its files, pass each with --file PATH.' };
 const LINE_FEED = Buffer.from('\n');
 
@@ -52,34 +52,34 @@ function findFile(name: string, io: CommandContext): InputFile {
 }
 
 /** Sends each file as one record. With `--input json`, a file holds the JSON of records, like stdin. */
-export async function sendFiles(sending: Sending, files: readonly InputFile[]): Promise<void> {
-  const { topic, options } = sending;
+export async function sendFiles(sender: RecordSender, files: readonly InputFile[]): Promise<void> {
+  const { topic, options } = sender;
   if (options.input === 'json' || topic === undefined) {
     for (const file of files) {
-      sending.fileName = file.name;
-      await sendLines(sending, file.open(sending.stopSignal));
+      sender.fileName = file.name;
+      await sendLines(sender, file.open(sender.stopSignal));
     }
     return;
   }
-  for (const file of files) checkSize(sending, file.name, file.sizeBytes ?? 0);
+  for (const file of files) checkSize(sender, file.name, file.sizeBytes ?? 0);
   const piped = new Map<InputFile, Buffer>();
-  for (const file of files) if (file.sizeBytes === undefined) piped.set(file, await readWhole(sending, file));
-  await sending.connect(topic);
+  for (const file of files) if (file.sizeBytes === undefined) piped.set(file, await readFully(sender, file));
+  await sender.connect(topic);
   for (const file of files) {
-    sending.fileName = file.name;
+    sender.fileName = file.name;
     try {
-      const bytes = piped.get(file) ?? (await readWhole(sending, file));
-      await sending.send(recordOf(sending, bytes));
-      if (file !== files.at(-1)) await sending.largeBatches.afterInput(bytes.length);
+      const bytes = piped.get(file) ?? (await readFully(sender, file));
+      await sender.send(recordOf(sender, bytes));
+      if (file !== files.at(-1)) await sender.batchSizer.afterInput(bytes.length);
     } catch (error) {
-      throw inputError(sending, error);
+      throw inputError(sender, error);
     }
   }
 }
 
 /** Throws CommandError for a file that cannot become a record. The size of a schema's record is only known after encoding it. */
-function checkSize({ producer, options, maxEntryBytes }: Sending, name: string, sizeBytes: number): void {
-  const { key, headers } = commonParts(options);
+function checkSize({ producer, options, maxEntryBytes }: RecordSender, name: string, sizeBytes: number): void {
+  const { key, headers } = commonKeyAndHeaders(options);
   try {
     // A length in a record has 31 bits.
     if (!encodesValues(options))
@@ -91,18 +91,18 @@ function checkSize({ producer, options, maxEntryBytes }: Sending, name: string, 
   const { maxRequestSize, bufferMemory } = producer.config;
   const [setting, limit] =
     bufferMemory < maxRequestSize ? ['buffer.memory', bufferMemory] : ['max.request.size', maxRequestSize];
-  const message = `${safeLine(name)} is too large: a record with its overhead must fit ${count(limit)} bytes`;
+  const message = `${safeLine(name)} is too large: a record with its overhead must fit ${formatCount(limit)} bytes`;
   const hint = `Raise that with -X ${setting}=BYTES, and max.message.bytes of the topic too.`;
   throw new CommandError('MESSAGE_TOO_LARGE', message, { hint });
 }
 
-async function readWhole(sending: Sending, file: InputFile): Promise<Buffer> {
+async function readFully(sender: RecordSender, file: InputFile): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  for await (const chunk of file.open(sending.stopSignal)) {
+  for await (const chunk of file.open(sender.stopSignal)) {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
     sizeBytes += bytes.length;
-    checkSize(sending, file.name, sizeBytes);
+    checkSize(sender, file.name, sizeBytes);
     chunks.push(bytes);
   }
   return Buffer.concat(chunks);
@@ -113,30 +113,36 @@ function encodesValues({ schema, hasOnlyFiles, schemaFile }: ProduceOptions): bo
   return schema !== undefined && (!hasOnlyFiles || schemaFile !== undefined);
 }
 
-function recordOf(sending: Sending, bytes: Buffer): RecordFromJson {
-  const { options, place } = sending;
+function recordOf(sender: RecordSender, bytes: Buffer): RecordFromJson {
+  const { options, location } = sender;
   const { encoding, tombstone } = options;
   if (encodesValues(options)) {
-    const record = sending.read(textOf(sending, bytes));
+    const record = sender.read(textOf(sender, bytes));
     if (record === undefined) throw new RecordFormatError('it is empty');
     return record;
   }
-  if (bytes.length === 0 && !tombstone) sending.warn(`${place} is empty, and becomes an empty record`);
-  if (encoding !== 'binary' && MARK.test(bytes.toString('hex', 0, 3))) {
+  if (bytes.length === 0 && !tombstone) sender.warn(`${location} is empty, and becomes an empty record`);
+  if (encoding !== 'binary' && BOM_HEX.test(bytes.toString('hex', 0, 3))) {
     if (encoding === 'latin1')
       throw new RecordFormatError('it has a byte order mark, so it is not Latin-1; leave out --encoding');
-    sending.warn(`${place} begins with a byte order mark, which is sent with it`);
+    sender.warn(`${location} begins with a byte order mark, which is sent with it`);
   }
   const content = encoding === 'latin1' ? fromLatin1(bytes) : bytes;
   const value = tombstone && bytes.length === 0 ? null : content;
-  return { topic: undefined, partition: undefined, timestampMs: undefined, ...commonParts(options), value };
+  return { topic: undefined, partition: undefined, timestampMs: undefined, ...commonKeyAndHeaders(options), value };
 }
 
 /** The text of a file in UTF-8, without byte order marks or the trailing newline. */
-function textOf({ options: { encoding }, place, maxEntryBytes }: Sending, bytes: Buffer): Buffer {
+function textOf({ options: { encoding }, location, maxEntryBytes }: RecordSender, bytes: Buffer): Buffer {
   const lines: Buffer[] = [];
-  const settings = { name: place, encoding, entries: 'lines', maxBytes: maxEntryBytes, onNotUtf8: undefined } as const;
-  const input = new Input(settings, (line) => lines.push(line, LINE_FEED));
+  const settings = {
+    name: location,
+    encoding,
+    entries: 'lines',
+    maxBytes: maxEntryBytes,
+    onNotUtf8: undefined,
+  } as const;
+  const input = new RecordInput(settings, (line) => lines.push(line, LINE_FEED));
   input.push(bytes);
   input.end();
   return Buffer.concat(lines.slice(0, -1));

@@ -2,9 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import { compactJson, isJson } from '../../../base/text/json-reader.ts';
 import { fromLatin1, type InputEncoding } from '../../../base/text/lines/input.ts';
-import { LineCutter } from '../../../base/text/lines/line-cutter.ts';
+import { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
 import { NoValueError, RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
-import { withoutWrongHeaders } from '../../../registry/serde/schema-marks.ts';
+import { withoutStaleSchemaHeaders } from '../../../registry/serde/schema-marks.ts';
 
 /** Options that control how a line becomes a record. */
 export interface LineOptions {
@@ -26,7 +26,7 @@ const LINE_FEED = 0x0a;
 export type LineReader = (line: Buffer) => RecordFromJson | undefined;
 
 /** The key and the headers that the options give to all records. */
-export function commonParts(options: LineOptions): Pick<RecordFromJson, 'key' | 'headers'> {
+export function commonKeyAndHeaders(options: LineOptions): Pick<RecordFromJson, 'key' | 'headers'> {
   const headers = options.header.map((text) => {
     const key = text.slice(0, text.indexOf('='));
     return { key, keyBytes: Buffer.from(key), value: Buffer.from(text.slice(key.length + 1)) };
@@ -35,15 +35,15 @@ export function commonParts(options: LineOptions): Pick<RecordFromJson, 'key' | 
 }
 
 /** Finds the key and the value in the lines of plain text. */
-export function lineCutter({ keySeparator, encoding, tombstone }: LineOptions): LineCutter {
+export function createKeyValueSplitter({ keySeparator, encoding, tombstone }: LineOptions): KeyValueSplitter {
   // Lines are converted to UTF-8 before they are split, so the separator must be too.
   const isLatin1 = encoding === 'latin1' && keySeparator !== undefined && !isUtf8(keySeparator);
-  return new LineCutter(isLatin1 ? fromLatin1(keySeparator) : keySeparator, tombstone ? EMPTY_BUFFER : undefined);
+  return new KeyValueSplitter(isLatin1 ? fromLatin1(keySeparator) : keySeparator, tombstone ? EMPTY_BUFFER : undefined);
 }
 
 /** @param onUnknownField called for each ignored field of a JSON line */
 export function lineReader(options: LineOptions, onUnknownField: (name: string) => void): LineReader {
-  const { key, headers } = commonParts(options);
+  const { key, headers } = commonKeyAndHeaders(options);
   const { keySeparator, schema, tombstone } = options;
   if (options.input === 'json') {
     return (line) => {
@@ -54,17 +54,21 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
       if (text.trim() === '') return undefined;
       let record = recordOfLine(text, onUnknownField);
       if (key !== null)
-        record = { ...record, key, keyNotes: record.keyNotes && { ...record.keyNotes, form: 'string' } };
-      if (schema === undefined) record = withoutWrongHeaders(record);
+        record = {
+          ...record,
+          key,
+          keyEncodingInfo: record.keyEncodingInfo && { ...record.keyEncodingInfo, form: 'string' },
+        };
+      if (schema === undefined) record = withoutStaleSchemaHeaders(record);
       return headers.length === 0 ? record : { ...record, headers: [...record.headers, ...headers] };
     };
   }
-  const cutter = lineCutter(options);
+  const splitter = createKeyValueSplitter(options);
   return (entry) => {
     const isValue = schema !== undefined && keySeparator === undefined;
     if (isValue && entry.length === 0 && !tombstone) return undefined;
-    const line = isValue && entry.includes(LINE_FEED) ? onOneLine(entry) : entry;
-    if (!cutter.cut(line, 0, line.length)) {
+    const line = isValue && entry.includes(LINE_FEED) ? minifyJson(entry) : entry;
+    if (!splitter.split(line, 0, line.length)) {
       if (line.toString().trim() === '') return undefined;
       throw new RecordFormatError(`it has no ${separatorText(keySeparator ?? EMPTY_BUFFER)} between key and value`);
     }
@@ -74,8 +78,8 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
       partition: undefined,
       timestampMs: undefined,
       headers,
-      key: keySeparator === undefined ? key : part(cutter.keyStart, cutter.keyLength),
-      value: part(cutter.valueStart, cutter.valueLength),
+      key: keySeparator === undefined ? key : part(splitter.keyStart, splitter.keyLength),
+      value: part(splitter.valueStart, splitter.valueLength),
     };
   };
 }
@@ -90,15 +94,15 @@ function recordOfLine(text: string, onUnknownField: (name: string) => void): Rec
   } catch (error) {
     if (!(error instanceof NoValueError)) throw error;
     const asFile = '--file PATH sends a whole file as one record';
-    const remedy = text.includes('\n')
+    const hint = text.includes('\n')
       ? `without --input json, ${asFile}`
       : `a line that is itself the value is sent without --input json, and then ${asFile}`;
-    throw new RecordFormatError(`${error.message}; ${remedy}`);
+    throw new RecordFormatError(`${error.message}; ${hint}`);
   }
 }
 
 /** Minifies multi-line JSON. Other text is returned unchanged, and fails later. */
-function onOneLine(bytes: Buffer): Buffer {
+function minifyJson(bytes: Buffer): Buffer {
   const text = bytes.toString();
   return isJson(text) && isUtf8(bytes) ? Buffer.from(compactJson(text)) : bytes;
 }

@@ -1,31 +1,31 @@
 import { isUtf8 } from 'node:buffer';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { Input, type InputSettings } from '../../../base/text/lines/input.ts';
-import type { KeyAndValue, LineCutter } from '../../../base/text/lines/line-cutter.ts';
+import { type InputSettings, RecordInput } from '../../../base/text/lines/input.ts';
+import type { KeyAndValue, KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
 import { LineError, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
-import { hasOddDigits } from '../../../base/text/time-units.ts';
+import { isImplausibleTimestamp } from '../../../base/text/time-units.ts';
 import { RecordFormatError, type RecordHeader } from '../../../client/record-json.ts';
-import { UsualRecordLine } from '../../../client/usual-record-line.ts';
+import { FastRecordParser } from '../../../client/usual-record-line.ts';
 import { CommandError } from '../../framework/error.ts';
-import { commonParts, lineCutter } from './line-reader.ts';
-import type { Sending } from './sending.ts';
+import { commonKeyAndHeaders, createKeyValueSplitter } from './line-reader.ts';
+import type { RecordSender } from './sending.ts';
 
 /** Sends the lines of a stream, or its JSON values. */
-export async function sendLines(sending: Sending, stream: AsyncIterable<unknown>): Promise<void> {
-  const { topic, partitionCounts } = sending;
-  if (topic !== undefined && !partitionCounts.has(topic)) await sending.connect(topic);
+export async function sendLines(sender: RecordSender, stream: AsyncIterable<unknown>): Promise<void> {
+  const { topic, partitionCounts } = sender;
+  if (topic !== undefined && !partitionCounts.has(topic)) await sender.connect(topic);
   try {
-    await new PipedLines(sending).send(stream);
+    await new PipedLines(sender).send(stream);
   } catch (error) {
-    throw inputError(sending, error);
+    throw inputError(sender, error);
   }
 }
 
 /** Adds the input location and a hint to an input error. Other errors are returned unchanged. */
-export function inputError({ place, fileName }: Sending, error: unknown): unknown {
+export function inputError({ location, fileName }: RecordSender, error: unknown): unknown {
   if (error instanceof RecordFormatError)
-    return new CommandError('INVALID_INPUT', safeLine(`${place}: ${error.message}`));
+    return new CommandError('INVALID_INPUT', safeLine(`${location}: ${error.message}`));
   if (error instanceof TextError)
     return new CommandError('INVALID_INPUT', `${error.message} (--encoding binary sends bytes as they are)`);
   if (!(error instanceof LineError)) return error;
@@ -40,40 +40,40 @@ export function inputError({ place, fileName }: Sending, error: unknown): unknow
  * an error, a schema or a new topic is parsed into a record and goes through {@link RecordSender.send}.
  */
 class PipedLines {
-  readonly #sending: Sending;
-  readonly #cutter: LineCutter;
+  readonly #sender: RecordSender;
+  readonly #splitter: KeyValueSplitter;
   readonly #key: Buffer | null;
   readonly #headers: readonly RecordHeader[];
   /** The partition of `--partition`, where -1 means any; undefined without the option. */
   readonly #partition: number | undefined;
   /** Resolves when the next line may be sent; undefined when it may be sent at once. */
-  #wait: Promise<void> | undefined;
+  #backpressure: Promise<void> | undefined;
   /** The entries that arrived during backpressure. */
-  #held: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
+  #queued: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
   /** The timestamp for copied lines. The clock is read once for each chunk, because that takes as long as copying a line. */
   #nowMs = 0;
   #hasText = false;
   #emptyCount = 0;
 
-  constructor(sending: Sending) {
-    const { options } = sending;
-    this.#sending = sending;
-    this.#cutter = lineCutter(options);
-    ({ key: this.#key, headers: this.#headers } = commonParts(options));
+  constructor(sender: RecordSender) {
+    const { options } = sender;
+    this.#sender = sender;
+    this.#splitter = createKeyValueSplitter(options);
+    ({ key: this.#key, headers: this.#headers } = commonKeyAndHeaders(options));
     this.#partition = options.partition === 'any' ? -1 : options.partition;
   }
 
   async send(stream: AsyncIterable<unknown>): Promise<void> {
-    const input = new Input(await this.#settings(), this.#onEntry);
-    for await (const chunk of this.#sending.largeBatches.paced(stream)) await this.#sendAll(() => input.push(chunk));
+    const input = new RecordInput(await this.#settings(), this.#onEntry);
+    for await (const chunk of this.#sender.batchSizer.paced(stream)) await this.#sendAll(() => input.push(chunk));
     await this.#sendAll(() => input.end());
     const count = this.#emptyCount;
     const text = count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`;
-    if (count > 0) this.#sending.warn(text);
+    if (count > 0) this.#sender.warn(text);
   }
 
   async #settings(): Promise<InputSettings> {
-    const { options, schemas, topic, warn, maxEntryBytes, fileName } = this.#sending;
+    const { options, schemas, topic, warn, maxEntryBytes, fileName } = this.#sender;
     const { input, encoding, schema, keySeparator } = options;
     const hasValues = schema !== undefined && keySeparator === undefined;
     const onNotUtf8 = (lineNumber: number): void =>
@@ -94,70 +94,72 @@ class PipedLines {
       onNul: entries === 'lines' && !keySeparator?.includes(0) ? onNul : undefined,
       maxBytes: maxLineBytes(maxEntryBytes),
       onNotUtf8: isText ? onNotUtf8 : undefined,
-      takesLine: schema !== undefined ? this.#tombstoneTaker() : input === 'json' ? this.#jsonTaker() : this.#takesText,
+      tryFastPath:
+        schema !== undefined ? this.#tombstoneHandler() : input === 'json' ? this.#jsonFastPath() : this.#textFastPath,
     };
   }
 
   /** Sends the entries that `read` finds. The entries before a broken line are sent, too. */
   async #sendAll(read: () => void): Promise<void> {
-    this.#nowMs = this.#sending.io.clock.nowMs();
+    this.#nowMs = this.#sender.io.clock.nowMs();
     try {
       read();
     } finally {
-      await this.#wait;
-      for (const { entry, lineNumber } of this.#held) {
+      await this.#backpressure;
+      for (const { entry, lineNumber } of this.#queued) {
         // A promise for each line would take more time than the line.
         const wait = this.#sendEntry(entry, lineNumber);
         if (wait !== undefined) await wait;
       }
-      this.#held = [];
-      this.#wait = undefined;
+      this.#queued = [];
+      this.#backpressure = undefined;
     }
   }
 
   readonly #onEntry = (entry: Buffer, lineNumber: number): void => {
-    if (this.#wait === undefined) this.#wait = this.#sendEntry(entry, lineNumber);
-    else this.#held.push({ entry, lineNumber });
+    if (this.#backpressure === undefined) this.#backpressure = this.#sendEntry(entry, lineNumber);
+    else this.#queued.push({ entry, lineNumber });
   };
 
   #sendEntry(entry: Buffer, lineNumber: number): Promise<void> | undefined {
-    const sending = this.#sending;
-    sending.lineNumber = lineNumber;
+    const sender = this.#sender;
+    sender.lineNumber = lineNumber;
     if (!this.#hasText && entry.toString().trim() !== '') {
       this.#hasText = true;
-      sending.warnOfDocument(entry);
+      sender.warnOfMultilineJson(entry);
     }
-    const record = sending.read(entry);
+    const record = sender.read(entry);
     if (record === undefined) return undefined;
     if (entry.length === 0 && record.value !== null) this.#emptyCount++;
-    const wait = sending.send(record);
+    const wait = sender.send(record);
     // Later lines must not get an earlier timestamp.
-    this.#nowMs = sending.io.clock.nowMs();
+    this.#nowMs = sender.io.clock.nowMs();
     return wait;
   }
 
   /** False during backpressure, and until the one-time checks have run on the first record. */
-  get #mayCopy(): boolean {
-    return this.#wait === undefined && this.#hasText && this.#sending.hint !== undefined;
+  get #canUseFastPath(): boolean {
+    return this.#backpressure === undefined && this.#hasText && this.#sender.schemaHint !== undefined;
   }
 
-  readonly #takesText = (source: Buffer, start: number, end: number, lineNumber: number): boolean => {
-    const { topic } = this.#sending;
-    if (!this.#mayCopy || topic === undefined || start === end || !this.#cutter.cut(source, start, end)) return false;
-    this.#copy(topic, this.#partition ?? -1, this.#nowMs, source, this.#cutter, this.#headers, lineNumber);
+  readonly #textFastPath = (source: Buffer, start: number, end: number, lineNumber: number): boolean => {
+    const { topic } = this.#sender;
+    if (!this.#canUseFastPath || topic === undefined || start === end || !this.#splitter.split(source, start, end))
+      return false;
+    this.#copy(topic, this.#partition ?? -1, this.#nowMs, source, this.#splitter, this.#headers, lineNumber);
     return true;
   };
 
-  #jsonTaker(): InputSettings['takesLine'] {
-    const line = new UsualRecordLine();
-    const sending = this.#sending;
+  #jsonFastPath(): InputSettings['tryFastPath'] {
+    const line = new FastRecordParser();
+    const sender = this.#sender;
     return (source, start, end, lineNumber) => {
-      if (!this.#mayCopy || !line.match(source, start, end)) return false;
-      const topic = sending.topic ?? line.topic ?? '';
+      if (!this.#canUseFastPath || !line.match(source, start, end)) return false;
+      const topic = sender.topic ?? line.topic ?? '';
       const partition = this.#partition ?? line.partition;
       const timestampMs = line.timestampMs < 0 ? this.#nowMs : line.timestampMs;
-      const count = sending.partitionCounts.get(topic);
-      if (count === undefined || partition >= count || hasOddDigits(timestampMs)) return false;
+      const count = sender.partitionCounts.get(topic);
+      if (count === undefined || partition >= count || isImplausibleTimestamp(timestampMs)) return false;
       const headers = this.#headers.length === 0 ? line.headers : [...line.headers, ...this.#headers];
       this.#copy(topic, partition, timestampMs, line.bytes, line, headers, lineNumber);
       return true;
@@ -165,8 +167,8 @@ class PipedLines {
   }
 
   /** The JSON value splitter skips empty lines. With `--tombstone`, each of them is an entry. */
-  #tombstoneTaker(): InputSettings['takesLine'] {
-    const { input, tombstone } = this.#sending.options;
+  #tombstoneHandler(): InputSettings['tryFastPath'] {
+    const { input, tombstone } = this.#sender.options;
     if (input === 'json' || !tombstone) return undefined;
     return (source, start, end, lineNumber) => {
       if (start === end) this.#onEntry(source.subarray(start, end), lineNumber);
@@ -183,10 +185,10 @@ class PipedLines {
     headers: readonly RecordHeader[],
     lineNumber: number,
   ): void {
-    const { producer } = this.#sending;
+    const { producer } = this.#sender;
     const key = this.#key;
     try {
-      const hasRoom = producer.sendSlice(
+      const hasCapacity = producer.sendSlice(
         topic,
         partition,
         timestampMs,
@@ -198,10 +200,10 @@ class PipedLines {
         key ?? source,
         headers,
       );
-      if (!hasRoom) this.#wait = producer.drained();
+      if (!hasCapacity) this.#backpressure = producer.drained();
     } catch (error) {
-      this.#sending.lineNumber = lineNumber;
-      this.#sending.rejected(error);
+      this.#sender.lineNumber = lineNumber;
+      this.#sender.recordRejected(error);
     }
   }
 }

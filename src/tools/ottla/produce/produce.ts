@@ -1,27 +1,27 @@
-import { counted, plural } from '../../../base/text/counts.ts';
+import { plural, pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { withOwnDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/own-defaults.ts';
 import { Producer } from '../../../client/producer/producer.ts';
-import { refuseIfReadOnly } from '../../../client/read-only.ts';
+import { throwIfReadOnly } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
-import type { OpenTarget } from '../../connection/ottla-session.ts';
+import type { TargetWithSettings } from '../../connection/ottla-session.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
-import { type CommandContext, EXIT_CODE_OF } from '../../framework/context.ts';
+import { type CommandContext, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { classified, printNote } from '../../records/messages.ts';
-import { Stop } from '../../records/stop.ts';
+import { printNote, toCommandError } from '../../records/messages.ts';
+import { StopSignal } from '../../records/stop.ts';
 import { chooseTopic } from '../../records/topic-client.ts';
 import { NO_PROGRESS, startProgress } from '../../terminal/progress.ts';
-import { reachWithSchemas } from '../serde/choice.ts';
-import { Deliveries, type ProduceJson } from './deliveries.ts';
+import { openTargetWithSchemas } from '../serde/choice.ts';
+import { DeliveryStats, type ProduceJson } from './deliveries.ts';
 import { findFiles, sendFiles } from './files.ts';
 import { sendLines } from './piped-lines.ts';
-import { Schemas } from './schemas.ts';
-import { CLOSE_MS, type ProduceOptions, Sending } from './sending.ts';
-import { sendTypedLines } from './typed-input.ts';
+import { TopicSchemas } from './schemas.ts';
+import { CLOSE_TIMEOUT_MS, type ProduceOptions, RecordSender } from './sending.ts';
+import { sendInteractive } from './typed-input.ts';
 
 /** Throws CommandError for the conflicts that depend on the values of options. */
 function checkOptions(topic: string | undefined, options: ProduceOptions): void {
@@ -42,18 +42,18 @@ function checkOptions(topic: string | undefined, options: ProduceOptions): void 
 
 /** Describes the options that may not do what the user expects. */
 function warningsFor({ input, keySeparator, tombstone, header, schemaFile, schemaRegistry }: ProduceOptions): string[] {
-  const found: string[] = [];
+  const warnings: string[] = [];
   if (schemaFile !== undefined && schemaRegistry !== undefined)
-    found.push(
+    warnings.push(
       "with --schema-file, the values get no registry's prefix, so readers with a registry cannot decode them; for those, register the schema and leave --schema-file out",
     );
   if (input === 'json' && keySeparator !== undefined)
-    found.push('--key-separator has no effect, because lines of JSON have their keys in the field "key"');
+    warnings.push('--key-separator has no effect, because lines of JSON have their keys in the field "key"');
   if (input === 'json' && tombstone)
-    found.push('--tombstone has no effect, because a tombstone in JSON has "value": null');
+    warnings.push('--tombstone has no effect, because a tombstone in JSON has "value": null');
   for (const name of header.map((text) => text.slice(0, text.indexOf('='))).filter((it) => it.includes(':')))
-    found.push(`a header is named ${name}; to end its name at the colon, write = there`);
-  return found;
+    warnings.push(`a header is named ${name}; to end its name at the colon, write = there`);
+  return warnings;
 }
 
 function fallbackWarning(cause: string): string {
@@ -62,11 +62,11 @@ function fallbackWarning(cause: string): string {
 
 /** The settings of the producer. A file's `transactional.id` is left out, because using it would fence the application that owns it. */
 function producerSettings(
-  { target, settings }: OpenTarget,
+  { target, settings }: TargetWithSettings,
   { compression }: ProduceOptions,
   io: CommandContext,
 ): Properties {
-  const properties = withOwnDefaults([['delivery.timeout.ms', '120000']], settings);
+  const properties = withClientDefaults([['delivery.timeout.ms', '120000']], settings);
   if (compression !== undefined) properties.set('compression.type', compression);
   const layer = target.layers.findLast((it) => it.properties.has('transactional.id'));
   if (layer?.isShared !== true) return properties;
@@ -76,107 +76,119 @@ function producerSettings(
 }
 
 /** Checks everything that can fail before a record is sent. */
-async function prepare(given: string | undefined, options: ProduceOptions, io: CommandContext) {
-  checkOptions(given, options);
+async function prepare(topicArg: string | undefined, options: ProduceOptions, io: CommandContext) {
+  checkOptions(topicArg, options);
   for (const warning of warningsFor(options)) printNote(io, safeLine(warning));
   const files = findFiles(options.file, io);
-  const opened = await reachWithSchemas(options, io, { uses: ['producer'] });
-  refuseIfReadOnly(opened.settings, 'send records');
+  const connection = await openTargetWithSchemas(options, io, { uses: ['producer'] });
+  throwIfReadOnly(connection.settings, 'send records');
   return {
     files,
-    opened,
-    topic: given ?? (options.input === 'json' ? undefined : await chooseTopic(opened.settings, io)),
+    opened: connection,
+    topic: topicArg ?? (options.input === 'json' ? undefined : await chooseTopic(connection.settings, io)),
   };
 }
 
 /** Sends the lines of the input to a topic, or each record to the topic that it names. */
 export async function produce(
-  given: string | undefined,
+  topicArg: string | undefined,
   options: ProduceOptions,
   io: CommandContext,
-): Promise<Result<ProduceJson>> {
-  const { files, opened, topic } = await prepare(given, options, io).catch(async (error: unknown) => {
-    throw (await classified(error)).with({ outcome: 'refused' });
+): Promise<CommandResult<ProduceJson>> {
+  const {
+    files,
+    opened: connection,
+    topic,
+  } = await prepare(topicArg, options, io).catch(async (error: unknown) => {
+    throw (await toCommandError(error)).with({ outcome: 'refused' });
   });
-  const isTyped = files.length === 0 && io.terminal.stdin && io.terminal.stdout;
-  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
-  const deliveries = new Deliveries();
+  const isInteractive = files.length === 0 && io.terminal.stdin && io.terminal.stdout;
+  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { label: 'Sent', unit: 'records' });
+  const deliveries = new DeliveryStats();
   let interrupted: number | undefined;
   let failure: CommandError | undefined;
   let producer: Producer | undefined;
-  let sending: Sending | undefined;
+  let sender: RecordSender | undefined;
   const logger = connectionLogger(io);
-  const waitNews = new WaitReporter(io);
-  const schemas = new Schemas(opened, io, logger, {
+  const waitReporter = new WaitReporter(io);
+  const schemas = new TopicSchemas(connection, io, logger, {
     ...options,
     schema: options.schema === true ? undefined : options.schema,
     isFromJson: options.input === 'json',
-    onRemark: (kind, text) => sending?.warnOnce(kind, text),
+    onWarning: (kind, text) => sender?.warnOnce(kind, text),
   });
   let isClosing = false;
-  const stop = new Stop();
+  const stop = new StopSignal();
   const unhook = io.onInterrupt((signal) => {
-    interrupted = EXIT_CODE_OF[signal];
-    sending?.stop();
+    interrupted = SIGNAL_EXIT_CODES[signal];
+    sender?.stop();
     io.stdin.destroy();
-    if (isClosing) void producer?.close(CLOSE_MS);
+    if (isClosing) void producer?.close(CLOSE_TIMEOUT_MS);
     stop.stop();
   });
   try {
-    producer = await Producer.create(producerSettings(opened, options, io), {
-      environment: { ...waitNews.environment, logger },
-      onIdempotenceFallback: (cause) => sending?.warn(fallbackWarning(cause)),
+    producer = await Producer.create(producerSettings(connection, options, io), {
+      environment: { ...waitReporter.environment, logger },
+      onIdempotenceFallback: (cause) => sender?.warn(fallbackWarning(cause)),
       onBatch: (result) => {
-        deliveries.take(result);
+        deliveries.recordBatch(result);
         progress.advanceTo(deliveries.delivered);
       },
     });
-    producer.takesTurns = true;
-    sending = new Sending(producer, topic, options, deliveries, schemas, io);
-    if (interrupted !== undefined) sending.stop();
-    if (isTyped) waitNews.print = sending.warn;
-    const send = (to: Sending): Promise<void> =>
-      isTyped ? sendTypedLines(to) : files.length > 0 ? sendFiles(to, files) : sendLines(to, io.stdin);
-    await stop.unless(sending.all(send));
+    producer.isRoundRobin = true;
+    sender = new RecordSender(producer, topic, options, deliveries, schemas, io);
+    if (interrupted !== undefined) sender.stop();
+    if (isInteractive) waitReporter.print = sender.warn;
+    const send = (recordSender: RecordSender): Promise<void> =>
+      isInteractive
+        ? sendInteractive(recordSender)
+        : files.length > 0
+          ? sendFiles(recordSender, files)
+          : sendLines(recordSender, io.stdin);
+    await stop.race(sender.sendAll(send));
   } catch (error) {
-    if (interrupted === undefined) failure = await classified(error);
+    if (interrupted === undefined) failure = await toCommandError(error);
   } finally {
-    await sending?.abortUncommitted();
+    await sender?.abortUncommitted();
     isClosing = true;
-    await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_MS);
+    await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_TIMEOUT_MS);
     schemas.close();
     unhook();
     progress.stop();
   }
   const summary = io.terminal.stderr ? deliveries.takeSummary() : '';
   if (summary !== '') io.stderr.write(`${summary}\n`);
-  const waited = waitNews.lastReason === undefined ? '' : `, because ${waitNews.lastReason}`;
-  const loss = await lossError(deliveries, interrupted === undefined ? undefined : waited);
-  if (failure !== undefined && loss !== undefined) printNote(io, loss.message);
-  const error = failure ?? loss ?? (interrupted === undefined ? undefined : interruptError(deliveries, io));
+  const waitReason = waitReporter.lastReason === undefined ? '' : `, because ${waitReporter.lastReason}`;
+  const deliveryFailure = await deliveryError(deliveries, interrupted === undefined ? undefined : waitReason);
+  if (failure !== undefined && deliveryFailure !== undefined) printNote(io, deliveryFailure.message);
+  const error = failure ?? deliveryFailure ?? (interrupted === undefined ? undefined : interruptError(deliveries, io));
   if (error === undefined) return { json: deliveries.toJson(topic) };
-  const isUnchanged = deliveries.delivered + deliveries.inDoubt === 0 && sending?.hasCreatedTopic !== true;
+  const isUnchanged = deliveries.delivered + deliveries.inDoubt === 0 && sender?.hasCreatedTopic !== true;
   throw error.with({ outcome: isUnchanged ? (error.details.outcome ?? 'refused') : 'unknown', exitCode: interrupted });
 }
 
 /** Ctrl-C is a usual way to end the input, so only JSON gets a message. */
-function interruptError({ delivered }: Deliveries, { output }: CommandContext): CommandError {
-  return new CommandError('CANCELLED', output === 'json' ? `interrupted after ${counted(delivered, 'record')}` : '');
+function interruptError({ delivered }: DeliveryStats, { output }: CommandContext): CommandError {
+  return new CommandError('CANCELLED', output === 'json' ? `interrupted after ${pluralize(delivered, 'record')}` : '');
 }
 
 /** @param waitReason set after a signal: a message suffix that says what the producer was waiting for */
-async function lossError(deliveries: Deliveries, waited: string | undefined): Promise<CommandError | undefined> {
-  const { lost, inDoubt, delivered } = deliveries;
-  if (lost === 0) return undefined;
-  const all = lost + delivered;
+async function deliveryError(
+  deliveries: DeliveryStats,
+  waitReason: string | undefined,
+): Promise<CommandError | undefined> {
+  const { failed, inDoubt, delivered } = deliveries;
+  if (failed === 0) return undefined;
+  const total = failed + delivered;
   const { code, message } =
-    waited === undefined
+    waitReason === undefined
       ? await deliveries.reason()
-      : new CommandError('CANCELLED', `the broker did not confirm them in time${waited}`);
-  const some = (count: number): string => `${count} of ${counted(all, 'record', String)} ${plural(all, 'was', 'were')}`;
+      : new CommandError('CANCELLED', `the broker did not confirm them in time${waitReason}`);
+  const countText = (count: number): string =>
+    `${count} of ${pluralize(total, 'record', String)} ${plural(total, 'was', 'were')}`;
   const clauses = [
-    ...(lost > inDoubt ? [`${some(lost - inDoubt)} not delivered`] : []),
-    ...(inDoubt > 0 ? [`it is unknown whether ${some(inDoubt)} delivered`] : []),
+    ...(failed > inDoubt ? [`${countText(failed - inDoubt)} not delivered`] : []),
+    ...(inDoubt > 0 ? [`it is unknown whether ${countText(inDoubt)} delivered`] : []),
   ];
   return new CommandError(delivered > 0 ? 'INCOMPLETE' : code, `${clauses.join(', and ')}: ${message}`);
 }

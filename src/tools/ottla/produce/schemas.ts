@@ -6,31 +6,31 @@ import type { InputSettings } from '../../../base/text/lines/input.ts';
 import { asMetadataResponse, describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
-import type { Allowed } from '../../../client/refusals/allowed.ts';
-import type { EncoderOptions, OnRemark, RecordDecoder, TopicEncoder } from '../../../registry/index.ts';
-import { SourceFailure } from '../../../registry/sources/source.ts';
+import type { AuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import type { EncoderOptions, RecordDecoder, TopicEncoder, WarningHandler } from '../../../registry/index.ts';
+import { SchemaSourceError } from '../../../registry/sources/source.ts';
 import type { SchemasTopicOptions } from '../../../registry/store/schemas-topic.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printNote } from '../../records/messages.ts';
 import { openDecoder, type TargetWithSchemas } from '../serde/choice.ts';
 
-type Access = 'readable' | 'none' | 'hidden';
+type RegistryAccess = 'readable' | 'none' | 'hidden';
 
 /** A connected client, and its permissions, which are requested once. */
 export interface ClusterAccess {
   readonly client: KafkaClient;
-  readonly allowed: () => Promise<Allowed>;
+  readonly permissions: () => Promise<AuthorizedOperations>;
 }
 
 /** The schemas of the topics that `ottla produce` writes to. Those of a registry are read when they are needed. */
-export class Schemas {
+export class TopicSchemas {
   readonly #target: TargetWithSchemas;
   readonly #io: CommandContext;
   readonly #logger: Logger;
   readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
   #registry: Promise<typeof import('../../../registry/index.ts')> | undefined;
-  #access: Promise<Access> | undefined;
+  #access: Promise<RegistryAccess> | undefined;
   #topicMetadata: SchemasTopicOptions['metadata'];
   #decoder: Promise<RecordDecoder> | undefined;
 
@@ -93,24 +93,29 @@ export class Schemas {
   /**
    * Warns when consumers would decode a record that is copied byte for byte differently from what its input line shows.
    */
-  async checkCopy(topic: string, record: RecordFromJson, cluster: ClusterAccess, warn: OnRemark): Promise<void> {
+  async checkCopiedRecord(
+    topic: string,
+    record: RecordFromJson,
+    cluster: ClusterAccess,
+    warn: WarningHandler,
+  ): Promise<void> {
     const access = await this.#accessOf(cluster);
     this.#registry ??= import('../../../registry/index.ts');
     try {
       const decoder = access === 'readable' ? await this.#open() : access;
-      await (await this.#registry).remarkOnCopy(decoder, topic, record, warn);
+      await (await this.#registry).warnAboutRawCopy(decoder, topic, record, warn);
     } catch (error) {
-      if (!(error instanceof SourceFailure)) throw error;
+      if (!(error instanceof SchemaSourceError)) throw error;
       // Do not wait for the failing registry again for every record.
       this.#access = Promise.resolve('hidden');
       warn('registry', `${error.message}; the records are sent as they are, without a check of their schemas`);
     }
   }
 
-  #accessOf({ client, allowed }: ClusterAccess): Promise<Access> {
+  #accessOf({ client, permissions }: ClusterAccess): Promise<RegistryAccess> {
     this.#access ??= (async () => {
       if (this.#target.schemas.registry !== undefined) return 'readable';
-      if (!(await allowed()).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
+      if (!(await permissions()).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
       // Use DescribeTopicPartitions: ottla's broker diagnostics count a Metadata request for a missing topic as a
       // client problem.
       const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);

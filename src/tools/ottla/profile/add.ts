@@ -5,17 +5,17 @@ import { messageOf } from '../../../base/errors.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/offered-command.ts';
 import { isSecretProperty, quotedAddress } from '../../../base/text/secret-names.ts';
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import { type Properties, propertiesText } from '../../../configs/properties.ts';
-import { isGone, withMembers } from '../../../instances/instance.ts';
+import { isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { PROFILE_NAME, profileNames, profilePath } from '../../../instances/profile-directory.ts';
-import { forgetMissing } from '../../../instances/registry.ts';
+import { unregisterMissing } from '../../../instances/registry.ts';
 import { CONNECT_TO_SETTING, tunnelText } from '../../../network/tunnels.ts';
-import { addressIn, doubtfulAddressIn } from '../../../security/client-settings/addresses.ts';
+import { bootstrapServersIn, findSuspectedBootstrapProperty } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -26,7 +26,7 @@ import { collectPairs, notEmpty } from '../../framework/options/values.ts';
 import { warn } from '../../framework/warnings.ts';
 import { fileLayer } from '../../targeting/command-config.ts';
 import { CONNECT_TO_FLAGS, CONNECT_TO_HELP, collectTunnels } from '../../targeting/options.ts';
-import { checkOwnSettings, REGISTRY_SETTING, readOnlyProfileOf } from '../../targeting/profile-file.ts';
+import { checkOttlaSettings, REGISTRY_SETTING, readOnlyProfileOf } from '../../targeting/profile-file.ts';
 import { settingWarnings } from '../../targeting/settings/warnings.ts';
 import { mergedTunnels, tunnelOptionsOf } from '../../targeting/target.ts';
 import { TargetError, type TargetOptions } from '../../targeting/words.ts';
@@ -40,7 +40,7 @@ interface AddOptions extends TargetOptions {
 }
 
 /** The settings whose value is a file path, in Java, librdkafka and rpk. */
-const NAMES_A_FILE = /(?:\.location|_file|tls\.(?:ca|cert|key))$/;
+const FILE_SETTING = /(?:\.location|_file|tls\.(?:ca|cert|key))$/;
 /** A shell variable reference, which a profile would store literally. */
 const SHELL_VARIABLE = /\$\{\w+\}|^\$[A-Z_][A-Z\d_]*$/;
 
@@ -75,14 +75,14 @@ function checkName(name: string, io: CommandContext): void {
   const rule = 'Use up to 64 letters, digits, dots, dashes and underscores, with a letter or a digit first.';
   if (!PROFILE_NAME.test(name)) throw usageError(`${JSON.stringify(name)} cannot be the name of a profile`, rule);
   const hint = 'It works with --profile already. Choose another name.';
-  if (withMembers(localInstances(io.env)).some((instance) => instance.name === name && !isGone(instance)))
+  if (withNamedNodes(localInstances(io.env)).some((instance) => instance.name === name && !isStaleInstance(instance)))
     throw new CommandError('ALREADY_EXISTS', `${name} is a local instance`, { hint });
 }
 
 /** A profile is used in every directory, so its paths must be absolute. */
 function withAbsolutePaths(layer: SettingsLayer, cwd: string): SettingsLayer {
   const absolute = (name: string, value: string): string =>
-    NAMES_A_FILE.test(name) && value.trim() !== '' && existsSync(resolve(cwd, value.trim()))
+    FILE_SETTING.test(name) && value.trim() !== '' && existsSync(resolve(cwd, value.trim()))
       ? resolve(cwd, value.trim())
       : value;
   return { ...layer, properties: new Map([...layer.properties].map(([name, value]) => [name, absolute(name, value)])) };
@@ -92,7 +92,7 @@ function withAbsolutePaths(layer: SettingsLayer, cwd: string): SettingsLayer {
  * Merges the layers. The user's property names are kept, unless that would change the precedence between two aliases of
  * a setting.
  */
-function flattened(layers: readonly SettingsLayer[], cwd: string): Properties {
+function flattenLayers(layers: readonly SettingsLayer[], cwd: string): Properties {
   let translated: Properties;
   const properties = new Map(layers.flatMap((layer) => [...layer.properties]));
   try {
@@ -110,13 +110,14 @@ function flattened(layers: readonly SettingsLayer[], cwd: string): Properties {
 }
 
 function addressOf({ bootstrapServer }: AddOptions, layers: readonly SettingsLayer[]): string {
-  const given = bootstrapServer ?? layers.map(({ properties }) => addressIn(properties)).findLast(Boolean);
-  if (given === undefined) {
-    const doubt = layers.map(({ properties }) => doubtfulAddressIn(properties)).find(Boolean);
-    const hint = doubt === undefined ? '' : `, and ${JSON.stringify(doubt)} is no setting for it`;
+  const rawAddress =
+    bootstrapServer ?? layers.map(({ properties }) => bootstrapServersIn(properties)).findLast(Boolean);
+  if (rawAddress === undefined) {
+    const suspectedKey = layers.map(({ properties }) => findSuspectedBootstrapProperty(properties)).find(Boolean);
+    const hint = suspectedKey === undefined ? '' : `, and ${JSON.stringify(suspectedKey)} is no setting for it`;
     throw usageError(`the address of the brokers is missing${hint}`, 'Add -b HOST:PORT.');
   }
-  const address = normalizeAddresses(given);
+  const address = normalizeAddresses(rawAddress);
   if (!address.includes('\u0024{env:') && address.split(',').some((part) => parseHostPort(part) === undefined))
     throw new TargetError(`a broker's address is HOST:PORT, received ${quotedAddress(address)}`);
   return address;
@@ -132,15 +133,18 @@ function checkNotAmended(
   layers: readonly SettingsLayer[],
   io: CommandContext,
 ): void {
-  const hasAddress = options.bootstrapServer ?? layers.some(({ properties }) => addressIn(properties));
+  const hasAddress = options.bootstrapServer ?? layers.some(({ properties }) => bootstrapServersIn(properties));
   if (hasAddress || options.commandConfig !== undefined || !profileNames(io.env).includes(name)) return;
-  const words = [name, '--replace', '--command-config', profilePath(makeProfileDirectory(io), name)];
-  const line = offeredCommand('ottla profile add', [...words, ...tunnelOptionsOf({ connectTo: options.connectTo })]);
+  const args = [name, '--replace', '--command-config', profilePath(makeProfileDirectory(io), name)];
+  const suggestion = suggestedCommand('ottla profile add', [
+    ...args,
+    ...tunnelOptionsOf({ connectTo: options.connectTo }),
+  ]);
   // The other options may have secrets, so they are not repeated.
   const hasOthers = (options.commandProperty ?? options.schemaRegistry ?? options.readOnly) !== undefined;
   throw usageError(
     `the profile ${name} exists, and a new one needs -b HOST:PORT`,
-    `To change it and keep its settings${hasOthers ? ', add your other options to' : ''}: ${line}`,
+    `To change it and keep its settings${hasOthers ? ', add your other options to' : ''}: ${suggestion}`,
   );
 }
 
@@ -165,14 +169,16 @@ function profileWarnings(layers: readonly SettingsLayer[], properties: Propertie
 function addProfile(name: string, options: AddOptions, io: CommandContext) {
   checkName(name, io);
   const { commandConfig, commandProperty = {}, schemaRegistry } = options;
-  const given = { origin: '-X', properties: new Map(Object.entries(commandProperty)), isShared: true };
-  const layers = [...(commandConfig === undefined ? [] : [fileLayer(commandConfig, io)]), given].map((layer) =>
-    withAbsolutePaths(layer, io.cwd),
+  const commandLineLayer = { origin: '-X', properties: new Map(Object.entries(commandProperty)), isShared: true };
+  const layers = [...(commandConfig === undefined ? [] : [fileLayer(commandConfig, io)]), commandLineLayer].map(
+    (layer) => withAbsolutePaths(layer, io.cwd),
   );
-  for (const { origin, properties } of layers) checkOwnSettings(properties, origin);
+  for (const { origin, properties } of layers) checkOttlaSettings(properties, origin);
   checkNotAmended(name, options, layers, io);
   const address = addressOf(options, layers);
-  const settings = [...flattened(layers, io.cwd)].filter((entry) => addressIn(new Map([entry])) === undefined);
+  const settings = [...flattenLayers(layers, io.cwd)].filter(
+    (entry) => bootstrapServersIn(new Map([entry])) === undefined,
+  );
   const properties = new Map([['bootstrap.servers', address], ...settings]);
   const tunnels = mergedTunnels(layers, options.connectTo);
   if (tunnels.length > 0) properties.set(CONNECT_TO_SETTING, tunnels.map(tunnelText).join());
@@ -187,7 +193,7 @@ function addProfile(name: string, options: AddOptions, io: CommandContext) {
   // Neither a new password nor the repair of a flawed file may make a profile writable.
   if (options.readOnly ?? readOnlyProfileOf(name, io.env) !== undefined) properties.set(READ_ONLY_SETTING, 'true');
   nodeFileSystem.writeFileAtomically(path, propertiesText(Object.fromEntries(properties)), OWNER_ONLY);
-  forgetMissing(name, io.env);
+  unregisterMissing(name, io.env);
   for (const warning of profileWarnings(layers, properties)) warn(io, safeLine(warning));
   const summary = profileSummary(name, io);
   const added = `Added the ${summary.readOnly ? 'read-only ' : ''}profile ${name} for ${address}, in ${path}.`;

@@ -12,8 +12,8 @@ export const command = defineCommand({
   json: 'document',
   subcommands: [() => import('./add.ts'), () => import('./list.ts'), () => import('./use.ts')],
   configure: (parser) => parser.helpCommand(true).allowExcessArguments(),
-  async run([word], options, io) {
-    if (word !== undefined) throw unknownCommand(word, io.name, ['add', 'list', 'use', 'remove']);
+  async run([arg], options, io) {
+    if (arg !== undefined) throw unknownCommand(arg, io.name, ['add', 'list', 'use', 'remove']);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

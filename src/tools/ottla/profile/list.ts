@@ -1,10 +1,10 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import { profileNames, rememberedProfile } from '../../../instances/profile-directory.ts';
+import { profileNames, savedProfile } from '../../../instances/profile-directory.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { warn } from '../../framework/warnings.ts';
-import { shownWidth } from '../../terminal/table-width.ts';
+import { displayWidth } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
-import { profileSummary, warnOfVariable } from './profiles.ts';
+import { profileSummary, warnOfEnvOverride } from './profiles.ts';
 
 const COLUMNS = ['Name', 'Brokers', 'Security', 'Access', 'Schema registry'];
 const NO_PROFILES = 'There are no profiles. To create one: ottla profile add NAME -b HOST:PORT\n';
@@ -24,9 +24,9 @@ export const list = defineCommand({
   json: 'document',
   async run(_args, _options, io) {
     const profiles = profileNames(io.env).map((name) => profileSummary(name, io));
-    const current = rememberedProfile(io.env) ?? null;
+    const current = savedProfile(io.env) ?? null;
     if (io.output === 'json') return { json: { profiles, current } };
-    if (current !== null) await warnOfVariable(io);
+    if (current !== null) await warnOfEnvOverride(io);
     for (const { problem } of profiles) if (problem !== null) warn(io, safeLine(problem));
     const hasTunnels = profiles.some(({ connectTo }) => connectTo?.length);
     const rows = profiles.map((profile) => [
@@ -39,7 +39,7 @@ export const list = defineCommand({
     ]);
     const titles = hasTunnels ? [...COLUMNS, 'Tunnels'] : COLUMNS;
     const wide = await terminalTable(titles, rows);
-    const fits = !io.terminal.stdout || wide.split('\n').every((line) => shownWidth(line) <= io.columns);
+    const fits = !io.terminal.stdout || wide.split('\n').every((line) => displayWidth(line) <= io.columns);
     const table = fits ? wide : rows.map((row) => sectionOf(titles, row)).join('\n');
     const inUse = current === null ? '' : `In use: ${safeLine(current)}. To use none: ottla profile use --none\n`;
     return { view: () => (rows.length > 0 ? table : current === null ? NO_PROFILES : '') + inUse };

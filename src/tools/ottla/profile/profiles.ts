@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { safeLine } from '../../../base/text/escape.ts';
-import { profileDirectory, profilePath, rememberedProfile } from '../../../instances/profile-directory.ts';
+import { profileDirectory, profilePath, savedProfile } from '../../../instances/profile-directory.ts';
 import { CONNECT_TO_SETTING, tunnelsIn, tunnelText } from '../../../network/tunnels.ts';
-import { addressIn } from '../../../security/client-settings/addresses.ts';
+import { bootstrapServersIn } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -37,7 +37,7 @@ const UNKNOWN = {
 };
 
 export function profileSummary(name: string, { env, cwd }: CommandContext): ProfileSummary {
-  const current = rememberedProfile(env) === name;
+  const current = savedProfile(env) === name;
   const file = profilePath(profileDirectory(env) ?? '', name);
   try {
     const { properties, isReadOnly, schemaRegistryUrl } = readProfileFile(name, env);
@@ -46,7 +46,7 @@ export function profileSummary(name: string, { env, cwd }: CommandContext): Prof
     return {
       name,
       current,
-      bootstrapServers: addressIn(properties) ?? null,
+      bootstrapServers: bootstrapServersIn(properties) ?? null,
       securityProtocol,
       saslMechanism: (securityProtocol.startsWith('SASL') && settings.get('sasl.mechanism')) || null,
       // A URL may have credentials before its host, and a token after its path.
@@ -62,7 +62,7 @@ export function profileSummary(name: string, { env, cwd }: CommandContext): Prof
 }
 
 /** Warns when an environment variable overrides the selected profile. */
-export async function warnOfVariable(io: CommandContext): Promise<void> {
+export async function warnOfEnvOverride(io: CommandContext): Promise<void> {
   const target = await findTarget({}, io).catch(() => undefined);
   if (target?.origin.startsWith('OTTLA_') === true)
     warn(io, safeLine(`commands use ${target.bootstrapServers} until you unset ${target.origin}`));

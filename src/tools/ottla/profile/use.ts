@@ -5,23 +5,23 @@ import {
   profileDirectory,
   profileNames,
   profilePath,
-  rememberedProfile,
-  rememberedProfilePath,
+  savedProfile,
+  savedProfilePath,
 } from '../../../instances/profile-directory.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { clusterNamesOf, unknownProfile } from '../../targeting/named-cluster.ts';
-import { forgetCluster } from '../../targeting/profile-file.ts';
-import { askName, canAsk } from '../../terminal/terminal.ts';
-import { makeProfileDirectory, warnOfVariable } from './profiles.ts';
+import { clearSavedClusterId } from '../../targeting/profile-file.ts';
+import { canPrompt, promptName } from '../../terminal/terminal.ts';
+import { makeProfileDirectory, warnOfEnvOverride } from './profiles.ts';
 
 const NONE_IN_USE = 'No profile is in use. Commands use the local broker.';
 
 function clearSelection({ env }: CommandContext): void {
   const directory = profileDirectory(env);
-  if (directory !== undefined) nodeFileSystem.remove(rememberedProfilePath(directory));
+  if (directory !== undefined) nodeFileSystem.remove(savedProfilePath(directory));
 }
 
 function notFound(name: string, names: readonly string[]): CommandError {
@@ -29,12 +29,12 @@ function notFound(name: string, names: readonly string[]): CommandError {
   return new CommandError('NOT_FOUND', message, { hint });
 }
 
-async function selectName(given: string | undefined, io: CommandContext): Promise<string> {
+async function selectName(nameArg: string | undefined, io: CommandContext): Promise<string> {
   const names = clusterNamesOf(io.env);
-  if (given === undefined && canAsk(io) && names.length > 0) return askName('Select a cluster:', names);
-  if (given === undefined) throw usageError('the name is missing', 'Name a profile, or add --none.');
-  if (!names.includes(given)) throw notFound(given, names);
-  return given;
+  if (nameArg === undefined && canPrompt(io) && names.length > 0) return promptName('Select a cluster:', names);
+  if (nameArg === undefined) throw usageError('the name is missing', 'Name a profile, or add --none.');
+  if (!names.includes(nameArg)) throw notFound(nameArg, names);
+  return nameArg;
 }
 
 export const use = defineCommand({
@@ -44,12 +44,12 @@ export const use = defineCommand({
   options: () => [option('--none', 'Clear the selection, and use the local broker')],
   examples: { 'ottla profile use staging': 'Use a profile from now on', 'ottla profile use --none': 'Stop using it' },
   json: 'document',
-  async run([given], { none }: { readonly none?: true }, io) {
-    if (none && given !== undefined) throw usageError('name a profile or add --none, but not both');
-    const name = none ? undefined : await selectName(given, io);
+  async run([nameArg], { none }: { readonly none?: true }, io) {
+    if (none && nameArg !== undefined) throw usageError('name a profile or add --none, but not both');
+    const name = none ? undefined : await selectName(nameArg, io);
     if (name === undefined) clearSelection(io);
-    else nodeFileSystem.writeFileAtomically(rememberedProfilePath(makeProfileDirectory(io)), `${name}\n`, OWNER_ONLY);
-    await warnOfVariable(io);
+    else nodeFileSystem.writeFileAtomically(savedProfilePath(makeProfileDirectory(io)), `${name}\n`, OWNER_ONLY);
+    await warnOfEnvOverride(io);
     const text = name === undefined ? NONE_IN_USE : `Commands now use ${name}. To go back: ottla profile use --none`;
     return { json: { current: name ?? null }, text };
   },
@@ -69,11 +69,11 @@ export const remove = defineCommand({
       const hint = `To delete its data: ottla purge ${name}`;
       throw new CommandError('NOT_FOUND', `${name} is a local instance, not a profile`, { hint });
     }
-    const wasCurrent = rememberedProfile(io.env) === name;
+    const wasCurrent = savedProfile(io.env) === name;
     if (wasCurrent) clearSelection(io);
-    forgetCluster(name, io.env);
+    clearSavedClusterId(name, io.env);
     nodeFileSystem.remove(profilePath(profileDirectory(io.env) ?? '', name));
     const text = `Removed the profile ${name}.${wasCurrent ? ` ${NONE_IN_USE}` : ''}`;
-    return { json: { removed: name, current: rememberedProfile(io.env) ?? null }, text };
+    return { json: { removed: name, current: savedProfile(io.env) ?? null }, text };
   },
 });

@@ -6,13 +6,13 @@ import { homeDirectory } from '../../../base/system/files/user-directories.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { clustersOf, isAlive, isEphemeral, isGone, withMembers } from '../../../instances/instance.ts';
+import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
 import { damagedRecordsText } from '../../../instances/instance-names.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { plainTable, type TableColumn } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
@@ -20,12 +20,12 @@ import { terminalTable } from '../../terminal/terminal.ts';
 /** Addresses must stay copyable, so a narrow terminal drops columns instead of truncating them. */
 const COLUMNS: readonly TableColumn[] = [
   { title: 'NAME' },
-  { title: 'KIND', leaveOut: 3 },
+  { title: 'KIND', dropOrder: 3 },
   { title: 'STATE' },
   { title: 'ADDRESS' },
-  { title: 'UI', leaveOut: 2 },
+  { title: 'UI', dropOrder: 2 },
   { title: 'SIZE' },
-  { title: 'DATA', leaveOut: 1, shorten: 'middle' },
+  { title: 'DATA', dropOrder: 1, shorten: 'middle' },
 ];
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
@@ -42,7 +42,7 @@ function rowOf(instance: LocalInstance, selected: string | undefined) {
   return {
     name,
     kind,
-    state: isGone(instance) ? 'missing' : state,
+    state: isStaleInstance(instance) ? 'missing' : state,
     nodes: nodes.length,
     running: alive.length,
     paused: nodes.filter((node) => node.state === 'paused').length,
@@ -58,7 +58,7 @@ function rowOf(instance: LocalInstance, selected: string | undefined) {
       sum(clustersOf(instance).map(({ layout }) => layout.sizeBytes())),
     startCommand: isEphemeral(instance) ? null : instance.startCommand,
     isMissing,
-    isSelected: withMembers([instance]).some((each) => each.name === selected),
+    isSelected: withNamedNodes([instance]).some((each) => each.name === selected),
     version: version || null,
     isOlderVersion: version !== undefined && compareVersions(version, packageVersion()) < 0,
   };
@@ -91,17 +91,17 @@ function tableAtTerminal(rows: readonly Row[], io: CommandContext): Promise<stri
 /** The lines below the table about one instance. */
 function noticesOf(row: Row, io: CommandContext): string[] {
   const { name, version, dataDir } = row;
-  const remedy = row.startCommand === null ? 'Start it again to upgrade.' : `To upgrade: ottla restart ${name}`;
+  const hint = row.startCommand === null ? 'Start it again to upgrade.' : `To upgrade: ottla restart ${name}`;
   return [
     row.isSelected && io.terminal.stdout ? '* Selected: commands without an address use it.' : [],
     row.isMissing
       ? [`The data of ${name} is missing from ${dataDir}`, `  Restore it, or run: ottla purge ${name}`]
       : [],
-    row.isOlderVersion ? `${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${remedy}` : [],
+    row.isOlderVersion ? `${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}` : [],
   ].flat();
 }
 
-export function list(io: CommandContext): Result<Row[]> {
+export function list(io: CommandContext): CommandResult<Row[]> {
   const instances = syncInstances(io.env);
   // A list must also work when the file of `profile use` cannot be read.
   const selected = attempt(() => selectedProfile(io.env));

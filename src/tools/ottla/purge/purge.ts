@@ -1,18 +1,18 @@
 import { join } from 'node:path';
 import { attempt } from '../../../base/errors.ts';
-import { leftAlone } from '../../../base/system/files/safe-removal.ts';
+import { remainingFilesMessage } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { titleOf } from '../../../instances/instance.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
 import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
-import { rememberedProfile } from '../../../instances/profile-directory.ts';
+import { savedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstances, forEachInstance, noInstanceError } from '../../instances/choose-instance.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
-import { askBeforeDeletion, canAsk } from '../../terminal/terminal.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 
 export interface RemovedEvent {
   readonly event: 'removed';
@@ -23,26 +23,26 @@ export interface RemovedEvent {
   readonly keptFiles: readonly string[];
 }
 
-async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<Result<RemovedEvent>> {
+async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<RemovedEvent>> {
   const { name, kind, dataDirs } = instance;
-  const kept = [...(await purgeInstance(instance, lifecycleOf(io)))];
+  const retained = [...(await purgeInstance(instance, createLifecycleContext(io)))];
   const missing =
-    instance.isMissing && kept.length === 0
+    instance.isMissing && retained.length === 0
       ? [`its directory ${safeLine(instance.directory)} is missing, so no data was deleted there`]
       : [];
   const text = [
-    `Removed ${titleOf(instance)}`,
+    `Removed ${instanceLabel(instance)}`,
     ...missing,
-    ...(attempt(() => rememberedProfile(io.env)) === name
+    ...(attempt(() => savedProfile(io.env)) === name
       ? ['its name is still selected, until you run "ottla profile use --none"']
       : []),
-    ...kept.flatMap(([path, files]) => leftAlone(path, files) ?? []),
+    ...retained.flatMap(([path, files]) => remainingFilesMessage(path, files) ?? []),
   ];
-  const keptFiles = kept.flatMap(([path, files]) => files.map((file) => join(path, file)));
+  const keptFiles = retained.flatMap(([path, files]) => files.map((file) => join(path, file)));
   return { json: { event: 'removed', name, kind, dataDirs, keptFiles }, text: `${text.join('; ')}.` };
 }
 
-export async function purge(names: readonly string[], yes: boolean, io: CommandContext): Promise<Result<never>> {
+export async function purge(names: readonly string[], yes: boolean, io: CommandContext): Promise<CommandResult<never>> {
   const all = syncInstances(io.env);
   const chosen = await chooseInstances(
     { names, all, candidates: all, question: 'Select an instance to remove', isDestructive: true },
@@ -53,15 +53,18 @@ export async function purge(names: readonly string[], yes: boolean, io: CommandC
   if (names.length === 0 && yes) throw usageError('--yes needs a name', `Run ${io.name} ${chosen[0]?.name} --yes`);
   if (yes) return forEachInstance(chosen, io, purgeOne);
   const texts = chosen.map(
-    (one) =>
-      `${titleOf(one)}${one.isMissing ? ', whose data is missing from' : ' with all its data in'} ${one.dataDirs.join(', ')}`,
+    (instance) =>
+      `${instanceLabel(instance)}${instance.isMissing ? ', whose data is missing from' : ' with all its data in'} ${instance.dataDirs.join(', ')}`,
   );
-  const what = safeLine(texts.join(', and '));
-  if (!canAsk(io)) throw usageError(`this removes ${what}`, 'Confirm with --yes.');
-  await askBeforeDeletion(io, `${chosen.some(({ isRunning }) => isRunning) ? 'Stop and remove' : 'Remove'} ${what}?`);
+  const description = safeLine(texts.join(', and '));
+  if (!canPrompt(io)) throw usageError(`this removes ${description}`, 'Confirm with --yes.');
+  await confirmDeletion(
+    io,
+    `${chosen.some(({ isRunning }) => isRunning) ? 'Stop and remove' : 'Remove'} ${description}?`,
+  );
   // A broker may have been started or stopped during the prompt.
-  const now = syncInstances(io.env).filter(({ name, directory }) =>
-    chosen.some((one) => one.name === name && one.directory === directory),
+  const current = syncInstances(io.env).filter(({ name, directory }) =>
+    chosen.some((instance) => instance.name === name && instance.directory === directory),
   );
-  return forEachInstance(now, io, purgeOne);
+  return forEachInstance(current, io, purgeOne);
 }

@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { duration } from '../../framework/options/duration.ts';
+import { durationParser } from '../../framework/options/duration.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect } from '../../framework/options/values.ts';
 import type { ReadyOptions } from './readiness.ts';
@@ -11,7 +11,7 @@ export const command = defineCommand({
     option(
       '--wait <duration>',
       'Retry for this long (default: try once; a terminal waits 10s for a local broker)',
-      duration(io, 'seconds'),
+      durationParser(io, 'seconds'),
     ),
     option('-t, --topic <topic>', 'Require this topic, with a leader for each partition; repeatable', collect),
   ],

@@ -2,27 +2,27 @@ import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { fullDurationText } from '../../../base/text/durations.ts';
-import { pollUntil, within } from '../../../base/waiting/deadline.ts';
+import { pollUntil, withTimeout } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { cutOffError } from '../../../client/connections/address-watch.ts';
+import { unreachableError } from '../../../client/connections/address-watch.ts';
 import { wrongBrokerText } from '../../../client/connections/broker-identity.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { withOwnDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
 import { isSeeding } from '../../../instances/seeding.ts';
 import { hasReason } from '../../../network/errors.ts';
 import { tunnelTo } from '../../../network/tunnels.ts';
-import { endpointsOf, mayBeListening, openTarget, timeoutsOf } from '../../connection/ottla-session.ts';
+import { adminTimeoutProperties, endpointsOf, mayBeListening, openTarget } from '../../connection/ottla-session.ts';
 import { authenticationErrorText } from '../../connection/security/authentication-errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
-import { absentNodeAt, noBrokerAt } from '../../instances/absent-nodes.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { explainNoBroker, offlineNodeAt } from '../../instances/absent-nodes.ts';
 import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { findTarget } from '../../targeting/target.ts';
-import { AbsentCluster } from '../../targeting/words.ts';
+import { ClusterNotRunningError } from '../../targeting/words.ts';
 
 export interface ReadyOptions {
   /** The timeout in ms. */
@@ -36,34 +36,38 @@ type Problem = readonly [code: ErrorCode, reason: string];
 const NO_BROKER: Problem = ['BROKER_UNREACHABLE', 'no broker is running'];
 const POLL_MS = 100;
 /** The response timeout for a local node. A broker that accepts connections but does not respond is not ready. */
-const LOCAL_ANSWER_MS = 2000;
+const LOCAL_RESPONSE_TIMEOUT_MS = 2000;
 /**
  * The response timeout for any other broker, including TLS and authentication. A local port may be a tunnel to a remote
  * broker.
  */
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 /** The time that a terminal waits without `--wait` for a local broker that may be starting. */
-const START_MS = 10_000;
+const STARTUP_WAIT_MS = 10_000;
 
 /** The problem when clients on this machine reach no advertised address, or the wrong broker. */
 async function addressProblem(admin: KafkaClient, isLocal: boolean, io: CommandContext): Promise<Problem | undefined> {
-  const watch = admin.environment.guard?.addresses;
+  const addressMonitor = admin.environment.guard?.addresses;
   const { tunnels } = admin.config;
-  const examine = async (): Promise<void> => {
+  const probeAddresses = async (): Promise<void> => {
     for (const broker of admin.metadata.brokers.values()) {
-      await admin.network.examineAddress(broker);
-      if (watch?.cutOff !== undefined) return;
+      await admin.network.probeAddress(broker);
+      if (addressMonitor?.unreachable !== undefined) return;
     }
     const tunneled = [...admin.metadata.brokers.values()].filter((broker) => tunnelTo(tunnels, broker));
     await Promise.allSettled(tunneled.map((broker) => admin.network.connect(broker)));
   };
-  await within(io.clock, isLocal ? LOCAL_ANSWER_MS : admin.config.setupTimeoutMs + ANSWER_MS, examine());
+  await withTimeout(
+    io.clock,
+    isLocal ? LOCAL_RESPONSE_TIMEOUT_MS : admin.config.setupTimeoutMs + RESPONSE_TIMEOUT_MS,
+    probeAddresses(),
+  );
   const [misrouted] = admin.environment.guard?.misrouted.values() ?? [];
   if (misrouted !== undefined) return ['BROKER_UNREACHABLE', wrongBrokerText(misrouted, tunnels)];
   // A node in a container rightly advertises the port that the host publishes, so its health check only gets the warning.
-  const [first] = watch?.cutOff?.brokers ?? [];
-  if (isLocal || first === undefined || watch?.cutOff?.isFinal !== true) return undefined;
-  return ['BROKER_UNREACHABLE', cutOffError(watch.cutOff, first).message];
+  const [first] = addressMonitor?.unreachable?.brokers ?? [];
+  if (isLocal || first === undefined || addressMonitor?.unreachable?.isFinal !== true) return undefined;
+  return ['BROKER_UNREACHABLE', unreachableError(addressMonitor.unreachable, first).message];
 }
 
 async function topicProblem(
@@ -89,15 +93,20 @@ async function problemOf(
   addresses: string,
   settings: Properties,
   topics: readonly string[],
-  leftMs: number,
+  remainingMs: number,
   io: CommandContext,
 ): Promise<Problem | undefined> {
   if (!(await mayBeListening(addresses, io))) return NO_BROKER;
   const isLocal = endpointsOf(addresses, io).every(
     ({ host, port }) => LOCAL_HOST.test(host) && nodeOnPort(port, io.env) !== undefined,
   );
-  const answerMs = isLocal ? LOCAL_ANSWER_MS : Math.round(Math.min(ANSWER_MS, Math.max(leftMs, LOCAL_ANSWER_MS)));
-  const properties = withOwnDefaults(timeoutsOf(answerMs).set('client.id', 'ottla-ready'), settings);
+  const responseTimeoutMs = isLocal
+    ? LOCAL_RESPONSE_TIMEOUT_MS
+    : Math.round(Math.min(RESPONSE_TIMEOUT_MS, Math.max(remainingMs, LOCAL_RESPONSE_TIMEOUT_MS)));
+  const properties = withClientDefaults(
+    adminTimeoutProperties(responseTimeoutMs).set('client.id', 'ottla-ready'),
+    settings,
+  );
   let admin: KafkaClient | undefined;
   try {
     const { clock, random } = io;
@@ -123,10 +132,10 @@ async function problemOf(
 }
 
 /** True when the target names a local instance that is not running, or not yet. */
-function namesAbsentBroker(io: CommandContext): Promise<boolean> {
+function isTargetNotRunning(io: CommandContext): Promise<boolean> {
   return findTarget({}, io).then(
     () => false,
-    (error: unknown) => error instanceof AbsentCluster,
+    (error: unknown) => error instanceof ClusterNotRunningError,
   );
 }
 
@@ -134,27 +143,27 @@ function namesAbsentBroker(io: CommandContext): Promise<boolean> {
 function mayBeStarting(addresses: string, problem: Problem | undefined, io: CommandContext): boolean {
   const [first] = problem === NO_BROKER ? endpointsOf(addresses, io) : [];
   if (first === undefined || !LOCAL_HOST.test(first.host)) return false;
-  return (absentNodeAt(first, io.env)?.state ?? 'starting') === 'starting';
+  return (offlineNodeAt(first, io.env)?.state ?? 'starting') === 'starting';
 }
 
 /** Retries until the brokers are ready. Throws CommandError on timeout. */
 export async function waitUntilReady(
   options: ReadyOptions,
   io: CommandContext,
-): Promise<Result<{ ready: true; bootstrapServers: string }>> {
+): Promise<CommandResult<{ ready: true; bootstrapServers: string }>> {
   const { wait = 0, topic = [] } = options;
   // The address is looked up each time, because the broker may start later and on any port.
-  const check = async (leftMs = 0) => {
-    const { target, settings } = await openTarget(io, { namesItself: true });
+  const check = async (remainingMs = 0) => {
+    const { target, settings } = await openTarget(io, { printsAddress: true });
     const { bootstrapServers } = target;
     return {
       bootstrapServers,
-      problem: await problemOf(bootstrapServers, settings, topic, wait > 0 ? leftMs : ANSWER_MS, io),
+      problem: await problemOf(bootstrapServers, settings, topic, wait > 0 ? remainingMs : RESPONSE_TIMEOUT_MS, io),
     };
   };
   let last: Awaited<ReturnType<typeof check>> | undefined;
-  await pollUntil({ clock: io.clock, timeoutMs: wait, pauseMs: POLL_MS }, async (leftMs) => {
-    last = leftMs > 0 && (await namesAbsentBroker(io)) ? undefined : await check(leftMs);
+  await pollUntil({ clock: io.clock, timeoutMs: wait, pauseMs: POLL_MS }, async (remainingMs) => {
+    last = remainingMs > 0 && (await isTargetNotRunning(io)) ? undefined : await check(remainingMs);
     return last !== undefined && last.problem === undefined;
   });
   // The timeout may have expired before the named instance was running.
@@ -163,8 +172,10 @@ export async function waitUntilReady(
     return { json: { ready: true, bootstrapServers }, text: `ottla: ${bootstrapServers} is ready` };
   const couldWait = options.wait === undefined && mayBeStarting(bootstrapServers, problem, io);
   if (couldWait && io.terminal.stderr) {
-    io.stderr.write(`ottla: no broker at ${bootstrapServers} yet; waiting up to ${fullDurationText(START_MS)}\n`);
-    return waitUntilReady({ ...options, wait: START_MS }, io);
+    io.stderr.write(
+      `ottla: no broker at ${bootstrapServers} yet; waiting up to ${fullDurationText(STARTUP_WAIT_MS)}\n`,
+    );
+    return waitUntilReady({ ...options, wait: STARTUP_WAIT_MS }, io);
   }
   if (wait > 0) io.stderr.write(`ottla: waited ${fullDurationText(wait)}\n`);
   const [code, reason] = problem;
@@ -173,6 +184,6 @@ export async function waitUntilReady(
     const details = couldWait ? { hint: 'To wait for a broker that is starting, add --wait 10s' } : {};
     throw new CommandError(code, `${bootstrapServers} is not ready: ${reason}`, details);
   }
-  const { message, hint } = noBrokerAt(bootstrapServers, first, io.env);
+  const { message, hint } = explainNoBroker(bootstrapServers, first, io.env);
   throw new CommandError(code, message, { hint });
 }

@@ -1,11 +1,11 @@
 import type { RecordedRequest } from '../../../control/faults/types.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { CONTROL_READ, callBroker, NEEDS_CONTROL, positive, requestFilters } from '../control/options.ts';
+import { ALLOW_CONTROL_HELP, callTestApi, positive, requestFilters, TEST_API_READ } from '../control/options.ts';
 
-function lineOf(request: RecordedRequest): string {
+function formatRequest(request: RecordedRequest): string {
   const { timestamp, node, api, version, clientId, user, groups, topics, partitions, faults } = request;
-  const places = partitions.map(
+  const partitionTexts = partitions.map(
     ({ topic, partition, committedOffset }) =>
       `${topic}-${partition}${committedOffset === undefined ? '' : `@${committedOffset}`}`,
   );
@@ -18,22 +18,22 @@ function lineOf(request: RecordedRequest): string {
   return [
     `${new Date(timestamp).toISOString()} node=${node} ${api} v${version} client=${clientId}`,
     ...Object.entries(lists).flatMap(([name, values]) => (values.length === 0 ? [] : `${name}=${values.join()}`)),
-    ...(places.length > 0 ? places : topics),
+    ...(partitionTexts.length > 0 ? partitionTexts : topics),
   ].join(' ');
 }
 
 export const command = defineCommand({
-  ...CONTROL_READ,
+  ...TEST_API_READ,
   name: 'requests',
   summary: 'List the requests of clients since the last clear',
-  description: NEEDS_CONTROL,
+  description: ALLOW_CONTROL_HELP,
   options: () => [requestFilters(), option('-n, --last <n>', 'Only the newest n requests', positive)],
   examples: {
     'ottla requests --api OffsetCommit --group billing': 'List the offset commits of a group',
     'ottla requests --client-id billing --last 20': 'List the latest requests of a client',
   },
   async run(_args, filters, io) {
-    const json = await callBroker('requests', { ...filters }, io);
-    return { json, text: json.requests.map(lineOf) };
+    const json = await callTestApi('requests', { ...filters }, io);
+    return { json, text: json.requests.map(formatRequest) };
   },
 });

@@ -35,10 +35,10 @@ export const command = defineCommand({
   hints: HINTS,
   subcommands: [() => import('./read.ts'), () => import('./register.ts'), () => import('./delete.ts')],
   configure: (parser) => parser.helpCommand(true).allowExcessArguments(),
-  async run([word], options: RegistryOptions, io) {
-    if (word === undefined) return (await import('./read.ts')).list.run?.([], options, io);
+  async run([arg], options: RegistryOptions, io) {
+    if (arg === undefined) return (await import('./read.ts')).list.run?.([], options, io);
     const hint =
-      hintFor(HINTS, word) ?? (/[-.]/.test(word) ? 'To print a schema, use ottla schemas get SUBJECT' : undefined);
-    throw unknownCommand(word, io.name, ['list', 'get', 'create', 'check', 'delete'], hint);
+      hintFor(HINTS, arg) ?? (/[-.]/.test(arg) ? 'To print a schema, use ottla schemas get SUBJECT' : undefined);
+    throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], hint);
   },
 });

@@ -1,12 +1,12 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { listed } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/words.ts';
 import { RegistryError } from '../../../registry/errors.ts';
-import { type SubjectsClient, unlessMissing } from '../../../registry/subjects/subjects-client.ts';
+import { ignoreNotFound, type SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import { missingError } from './missing.ts';
 import { registryOptions, requireSubject, type VersionOptions, versionOptions } from './options.ts';
@@ -30,25 +30,25 @@ interface Deletion extends OutcomeFields {
 
 /** The versions to delete, and those among them that are not soft-deleted yet. `latest` is pinned, so that both requests mean one version. */
 async function versionsOf(client: SubjectsClient, subject: string, options: DeleteOptions) {
-  const wanted = options.version ?? options.schemaVersion;
+  const requestedVersion = options.version ?? options.schemaVersion;
   const lookUp = (withDeleted: boolean) =>
-    unlessMissing(
-      wanted === undefined
+    ignoreNotFound(
+      requestedVersion === undefined
         ? client.versions(subject, withDeleted)
-        : client.version(subject, wanted, withDeleted).then(({ version }) => [version]),
+        : client.version(subject, requestedVersion, withDeleted).then(({ version }) => [version]),
     );
-  const present = (await lookUp(false)) ?? [];
-  const versions = options.permanent && wanted !== 'latest' ? ((await lookUp(true)) ?? present) : present;
-  if (versions.length === 0 && !options.ifExists) throw await missingError(client, subject, wanted);
-  const version = wanted === 'latest' ? (present[0] ?? 0) : wanted;
-  return { subject, version, versions, hasPresent: present.length > 0 };
+  const active = (await lookUp(false)) ?? [];
+  const versions = options.permanent && requestedVersion !== 'latest' ? ((await lookUp(true)) ?? active) : active;
+  if (versions.length === 0 && !options.ifExists) throw await missingError(client, subject, requestedVersion);
+  const version = requestedVersion === 'latest' ? (active[0] ?? 0) : requestedVersion;
+  return { subject, version, versions, hasActive: active.length > 0 };
 }
 
 /** Names the subjects whose references have prevented a deletion. The registry's error does not. */
 async function referrersHint(client: SubjectsClient, thrown: unknown, subject: string, versions: readonly number[]) {
   if (!(thrown instanceof RegistryError) || thrown.code !== REFERENCE_EXISTS) return undefined;
   const referrers = await client.referrersOf(subject, versions).catch((): string[] => []);
-  return referrers.length === 0 ? undefined : safeLine(`It is referenced by ${listed(referrers)}.`);
+  return referrers.length === 0 ? undefined : safeLine(`It is referenced by ${formatList(referrers)}.`);
 }
 
 export const remove = defineCommand({
@@ -69,10 +69,10 @@ export const remove = defineCommand({
     'ottla schemas delete orders-value --version 2 --permanent': 'Delete one version for good',
   },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   run: (names, options: DeleteOptions, io) =>
-    withRegistry(options, io, 'change', async (client): Promise<Result<Deletion[]>> => {
+    withRegistry(options, io, 'change', async (client): Promise<CommandResult<Deletion[]>> => {
       const permanent = options.permanent === true;
       const planned = [];
       for (const name of new Map(names.map((one) => [client.fullName(one), one])).values())
@@ -80,21 +80,21 @@ export const remove = defineCommand({
       const json: Deletion[] = [];
       const text: string[] = [];
       const errors: CommandError[] = [];
-      for (const { subject, version, versions, hasPresent } of planned) {
+      for (const { subject, version, versions, hasActive } of planned) {
         const item = `${version ? `version ${version} of ` : ''}subject ${subject}`;
         let isSoftDeleted = false;
         // Another client may have added or deleted versions since the lookup.
         const send = async (isPermanent: boolean): Promise<readonly number[]> => {
           const request = client.delete(subject, version, isPermanent);
-          const reported = await (options.ifExists && !isPermanent ? unlessMissing(request) : request);
+          const reported = await (options.ifExists && !isPermanent ? ignoreNotFound(request) : request);
           return reported?.length === 0 ? versions : (reported ?? []);
         };
         try {
-          let deleted = hasPresent ? await send(false) : [];
+          let deleted = hasActive ? await send(false) : [];
           isSoftDeleted = deleted.length > 0;
           if (permanent && versions.length > 0) deleted = await send(true);
           json.push({ subject, versions: deleted, permanent, deleted: deleted.length > 0, outcome: 'done' });
-          const count = version === undefined ? ` (${counted(deleted.length, 'version', String)})` : '';
+          const count = version === undefined ? ` (${pluralize(deleted.length, 'version', String)})` : '';
           text.push(
             deleted.length === 0
               ? `There is no ${item}.`

@@ -1,7 +1,7 @@
 import { similarName } from '../../../base/text/closest.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { listed } from '../../../inspect/words.ts';
-import { type SubjectsClient, unlessMissing } from '../../../registry/subjects/subjects-client.ts';
+import { formatList } from '../../../inspect/words.ts';
+import { ignoreNotFound, type SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { CommandError } from '../../framework/error.ts';
 
 /** The existing subject that the user probably meant. */
@@ -19,11 +19,11 @@ export async function missingError(
 ): Promise<CommandError> {
   const notFound = (message: string, hint: string) =>
     new CommandError('NOT_FOUND', safeLine(message), { hint: safeLine(hint) });
-  const versions = typeof version === 'number' ? await unlessMissing(client.versions(subject)) : undefined;
+  const versions = typeof version === 'number' ? await ignoreNotFound(client.versions(subject)) : undefined;
   if (versions?.length)
     return notFound(
       `subject ${subject} has no version ${version}`,
-      `Its versions: ${listed(versions.toReversed(), String)}.`,
+      `Its versions: ${formatList(versions.toReversed(), String)}.`,
     );
   const similar = await similarSubject(client, subject);
   return notFound(

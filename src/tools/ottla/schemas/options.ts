@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Option } from 'commander';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
-import { notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import { formatOption } from '../admin/options.ts';
 import { collectNotEmpty } from '../serde/options.ts';
 
@@ -28,7 +28,7 @@ export const registryOptions = (): Option[] => [
 ];
 
 function versionNumber(text: string): number | 'latest' {
-  return text === 'latest' ? text : wholeNumber(1, 0x7fffffff)(text);
+  return text === 'latest' ? text : integerInRange(1, 0x7fffffff)(text);
 }
 
 export const versionOptions = (help: string): Option[] => [

@@ -1,13 +1,13 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
-import { listed } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/words.ts';
 import { RegistryError } from '../../../registry/errors.ts';
 import { tryParseJson } from '../../../registry/formats/json-text.ts';
 import {
+  ignoreNotFound,
   isErrorResponse,
   type SubjectsClient,
   type SubjectVersion,
-  unlessMissing,
 } from '../../../registry/subjects/subjects-client.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { prettyJson } from '../../terminal/pretty-json.ts';
@@ -95,14 +95,14 @@ export const list = defineCommand({
       subject,
       ...[version, id, type].map((it) => String(it ?? '-')),
     ]);
-    const unread = rows.filter(({ error }) => error !== undefined);
+    const unreadable = rows.filter(({ error }) => error !== undefined);
     const columns = io.terminal.stdout ? io.columns : undefined;
-    const note = `Unknown for ${listed(unread, ({ subject }) => subject)}: ${unread[0]?.error}`;
+    const note = `Unknown for ${formatList(unreadable, ({ subject }) => subject)}: ${unreadable[0]?.error}`;
     const whenEmpty = names.length === 0 ? NO_SUBJECTS : 'No subject matches.\n';
     return {
       json: rows,
       view: () => (rows.length === 0 ? '' : terminalTable(['Subject', 'Version', 'ID', 'Type'], cells, columns)),
-      notes: () => (rows.length === 0 ? whenEmpty : unread.length === 0 ? '' : `${safeLine(note)}\n`),
+      notes: () => (rows.length === 0 ? whenEmpty : unreadable.length === 0 ? '' : `${safeLine(note)}\n`),
     };
   },
 });
@@ -118,10 +118,10 @@ export const get = defineCommand({
     'ottla schemas get orders-value --version 1 --json': 'Print the first version with its id and references',
   },
   json: 'document',
-  run: ([given], options: VersionOptions, io) =>
+  run: ([subjectArg], options: VersionOptions, io) =>
     withRegistry(options, io, 'read', async (client) => {
-      const [subject, version] = [requireSubject(given), options.version ?? options.schemaVersion ?? 'latest'];
-      const found = await unlessMissing(client.version(subject, version));
+      const [subject, version] = [requireSubject(subjectArg), options.version ?? options.schemaVersion ?? 'latest'];
+      const found = await ignoreNotFound(client.version(subject, version));
       if (found === undefined) throw await missingError(client, subject, version);
       const { schema, type, id, references } = found;
       const json: SubjectVersion = { subject: found.subject, version: found.version, id, type, schema, references };
@@ -130,7 +130,9 @@ export const get = defineCommand({
       io.stdout.write(`${(tryParseJson(pretty) === undefined ? schema : pretty).trimEnd()}\n`);
       const lines = [
         `${found.subject}: version ${found.version}, id ${id}, ${type}`,
-        ...references.map((used) => `Reference ${used.name}: ${used.subject}, version ${used.version}`),
+        ...references.map(
+          (reference) => `Reference ${reference.name}: ${reference.subject}, version ${reference.version}`,
+        ),
       ];
       return { text: io.terminal.stdout ? ['', ...lines] : [] };
     }),

@@ -19,7 +19,7 @@ import { classifyError } from '../../framework/classify-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { printNote } from '../../records/messages.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
@@ -63,22 +63,22 @@ async function readStdin({ stdin, cwd }: CommandContext): Promise<SchemaText> {
 }
 
 /** Reads the file and its imports before anything connects. */
-async function readOrdered([given, named]: readonly string[], options: FileOptions, io: CommandContext) {
+async function readSchemaFiles([subjectArg, fileArg]: readonly string[], options: FileOptions, io: CommandContext) {
   const { cwd } = io;
   const { type, schema, importPath: importDirectories = [] } = options;
-  const [subject, path] = [requireSubject(given), named ?? schema];
+  const [subject, path] = [requireSubject(subjectArg), fileArg ?? schema];
   const isSwapped =
     isFile(resolve(cwd, subject)) && (path === undefined || (path !== '-' && !isFile(resolve(cwd, path))));
   if (isSwapped && !path?.startsWith('/dev/'))
     throw usageError('the subject must come before the file', 'Its name is usually TOPIC-value.');
   if (path === undefined) throw usageError('the schema file is missing', 'Name it after the subject; - is stdin.');
-  if (named !== undefined && schema !== undefined) throw usageError('the schema file is named twice');
+  if (fileArg !== undefined && schema !== undefined) throw usageError('the schema file is named twice');
   checkImportPaths(importDirectories, cwd);
   try {
     const source = path === '-' ? await readStdin(io) : readSchemaText(path, cwd);
-    const onRemark = (text: string): void => printNote(io, safeLine(text));
-    const choice = { path, message: undefined, messageOption: '', importDirectories, cwd, onRemark };
-    return registrationOrder(subject, readSchemaUnit(source, type, choice));
+    const onWarning = (text: string): void => printNote(io, safeLine(text));
+    const readOptions = { path, message: undefined, messageOption: '', importDirectories, cwd, onWarning };
+    return registrationOrder(subject, readSchemaUnit(source, type, readOptions));
   } catch (error) {
     const { code } = await classifyError(error);
     throw new CommandError(code === 'FAILED' ? 'INVALID_INPUT' : code, safeLine(messageOf(error)), {
@@ -99,7 +99,7 @@ function reasonText(text: string): string {
 }
 
 /** Confluent's registry quotes the whole old schema among its reasons; `--json` of `check` keeps it. */
-function incompatibility({
+function incompatibilityError({
   subject,
   unit,
   problems,
@@ -116,7 +116,7 @@ async function rejectIncompatible(client: SubjectsClient, planned: PlannedSchema
   const checked = await checkSchema(client, planned).catch(() => undefined);
   if (checked === undefined || checked.problems.length === 0) return;
   const hint = 'ottla has compared it itself. To let the registry decide, register its imports first.';
-  throw incompatibility(checked).with(checked.isComparedLocally ? { hint } : {});
+  throw incompatibilityError(checked).with(checked.isComparedLocally ? { hint } : {});
 }
 
 function isCreated({ existing, latest, lookupError }: PlannedSchema, version: number | undefined): boolean | null {
@@ -125,7 +125,10 @@ function isCreated({ existing, latest, lookupError }: PlannedSchema, version: nu
 }
 
 /** Stops at the first failure, because the later schemas need the earlier ones. */
-async function registerAll(client: SubjectsClient, planned: readonly PlannedSchema[]): Promise<Result<Registration[]>> {
+async function registerAll(
+  client: SubjectsClient,
+  planned: readonly PlannedSchema[],
+): Promise<CommandResult<Registration[]>> {
   const [first, ...later] = planned.filter(({ existing }) => existing === undefined);
   // A later rejection would leave the earlier registrations behind.
   for (const schema of later) await rejectIncompatible(client, schema);
@@ -144,14 +147,14 @@ async function registerAll(client: SubjectsClient, planned: readonly PlannedSche
       if (version !== undefined) versions.set(name, version);
       const created = isCreated(schema, version);
       json.push({ subject, file, version: version ?? null, id, created, outcome: 'done' });
-      const place = `${version === undefined ? 'a version' : `version ${version}`} of ${subject} (id ${id})`;
-      text.push(created !== false ? `Registered ${file} as ${place}.` : `${file} is already ${place}.`);
+      const versionText = `${version === undefined ? 'a version' : `version ${version}`} of ${subject} (id ${id})`;
+      text.push(created !== false ? `Registered ${file} as ${versionText}.` : `${file} is already ${versionText}.`);
     } catch (thrown) {
       if (schema === first && thrown instanceof RegistryError && thrown.status < 500) {
         // A check gives the reasons one by one.
         if (schema.latest !== undefined && [CONFLICT, INVALID_SCHEMA].includes(thrown.code))
           await rejectIncompatible(client, schema);
-        if (thrown.status === CONFLICT) throw incompatibility({ ...schema, problems: [thrown.message] });
+        if (thrown.status === CONFLICT) throw incompatibilityError({ ...schema, problems: [thrown.message] });
       }
       const { error, fields } = await changeFailure(thrown, `${file} (subject ${subject})`, 'registered');
       if (schema === first && schema.lookupError !== undefined && fields.outcome === 'refused') throw thrown;
@@ -185,7 +188,7 @@ export const create = defineCommand({
   writes: true,
   json: 'document',
   async run(args, options: FileOptions, io) {
-    const ordered = await readOrdered(args, options, io);
+    const ordered = await readSchemaFiles(args, options, io);
     return withRegistry(options, io, 'change', async (client) =>
       registerAll(client, await planRegistration(client, ordered)),
     );
@@ -202,8 +205,8 @@ export const check = defineCommand({
   examples: { 'ottla schemas check orders-value order.avsc': 'Fail if the registry would reject the schema' },
   json: 'document',
   exitCodes: { 1: 'The schema is incompatible or invalid, or the check has failed.' },
-  async run(args, options: FileOptions, io): Promise<Result<Check[]>> {
-    const ordered = await readOrdered(args, options, io);
+  async run(args, options: FileOptions, io): Promise<CommandResult<Check[]>> {
+    const ordered = await readSchemaFiles(args, options, io);
     const planned = await withRegistry(options, io, 'check', async (client) => {
       const all: CheckedSchema[] = [];
       for (const schema of await planRegistration(client, ordered)) {
@@ -236,7 +239,7 @@ export const check = defineCommand({
         version: existing?.version ?? null,
       })),
       text: planned.filter(({ problems }) => problems.length === 0).map(lineOf),
-      errors: planned.filter(({ problems }) => problems.length > 0).map(incompatibility),
+      errors: planned.filter(({ problems }) => problems.length > 0).map(incompatibilityError),
     };
   },
 });

@@ -1,22 +1,23 @@
 /** Chooses the schema registry of a command, and maps its failures to error codes. */
 import { safeLine } from '../../../base/text/escape.ts';
-import { within } from '../../../base/waiting/deadline.ts';
+import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { RegistryError } from '../../../registry/errors.ts';
-import { ChangeInDoubt, type RegistryAccess, RegistryClient } from '../../../registry/sources/http-client.ts';
-import { SourceFailure } from '../../../registry/sources/source.ts';
+import { RegistryClient, type RegistryConnection, UnknownOutcomeError } from '../../../registry/sources/http-client.ts';
+import { SchemaSourceError } from '../../../registry/sources/source.ts';
 import { SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
 import { classifyError } from '../../framework/classify-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import { errorSentences } from '../../framework/render.ts';
+import { messageWithHint } from '../../framework/render.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
-import { checkWritable, openBrokerRegistry, overTopic, type Use } from '../serde/broker-registry.ts';
+import { checkWritable, openBrokerRegistry, openTopicRegistry, type RegistryUsage } from '../serde/broker-registry.ts';
 import { parseRegistryUrls, registryOf } from '../serde/registry-access.ts';
 import type { RegistryOptions } from './options.ts';
 
-const NAME_IT = 'Name it with --schema-registry URL, or store it with ottla profile add --schema-registry URL';
+const REGISTRY_URL_HINT =
+  'Name it with --schema-registry URL, or store it with ottla profile add --schema-registry URL';
 const CODES: Readonly<Record<number, ErrorCode>> = { 404: 'NOT_FOUND', 409: 'INCOMPATIBLE_SCHEMA' };
 export const INVALID_SCHEMA = 42201;
 
@@ -25,7 +26,7 @@ interface OpenRegistry {
   close(): void;
 }
 
-function overHttp(access: RegistryAccess, { clock }: CommandContext): OpenRegistry {
+function openHttpRegistry(access: RegistryConnection, { clock }: CommandContext): OpenRegistry {
   const http = new RegistryClient(access, clock);
   return { subjects: new SubjectsClient(access, (call) => http.send(call)), close: () => http.close() };
 }
@@ -33,9 +34,9 @@ function overHttp(access: RegistryAccess, { clock }: CommandContext): OpenRegist
 /** @param isChange true for the failure of a request that changes something */
 export async function registryFailure(error: unknown, isChange = false): Promise<CommandError> {
   const isInDoubt =
-    error instanceof ChangeInDoubt || (isChange && error instanceof RegistryError && error.status >= 500);
+    error instanceof UnknownOutcomeError || (isChange && error instanceof RegistryError && error.status >= 500);
   const outcome = isInDoubt ? 'unknown' : 'refused';
-  if (error instanceof SourceFailure) return new CommandError('REGISTRY_ERROR', error.message, { outcome });
+  if (error instanceof SchemaSourceError) return new CommandError('REGISTRY_ERROR', error.message, { outcome });
   if (!(error instanceof RegistryError)) {
     const classified = await classifyError(error);
     return classified.with({ outcome: classified.details.outcome ?? outcome });
@@ -49,15 +50,15 @@ export async function changeFailure(
   thrown: unknown,
   item: string,
   participle: string,
-  remedy?: string,
+  fixHint?: string,
 ): Promise<{ error: CommandError; fields: OutcomeFields }> {
   const { code, message, details } = await registryFailure(thrown, true);
   const { outcome = 'refused' } = details;
-  const what =
+  const summary =
     outcome === 'refused' ? `${item} was not ${participle}` : `it is unknown whether ${item} was ${participle}`;
-  const hint = outcome === 'unknown' ? 'Look with ottla schemas list before you repeat it.' : remedy;
-  const error = new CommandError(code, safeLine(`${what}: ${message}`), { hint });
-  return { error, fields: { outcome, error: remedy === undefined ? error.message : errorSentences(error), code } };
+  const hint = outcome === 'unknown' ? 'Look with ottla schemas list before you repeat it.' : fixHint;
+  const error = new CommandError(code, safeLine(`${summary}: ${message}`), { hint });
+  return { error, fields: { outcome, error: fixHint === undefined ? error.message : messageWithHint(error), code } };
 }
 
 /**
@@ -68,17 +69,20 @@ export async function changeFailure(
 export async function withRegistry<T>(
   { schemaRegistry: url }: RegistryOptions,
   io: CommandContext,
-  use: Use,
+  use: RegistryUsage,
   work: (client: SubjectsClient) => Promise<T>,
 ): Promise<T> {
   let registry: OpenRegistry | undefined;
   try {
     if (url !== undefined) parseRegistryUrls(url, '--schema-registry');
-    const purpose = url === undefined ? {} : { namesItself: true, destroys: false };
-    const open = await openTarget(io, { ...purpose, readsSchemas: true });
-    if (use === 'change') checkWritable(open, url, io);
-    const access = registryOf(url, open.target, io);
-    registry = access === undefined ? await openBrokerRegistry(open, use, io, NAME_IT) : overHttp(access, io);
+    const purpose = url === undefined ? {} : { printsAddress: true, destroys: false };
+    const connection = await openTarget(io, { ...purpose, readsSchemas: true });
+    if (use === 'change') checkWritable(connection, url, io);
+    const access = registryOf(url, connection.target, io);
+    registry =
+      access === undefined
+        ? await openBrokerRegistry(connection, use, io, REGISTRY_URL_HINT)
+        : openHttpRegistry(access, io);
     return await work(registry.subjects);
   } catch (error) {
     throw await registryFailure(error);
@@ -97,6 +101,9 @@ export async function subjectsForCompletion(
   const access = registryOf(url, target, io);
   if (access === undefined) await checkReachable(target.bootstrapServers, io);
   const settings = settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers);
-  const registry = access === undefined ? await overTopic({ target, settings }, io) : overHttp(access, io);
-  return (await within(io.clock, timeoutMs, registry.subjects.firstSubjects()).finally(() => registry.close())) ?? [];
+  const registry =
+    access === undefined ? await openTopicRegistry({ target, settings }, io) : openHttpRegistry(access, io);
+  return (
+    (await withTimeout(io.clock, timeoutMs, registry.subjects.firstSubjects()).finally(() => registry.close())) ?? []
+  );
 }

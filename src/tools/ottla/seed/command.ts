@@ -1,11 +1,11 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { CONTROL_WRITE, USES_URL } from '../control/options.ts';
+import { OTTLA_URL_HELP, TEST_API_WRITE } from '../control/options.ts';
 
 export const command = defineCommand({
-  ...CONTROL_WRITE,
+  ...TEST_API_WRITE,
   name: 'seed',
   summary: 'Load topics, schemas, records and group offsets from a file',
-  description: `ottla clear --reseed restores this state between two tests.\n${USES_URL}`,
+  description: `ottla clear --reseed restores this state between two tests.\n${OTTLA_URL_HELP}`,
   arguments: { '<file>': 'YAML or JSON file; its paths are relative to its directory' },
   examples: { 'ottla seed kafka.yaml': 'Write the content of a seed file to the running broker' },
   run: async ([file = ''], _options, io) => (await import('./send-seed.ts')).sendSeed(file, io),

@@ -5,27 +5,27 @@ import { resolve } from 'node:path';
 import { attempt, messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { RecordDecoder } from '../../../registry/index.ts';
-import type { Part } from '../../../registry/serde/schema-marks.ts';
-import type { RegistryAccess } from '../../../registry/sources/http-client.ts';
+import type { KeyOrValue } from '../../../registry/serde/schema-marks.ts';
+import type { RegistryConnection } from '../../../registry/sources/http-client.ts';
 import type { FileSchema } from '../../../registry/sources/source.ts';
 import type { SchemasTopicOptions } from '../../../registry/store/schemas-topic.ts';
-import { type OpenTarget, reachTarget } from '../../connection/ottla-session.ts';
+import { openReachableTarget, type TargetWithSettings } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printNote } from '../../records/messages.ts';
-import type { Purpose } from '../../targeting/announce.ts';
+import type { TargetUsage } from '../../targeting/announce.ts';
 import type { SchemaOptions } from './options.ts';
 
-export type SchemaFiles = Readonly<Record<Part, FileSchema | undefined>>;
+export type SchemaFiles = Readonly<Record<KeyOrValue, FileSchema | undefined>>;
 
-export interface SchemaChoice {
+export interface SchemaSources {
   readonly files: SchemaFiles;
   /** Undefined when the topic `_schemas` has the schemas. */
-  readonly registry: RegistryAccess | undefined;
+  readonly registry: RegistryConnection | undefined;
 }
 
-export interface TargetWithSchemas extends OpenTarget {
-  readonly schemas: SchemaChoice;
+export interface TargetWithSchemas extends TargetWithSettings {
+  readonly schemas: SchemaSources;
 }
 
 export function checkImportPaths(paths: readonly string[], cwd: string): void {
@@ -42,9 +42,11 @@ async function readFiles(options: SchemaOptions, io: CommandContext): Promise<Sc
   const { cwd } = io;
   checkImportPaths(importDirectories, cwd);
   const { readSchemaFile } = await import('../../../registry/files.ts');
-  const onRemark = (text: string): void => printNote(io, safeLine(text));
+  const onWarning = (text: string): void => printNote(io, safeLine(text));
   const read = (path: string | undefined, message: string | undefined, messageOption: string) =>
-    path === undefined ? undefined : readSchemaFile({ path, message, messageOption, importDirectories, cwd, onRemark });
+    path === undefined
+      ? undefined
+      : readSchemaFile({ path, message, messageOption, importDirectories, cwd, onWarning });
   // One file often has the messages of keys and values.
   const keyPath = keySchemaFile ?? (options.keyMessage === undefined ? undefined : schemaFile);
   return {
@@ -53,22 +55,22 @@ async function readFiles(options: SchemaOptions, io: CommandContext): Promise<Sc
   };
 }
 
-/** Does the same as `reachTarget`. Schema files and the URL of the option are checked before anything connects. */
-export async function reachWithSchemas(
+/** Does the same as `openReachableTarget`. Schema files and the URL of the option are checked before anything connects. */
+export async function openTargetWithSchemas(
   options: SchemaOptions,
   io: CommandContext,
-  purpose: Purpose,
+  purpose: TargetUsage,
 ): Promise<TargetWithSchemas> {
   const { schemaRegistry: url } = options;
   const files = await readFiles(options, io);
   if (url !== undefined) (await import('./registry-access.ts')).parseRegistryUrls(url, '--schema-registry');
-  const opened = await reachTarget(io, { ...purpose, readsSchemas: true });
-  const { target } = opened;
+  const connection = await openReachableTarget(io, { ...purpose, readsSchemas: true });
+  const { target } = connection;
   const mayHaveUrl = url !== undefined || target.layers.length > 0 || target.profile !== undefined;
   const registry = mayHaveUrl ? (await import('./registry-access.ts')).registryOf(url, target, io) : undefined;
   // A registry in a file must not stop a command that needs no schema.
   if (url !== undefined) await registry?.endpoints();
-  return { ...opened, schemas: { files, registry } };
+  return { ...connection, schemas: { files, registry } };
 }
 
 /**
@@ -76,10 +78,10 @@ export async function reachWithSchemas(
  * first use.
  */
 export async function usableRegistry(
-  registry: RegistryAccess | undefined,
+  registry: RegistryConnection | undefined,
   { clock }: Pick<CommandContext, 'clock'>,
   warn: (text: string) => void,
-): Promise<RegistryAccess | undefined> {
+): Promise<RegistryConnection | undefined> {
   if (registry?.isFromFile !== true) return registry;
   const { HttpSource } = await import('../../../registry/index.ts');
   const source = new HttpSource(registry, clock);
@@ -96,12 +98,12 @@ export async function usableRegistry(
 
 /** Loads the code for schemas. The first lookup connects. The caller closes the decoder. */
 export async function openDecoder(
-  given: RegistryAccess | undefined,
+  configured: RegistryConnection | undefined,
   topicOptions: SchemasTopicOptions,
   { clock }: Pick<CommandContext, 'clock'>,
   warn: (text: string) => void,
 ): Promise<RecordDecoder> {
-  const registry = await usableRegistry(given, { clock }, warn);
+  const registry = await usableRegistry(configured, { clock }, warn);
   const { HttpSource, RecordDecoder: Decoder, TopicDecoder } = await import('../../../registry/index.ts');
   if (registry !== undefined) return new Decoder(new HttpSource(registry, clock));
   return new TopicDecoder(topicOptions, () => clock.monotonicMs());

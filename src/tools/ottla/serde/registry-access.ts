@@ -6,31 +6,31 @@ import { unescape as percentDecoded } from 'node:querystring';
 import { attempt, messageOf } from '../../../base/errors.ts';
 import { commonDefinitions } from '../../../client/client-config.ts';
 import { ConfigValues } from '../../../client/config-parser.ts';
-import type { RegistryAccess, RegistryEndpoint } from '../../../registry/sources/http-client.ts';
-import { addressIn } from '../../../security/client-settings/addresses.ts';
+import type { RegistryConnection, RegistryEndpoint } from '../../../registry/sources/http-client.ts';
+import { bootstrapServersIn } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { isAmong } from '../../targeting/local-default.ts';
+import { sharesAddress } from '../../targeting/local-default.ts';
 import { REGISTRY_SETTING } from '../../targeting/profile-file.ts';
 import type { Target } from '../../targeting/target.ts';
 import { TargetError } from '../../targeting/words.ts';
 
-type Credentials = NonNullable<RegistryEndpoint['login']>;
-type Place = Pick<CommandContext, 'cwd' | 'env'>;
+type Credentials = NonNullable<RegistryEndpoint['credentials']>;
+type ProcessContext = Pick<CommandContext, 'cwd' | 'env'>;
 
 interface RegistryUrl {
   /** The URL without its credentials. */
   readonly url: string;
   readonly origin: string;
-  readonly login: Credentials | undefined;
+  readonly credentials: Credentials | undefined;
 }
 
 /** The settings from one source, with the registry that they are for. */
 interface Layer extends SettingsLayer {
   readonly isProfile: boolean;
   /** True for an OTTLA_COMMAND_CONFIG file whose brokers differ from the command's. */
-  readonly isForeign: boolean;
+  readonly isForOtherCluster: boolean;
   /** Returns the value of `schema.registry.url`. Throws TargetError for a variable without a value. */
   readonly urlText: (() => string) | undefined;
 }
@@ -64,25 +64,27 @@ export function parseRegistryUrls(text: string, origin: string): RegistryUrl[] {
       throw new TargetError(
         `${origin} must be like https://USER:PASSWORD@HOST:PORT/PATH, or several such URLs with commas between them`,
       );
-    const login = pair ? credentialsIn(pair, percentDecoded) : undefined;
-    return { url: url.origin + url.pathname.replace(/(?<!\/)\/+$/, ''), origin: url.origin, login };
+    const credentials = pair ? credentialsIn(pair, percentDecoded) : undefined;
+    return { url: url.origin + url.pathname.replace(/(?<!\/)\/+$/, ''), origin: url.origin, credentials };
   });
 }
 
 /** The layers of a target and of the option, the lowest first. */
-function layersOf(option: string | undefined, target: Target, { env }: Place): Layer[] {
+function layersOf(option: string | undefined, target: Target, { env }: ProcessContext): Layer[] {
   const { layers, profile, bootstrapServers } = target;
-  const given = layers.map((layer): Layer => {
+  const targetLayers = layers.map((layer): Layer => {
     const text = layer.properties.get(REGISTRY_SETTING);
     const isProfile = layer === profile?.layer;
     // The variable may be stale, and the same schema IDs mean different schemas in another cluster's registry.
-    const address = layer.origin === env['OTTLA_COMMAND_CONFIG'] ? addressIn(layer.properties) : undefined;
-    const isForeign = Boolean(address) && !isAmong(bootstrapServers, address ?? '');
+    const address = layer.origin === env['OTTLA_COMMAND_CONFIG'] ? bootstrapServersIn(layer.properties) : undefined;
+    const isForOtherCluster = Boolean(address) && !sharesAddress(bootstrapServers, address ?? '');
     const urlText = text === undefined ? undefined : () => text;
-    return { ...layer, isProfile, isForeign, urlText: isProfile ? profile.registryUrl : urlText };
+    return { ...layer, isProfile, isForOtherCluster, urlText: isProfile ? profile.registryUrl : urlText };
   });
-  const typed = { origin: '--schema-registry', properties: new Map(), isShared: false, isProfile: false };
-  return option === undefined ? given : [...given, { ...typed, isForeign: false, urlText: () => option }];
+  const optionLayer = { origin: '--schema-registry', properties: new Map(), isShared: false, isProfile: false };
+  return option === undefined
+    ? targetLayers
+    : [...targetLayers, { ...optionLayer, isForOtherCluster: false, urlText: () => option }];
 }
 
 function urlsIn({ urlText, origin }: Layer): RegistryUrl[] {
@@ -95,19 +97,23 @@ function contextIn(url: string): string | undefined {
 }
 
 /** The registry of the option, or else of the highest layer that names one. An empty URL means the topic `_schemas`. */
-export function registryOf(option: string | undefined, target: Target, io: Place): RegistryAccess | undefined {
+export function registryOf(
+  option: string | undefined,
+  target: Target,
+  io: ProcessContext,
+): RegistryConnection | undefined {
   const layers = layersOf(option, target, io);
-  const chosen = layers.findLast(({ urlText, isForeign }) => urlText !== undefined && !isForeign);
+  const chosen = layers.findLast(({ urlText, isForOtherCluster }) => urlText !== undefined && !isForOtherCluster);
   if (chosen === undefined || attempt(() => chosen.urlText?.().trim()) === '') return undefined;
-  const shown = attempt(() => urlsIn(chosen).map(({ url }) => url));
+  const displayUrls = attempt(() => urlsIn(chosen).map(({ url }) => url));
   let endpoints: Promise<RegistryEndpoint[]> | undefined;
   const read = async () =>
     Promise.all(
       urlsIn(chosen).map(async (url) => ({ ...(await endpointOf(url, layers, io)), tunnels: target.tunnels })),
     );
   return {
-    place: `the schema registry ${shown === undefined ? `of ${chosen.origin}` : `at ${shown.join(', ')}`}`,
-    context: contextIn(shown?.[0] ?? ''),
+    displayName: `the schema registry ${displayUrls === undefined ? `of ${chosen.origin}` : `at ${displayUrls.join(', ')}`}`,
+    context: contextIn(displayUrls?.[0] ?? ''),
     isFromFile: chosen.isShared && !chosen.isProfile,
     endpoints: () => (endpoints ??= read()),
   };
@@ -116,12 +122,18 @@ export function registryOf(option: string | undefined, target: Target, io: Place
 /**
  * A layer with a URL applies only to that server. Without a URL, a profile applies to none, and a file or `-X` to any.
  */
-async function endpointOf(address: RegistryUrl, layers: readonly Layer[], io: Place): Promise<RegistryEndpoint> {
-  const sameIn = (layer: Layer) => attempt(() => urlsIn(layer))?.find(({ origin }) => origin === address.origin);
-  const own = layers.filter((layer) => (layer.urlText === undefined ? !layer.isProfile : sameIn(layer) !== undefined));
+async function endpointOf(
+  address: RegistryUrl,
+  layers: readonly Layer[],
+  io: ProcessContext,
+): Promise<RegistryEndpoint> {
+  const matchingUrlIn = (layer: Layer) => attempt(() => urlsIn(layer))?.find(({ origin }) => origin === address.origin);
+  const applicable = layers.filter((layer) =>
+    layer.urlText === undefined ? !layer.isProfile : matchingUrlIn(layer) !== undefined,
+  );
   const settingIn = ({ properties }: Layer, name: string) =>
     (properties.get(PREFIX + name) ?? properties.get(name))?.trim() || undefined;
-  const source = own
+  const source = applicable
     .map((layer) => settingIn(layer, CREDENTIALS_SOURCE))
     .findLast(Boolean)
     ?.toUpperCase();
@@ -130,29 +142,32 @@ async function endpointOf(address: RegistryUrl, layers: readonly Layer[], io: Pl
   const credentialsOf = (layer: Layer): Credentials | undefined => {
     const pair = source === 'URL' ? undefined : settingIn(layer, USER_INFO);
     if (pair?.includes(':') === false) throw new TargetError(`${USER_INFO} in ${layer.origin} must be USER:PASSWORD`);
-    const [given, inUrl] = [pair === undefined ? undefined : credentialsIn(pair), sameIn(layer)?.login];
-    return source === 'USER_INFO' ? (given ?? inUrl) : (inUrl ?? given);
+    const [fromUserInfo, inUrl] = [
+      pair === undefined ? undefined : credentialsIn(pair),
+      matchingUrlIn(layer)?.credentials,
+    ];
+    return source === 'USER_INFO' ? (fromUserInfo ?? inUrl) : (inUrl ?? fromUserInfo);
   };
-  const login =
-    own.map(credentialsOf).findLast(Boolean) ??
-    (source === 'SASL_INHERIT' ? await saslCredentials(own, io) : undefined);
+  const credentials =
+    applicable.map(credentialsOf).findLast(Boolean) ??
+    (source === 'SASL_INHERIT' ? await saslCredentials(applicable, io) : undefined);
   const hasCredentials = (layer: Layer): boolean =>
-    settingIn(layer, USER_INFO) !== undefined || attempt(() => urlsIn(layer).some((url) => url.login)) === true;
-  const other = layers.find((layer) => !own.includes(layer) && hasCredentials(layer));
+    settingIn(layer, USER_INFO) !== undefined || attempt(() => urlsIn(layer).some((url) => url.credentials)) === true;
+  const other = layers.find((layer) => !applicable.includes(layer) && hasCredentials(layer));
   const withheld = other === undefined ? '' : `the credentials in ${other.origin} are not for this address; `;
-  const loginAdvice = `${withheld}put USER:PASSWORD@ before the host, or set ${USER_INFO}`;
+  const credentialsHint = `${withheld}put USER:PASSWORD@ before the host, or set ${USER_INFO}`;
   return {
     url: address.url,
-    login,
-    loginAdvice,
-    hasProof:
-      login !== undefined ||
-      own.some(({ properties }) => [...properties.keys()].some((name) => name.startsWith(`${PREFIX}ssl.key`))),
-    tls: address.url.startsWith('https:') ? await tlsOf(own, io) : undefined,
+    credentials,
+    credentialsHint,
+    isAuthenticated:
+      credentials !== undefined ||
+      applicable.some(({ properties }) => [...properties.keys()].some((name) => name.startsWith(`${PREFIX}ssl.key`))),
+    tls: address.url.startsWith('https:') ? await tlsOf(applicable, io) : undefined,
   };
 }
 
-async function saslCredentials(layers: readonly Layer[], { cwd, env }: Place): Promise<Credentials> {
+async function saslCredentials(layers: readonly Layer[], { cwd, env }: ProcessContext): Promise<Credentials> {
   const { loginOptions } = await import('../../../network/login/sasl.ts');
   const values = new ConfigValues(kafkaSettings(layers, cwd), commonDefinitions);
   const options = attempt(() => loginOptions(values, values.string('sasl.mechanism'), env['KAFKA_OPTS']));
@@ -164,7 +179,7 @@ async function saslCredentials(layers: readonly Layer[], { cwd, env }: Place): P
 }
 
 /** `schema.registry.ssl.*` accepts the Java and librdkafka names. Without any, Node's default CAs are trusted. */
-async function tlsOf(layers: readonly Layer[], { cwd }: Place): Promise<RegistryEndpoint['tls']> {
+async function tlsOf(layers: readonly Layer[], { cwd }: ProcessContext): Promise<RegistryEndpoint['tls']> {
   const { tlsOptions } = await import('../../../network/tls/handshake.ts');
   const stripped = layers.map((layer) => {
     const entries = [...layer.properties].filter(([name]) => name.startsWith(`${PREFIX}ssl.`));

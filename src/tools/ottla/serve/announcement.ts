@@ -1,19 +1,19 @@
 import { basename, dirname } from 'node:path';
 import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
-import type { Announcement, ReadyEvent } from '../../../instances/announcement.ts';
-import { exportLine, otherClientsText, protectionJson, protectionText } from '../../../instances/client-access.ts';
+import type { ReadyEvent, StartupInfo } from '../../../instances/announcement.ts';
+import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { isAmong } from '../../targeting/local-default.ts';
+import { sharesAddress } from '../../targeting/local-default.ts';
 import { findTarget } from '../../targeting/target.ts';
 
 /** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
 type SettingsFile = 'none' | 'written' | 'missing';
 
 /** Returns example commands that the user can paste. */
-async function firstCommands(
+async function exampleCommands(
   { bootstrapServers, name, dataDir }: ReadyEvent,
   settings: SettingsFile,
   io: CommandContext,
@@ -22,15 +22,15 @@ async function firstCommands(
   // The tools find this broker without an address, unless a variable, a profile or another running broker takes
   // precedence.
   const found = await findTarget({}, { env: io.env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
-  const isFound = settings === 'written' || isAmong(bootstrapServers, found?.bootstrapServers ?? '');
+  const isFound = settings === 'written' || sharesAddress(bootstrapServers, found?.bootstrapServers ?? '');
   const file = settings === 'missing' ? ' --command-config client.properties' : '';
   // Always name a named broker, because another one may become the default later.
-  const isOfProject =
+  const isNamedBroker =
     name !== undefined &&
     settings !== 'written' &&
     basename(dirname(dataDir)) === 'brokers' &&
     basename(dataDir) === name;
-  const address = isOfProject ? ` --profile ${name}` : isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
+  const address = isNamedBroker ? ` --profile ${name}` : isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
   const server = address + file;
   return [
     `${ottla} topics create${server} first-topic -p 3`,
@@ -74,7 +74,7 @@ export async function announcementOf(
   started: StartedNode,
   options: ServeOptions,
   io: CommandContext,
-): Promise<Announcement> {
+): Promise<StartupInfo> {
   const { broker, http, access } = started;
   const { nodeId, logDirs } = broker.node;
   const { bootstrapServers, clusterId } = broker;
@@ -84,25 +84,25 @@ export async function announcementOf(
   const containers = options.containers === true ? await containersOf(started) : undefined;
   // Check the address only if a user will see the warning: on a terminal, or in a detached broker's log. A cluster
   // chooses its addresses itself.
-  const isRead =
+  const hasHumanReader =
     io.output === 'text' || io.terminal.stderr || (options.logTimes === true && options.clusterDir === undefined);
   const { url, registryUrls: [registryUrl] = [] } = http ?? {};
   const ready = { nodeId, clusterId, bootstrapServers, dataDir: logDirs.join(','), url, registryUrl, pid: process.pid };
-  const security = clientAccess && protectionJson(clientAccess);
+  const security = clientAccess && securityJson(clientAccess);
   return {
     ready: { event: 'ready', ...ready, name: options.name, security, containers: containers?.addresses },
     clientAccess,
     details: httpText(started) + (containers?.text ?? ''),
     securityProtocol: broker.firstListener.securityProtocol,
     hasTopics: [...broker.metadata.topics()].some(({ name }) => !name.startsWith('_')),
-    wrongAddress: isRead ? await wrongAddressText(started, io) : undefined,
+    wrongAddress: hasHumanReader ? await wrongAddressText(started, io) : undefined,
   };
 }
 
 /** The lines on stdout about a broker that runs. */
-export function readyText({ ready, clientAccess, details = '' }: Announcement, subject: string): string {
-  const protection = clientAccess === undefined ? '' : `ottla: ${protectionText(clientAccess)}\n`;
-  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${safeLine(ready.dataDir)})\n${protection}${details}`;
+export function readyText({ ready, clientAccess, details = '' }: StartupInfo, subject: string): string {
+  const securitySummary = clientAccess === undefined ? '' : `ottla: ${securityText(clientAccess)}\n`;
+  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${safeLine(ready.dataDir)})\n${securitySummary}${details}`;
 }
 
 /**
@@ -110,7 +110,7 @@ export function readyText({ ready, clientAccess, details = '' }: Announcement, s
  * @param lastLine tells how to stop the broker
  */
 export async function announce(
-  announcement: Announcement,
+  announcement: StartupInfo,
   { detach, isZooKeeper }: ServeOptions,
   io: CommandContext,
   lastLine = 'Ctrl-C stops the broker.',
@@ -142,14 +142,15 @@ export async function announce(
     io.stderr.write(`${lastLine}\n`);
     return;
   }
-  const commands = announcement.hasTopics === true ? '' : await firstCommands(ready, settings, io);
+  const commands = announcement.hasTopics === true ? '' : await exampleCommands(ready, settings, io);
   const lines =
     clientAccess === undefined
       ? commands
       : `  ${exportLine(clientAccess)}\n${commands}\n${otherClientsText(clientAccess)}`;
-  const needs = settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
+  const settingsNote =
+    settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
   // The ready lines must be out before stderr continues them.
   await io.stdout.drained();
-  const lead = detach !== true ? 'In another terminal' : commands === '' ? 'To connect' : 'To try it';
-  io.stderr.write(`\n${lead}${needs}:\n${lines}\n${lastLine}\n`);
+  const heading = detach !== true ? 'In another terminal' : commands === '' ? 'To connect' : 'To try it';
+  io.stderr.write(`\n${heading}${settingsNote}:\n${lines}\n${lastLine}\n`);
 }

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { attempt, messageOf } from '../../../base/errors.ts';
 import { logDate } from '../../../base/java/log-date.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { limitLog } from '../../../base/system/files/log-file.ts';
+import { rotateLogIfFull } from '../../../base/system/files/log-file.ts';
 import type { WarningSubject } from '../../../cluster/processes/launch.ts';
 import { beginLog } from '../../../instances/lifecycle/detached-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
@@ -29,26 +29,26 @@ export class BrokerLog {
   /** The streams through which all output of the broker must pass. */
   readonly io: CommandContext;
   path: string | undefined;
-  #copy: number | undefined;
+  #logFd: number | undefined;
   /** `$LOG_DIR/server.log` of `kafka-server-start`. It may hold Apache Kafka's own lines, so it is never truncated. */
   readonly #serverLog: string | undefined;
   #hasServerLogFailed = false;
   /** Output buffered until it is known whether there is a log file. */
-  #early: (string | Uint8Array)[] | undefined = [];
+  #startupBuffer: (string | Uint8Array)[] | undefined = [];
   #uncheckedBytes = 0;
   #checkedAtMs = 0;
   /** Prints a message on stderr. */
   readonly report: (message: string, subject?: WarningSubject) => void;
   /** True when the output goes only to a log file. Such a log also records topic and group changes. */
-  readonly isOnlyFile: boolean;
+  readonly isFileOnly: boolean;
 
   constructor(options: ServeOptions, io: CommandContext, onMessage: BrokerLog['report']) {
-    this.isOnlyFile = options.logFile !== undefined && options.untilStdinEnds !== true;
+    this.isFileOnly = options.logFile !== undefined && options.untilStdinEnds !== true;
     this.path = options.logFile;
     const directory = options.isServerScript === true ? serverLogDirectory(io) : undefined;
     this.#serverLog = directory && join(directory, 'server.log');
     const onInterrupt: CommandContext['onInterrupt'] = (run, waitsFor) => io.onInterrupt(run, waitsFor);
-    this.io = ioWith(io, { onInterrupt, stdout: this.#logged(io.stdout), stderr: this.#logged(io.stderr) });
+    this.io = ioWith(io, { onInterrupt, stdout: this.#tee(io.stdout), stderr: this.#tee(io.stderr) });
     this.report = (message, subject) => {
       this.io.stderr.write(`${messageLine(message, options.logTimes === true ? timePrefix(io) : undefined)}\n`);
       onMessage(message, subject);
@@ -56,13 +56,13 @@ export class BrokerLog {
   }
 
   /** Prints a line about the actions of clients, with its time. */
-  inform(message: string): void {
+  info(message: string): void {
     const { io } = this;
     const time = new Date(io.clock.nowMs()).toTimeString().slice(0, 8);
-    io.stderr.write(`${this.isOnlyFile ? `${timePrefix(io)} INFO` : `ottla: ${time}`} ${message}\n`);
+    io.stderr.write(`${this.isFileOnly ? `${timePrefix(io)} INFO` : `ottla: ${time}`} ${message}\n`);
   }
 
-  #logged(output: ToolOutput): ToolOutput {
+  #tee(output: ToolOutput): ToolOutput {
     return {
       write: (data) => {
         this.append(data);
@@ -83,17 +83,17 @@ export class BrokerLog {
    * fatal.
    */
   copyTo(path: string | undefined): void {
-    const early = this.#early ?? [];
-    this.#early = undefined;
+    const buffered = this.#startupBuffer ?? [];
+    this.#startupBuffer = undefined;
     if (path === undefined || this.path !== undefined) return;
-    this.#copy = attempt(() => beginLog(path, this.io.clock));
-    if (this.#copy !== undefined) this.path = path;
-    for (const data of early) this.#appendToOwnLog(data);
+    this.#logFd = attempt(() => beginLog(path, this.io.clock));
+    if (this.#logFd !== undefined) this.path = path;
+    for (const data of buffered) this.#appendToOwnLog(data);
   }
 
   /** Writes only to the log files. */
   append(data: string | Uint8Array): void {
-    this.#early?.push(data);
+    this.#startupBuffer?.push(data);
     this.#appendToOwnLog(data);
     if (this.#serverLog === undefined) return;
     try {
@@ -111,16 +111,16 @@ export class BrokerLog {
     this.#uncheckedBytes += data.length;
     const nowMs = this.io.clock.monotonicMs();
     if (this.#uncheckedBytes > CHECK_BYTES || nowMs > this.#checkedAtMs + CHECK_MS) {
-      limitLog(this.path);
+      rotateLogIfFull(this.path);
       this.#uncheckedBytes = 0;
       this.#checkedAtMs = nowMs;
     }
     // With a full disk, the user still sees the output.
-    attempt(() => this.#copy !== undefined && writeSync(this.#copy, Buffer.from(data)));
+    attempt(() => this.#logFd !== undefined && writeSync(this.#logFd, Buffer.from(data)));
   }
 
   close(): void {
-    if (this.#copy !== undefined) closeSync(this.#copy);
-    this.#copy = undefined;
+    if (this.#logFd !== undefined) closeSync(this.#logFd);
+    this.#logFd = undefined;
   }
 }

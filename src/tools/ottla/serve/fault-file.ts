@@ -25,7 +25,7 @@ export function watchFaultFile(
     const text = nodeFileSystem.readFile(path).toString();
     if (text === applied) return;
     applied = text;
-    apply(cutOffFrom(text));
+    apply(parseBlockedNodes(text));
     nodeFileSystem.writeFileAtomically(`${path}.applied`, text);
   };
   let watcher: ReturnType<typeof watchFile>;
@@ -45,7 +45,7 @@ export function watchFaultFile(
 }
 
 // The launcher replaces the file atomically, so it is always complete. Any other content means no network partition.
-function cutOffFrom(text: string): number[] {
+function parseBlockedNodes(text: string): number[] {
   const ids = parseObject(text)?.['cutOffFrom'];
   return Array.isArray(ids) ? ids.filter((id) => typeof id === 'number') : [];
 }

@@ -9,10 +9,10 @@ import { serve } from './serve.ts';
 
 /** Runs the broker with the options that arrive on stdin. They are not on the command line, because they may hold passwords. */
 export async function serveLaunched({ logFile }: ServeOptions, io: CommandContext): Promise<number> {
-  const given = parseObject(await text(io.stdin));
-  if (given === undefined) throw new CommandError('FAILED', 'the launcher exited before it sent the options');
+  const options = parseObject(await text(io.stdin));
+  if (options === undefined) throw new CommandError('FAILED', 'the launcher exited before it sent the options');
   return serve(
-    { ...given, logFile: given['dryRun'] ? undefined : logFile, logTimes: true, launched: true },
+    { ...options, logFile: options['dryRun'] ? undefined : logFile, logTimes: true, launched: true },
     io,
     async (event) => {
       if (event.type === 'ready') {

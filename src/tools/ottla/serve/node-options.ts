@@ -54,15 +54,15 @@ export function nodeOptions(
     logger.warn('--schema-registry has no effect, because --no-page turns the registry off');
   warnOfMissingNatives({ warn: (message) => logger.warn(message, { kind: 'missing-native' }) });
   // The launcher writes a cluster node's properties file, so its listeners were not chosen by the user.
-  const namesListeners = options.controllersAt === undefined && hasListeners;
+  const hasUserListeners = options.controllersAt === undefined && hasListeners;
   const userChanges = userChangesIn(io.env);
   return nodeOptionsOf(options, {
     properties,
-    folder: options.ephemeral === true ? { isEphemeral: true } : undefined,
+    dataDirectory: options.ephemeral === true ? { isEphemeral: true } : undefined,
     isForTests: options.ephemeral === true,
     security: {
-      namesListeners,
-      wording: 'command',
+      hasExplicitListeners: hasUserListeners,
+      optionStyle: 'command',
       ownListener: INTERNAL_LISTENER,
       repeatedUsers: options.repeatedUsers,
     },
@@ -71,7 +71,7 @@ export function nodeOptions(
     http: options.page === false ? undefined : httpOptions(options, io),
     environment: {
       logger: { ...logger, debug: logger.info },
-      infoParts: logsChanges && options.verbose !== true ? ['topics', 'groups'] : [],
+      infoComponents: logsChanges && options.verbose !== true ? ['topics', 'groups'] : [],
       logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
       origins,
       clock: io.clock,
@@ -84,7 +84,7 @@ function httpOptions(options: StartOptions, io: CommandContext): NodeOptions['ht
   const { registryPorts = [], openRegistryPorts = [], clusterDir, cutsFile } = options;
   const host = options.registryHost ?? options.host ?? DEFAULT_HOST;
   return {
-    isForEverybody: options.page === true,
+    allowsRemote: options.page === true,
     allowedHosts: otherHostsOf(options),
     command: () => commandName(io.env, io.cwd),
     // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.

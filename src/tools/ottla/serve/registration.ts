@@ -3,20 +3,25 @@ import type { Timer } from '../../../base/clock.ts';
 import { attempt } from '../../../base/errors.ts';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
-import type { Announcement } from '../../../instances/announcement.ts';
+import type { StartupInfo } from '../../../instances/announcement.ts';
 import {
+  canonicalDirectory,
+  findInstanceRecord,
   type InstanceRecord,
-  readRecords,
-  recordedSpelling,
-  recordOf,
+  readInstanceRecords,
   recordPath,
-  writeRecord,
+  writeInstanceRecord,
 } from '../../../instances/instance-records.ts';
 import { nameOfDirectory } from '../../../instances/instances.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { LastStart } from '../../../instances/options/last-start.ts';
 import { lastStartOf, optionsNotice } from '../../../instances/options/last-start.ts';
-import { forget, forgetEphemeral, forgetMissing, logOf } from '../../../instances/registry.ts';
+import {
+  brokerLogPath,
+  unregisterDeadEphemeral,
+  unregisterInstance,
+  unregisterMissing,
+} from '../../../instances/registry.ts';
 import {
   clusterDirectoryOf,
   entryOfThisProcess,
@@ -25,7 +30,7 @@ import {
 } from '../../../instances/running-nodes.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { announce, announcementOf } from './announcement.ts';
 import { type BrokerLog, timePrefix } from './broker-log.ts';
 
@@ -42,16 +47,16 @@ type Broker = StartedNode['broker'];
 export class Registration {
   readonly #options: ServeOptions;
   readonly #log: BrokerLog;
-  readonly #isKnown: boolean;
+  readonly #isDiscoverable: boolean;
   /** Undefined for the node of a cluster, which is listed with its cluster. */
   #record: InstanceRecord | undefined;
   #renewal: Timer | undefined;
-  #peers: Pick<RunningNode, 'zooKeeper' | 'quorum'> | undefined;
+  #discovery: Pick<RunningNode, 'zooKeeper' | 'quorum'> | undefined;
 
   constructor(options: ServeOptions, log: BrokerLog) {
     this.#options = options;
     this.#log = log;
-    this.#isKnown = options.untilStdinEnds !== true || options.name !== undefined;
+    this.#isDiscoverable = options.untilStdinEnds !== true || options.name !== undefined;
   }
 
   /** A broker in the foreground whose data is temporary leaves nothing behind, not even after a crash. */
@@ -63,12 +68,12 @@ export class Registration {
   /** The name in `ottla ps`. A node of a cluster or compose project reads it late, because the launcher records it after the start. */
   instanceName(clusterDirectory: string | undefined): string | undefined {
     if (clusterDirectory === undefined) return this.#record?.name;
-    const records = readRecords(this.#log.io.env);
-    const directory = recordedSpelling(clusterDirectory, records);
+    const records = readInstanceRecords(this.#log.io.env);
+    const directory = canonicalDirectory(clusterDirectory, records);
     return records.find((record) => record.directory === directory)?.name;
   }
 
-  #entryOf(broker: Broker, more: Partial<RunningNode>, hasAccess = false): RunningNode {
+  #entryOf(broker: Broker, overrides: Partial<RunningNode>, hasAccess = false): RunningNode {
     const { node, clusterId, bootstrapServers: bound } = broker;
     const dataDirs = [...new Set([...node.logDirs, node.metadataLogDir].map((path) => resolve(path)))];
     const [dataDir = ''] = dataDirs;
@@ -94,20 +99,20 @@ export class Registration {
       isDetached: this.#options.launched,
       logPath: this.#log.path,
       configFile: configFile && realDirectory(resolve(this.#log.io.cwd, configFile)),
-      ...this.#peers,
-      ...more,
+      ...this.#discovery,
+      ...overrides,
     });
   }
 
-  #lastStart(announcement?: Announcement): LastStart {
-    return lastStartOf(this.#options, announcement, lifecycleOf(this.#log.io));
+  #lastStart(announcement?: StartupInfo): LastStart {
+    return lastStartOf(this.#options, announcement, createLifecycleContext(this.#log.io));
   }
 
   #store(record: InstanceRecord): void {
     const { env } = this.#log.io;
-    const isWritten = writeRecord(record, env);
-    if (isWritten && !this.#options.ephemeral) forgetMissing(record.name, env);
-    if (!isWritten && recordOf(record.directory, env) !== undefined)
+    const isWritten = writeInstanceRecord(record, env);
+    if (isWritten && !this.#options.ephemeral) unregisterMissing(record.name, env);
+    if (!isWritten && findInstanceRecord(record.directory, env) !== undefined)
       this.#log.report(
         `cannot write ${recordPath(record.directory, env)}, so "ottla start ${record.name}" will repeat earlier options`,
       );
@@ -128,31 +133,31 @@ export class Registration {
   }
 
   /** Adds the fields by which later nodes of the same cluster find this one. */
-  describe(peers: Pick<RunningNode, 'zooKeeper' | 'quorum'> | undefined): void {
-    this.#peers = peers;
+  setDiscovery(discovery: Pick<RunningNode, 'zooKeeper' | 'quorum'> | undefined): void {
+    this.#discovery = discovery;
   }
 
   /** Called when the directory and the ports are open. */
   onOpen(broker: Broker): void {
     const { env } = this.#log.io;
     const { clusterDir, cutsFile, name } = this.#options;
-    const directory = recordedSpelling(resolve(broker.node.logDirs[0] ?? ''), readRecords(env));
-    const isAlone = this.#isKnown && clusterDir === undefined && cutsFile === undefined;
-    const former = isAlone ? recordOf(directory, env) : undefined;
-    if (isAlone) this.#record = { name: name ?? former?.name ?? nameOfDirectory(directory, env), directory };
+    const directory = canonicalDirectory(resolve(broker.node.logDirs[0] ?? ''), readInstanceRecords(env));
+    const isStandalone = this.#isDiscoverable && clusterDir === undefined && cutsFile === undefined;
+    const previous = isStandalone ? findInstanceRecord(directory, env) : undefined;
+    if (isStandalone) this.#record = { name: name ?? previous?.name ?? nameOfDirectory(directory, env), directory };
     const record = this.#isRecorded ? this.#record : undefined;
-    this.#log.copyTo(record && logOf(record.name, former?.node?.logPath, env));
-    if (!this.#isKnown) return;
+    this.#log.copyTo(record && brokerLogPath(record.name, previous?.node?.logPath, env));
+    if (!this.#isDiscoverable) return;
     // For a named broker, this notice was already printed when the start was planned.
     const notice =
       !name &&
-      former?.start &&
-      optionsNotice(this.#options, former.name, former.start, false, lifecycleOf(this.#log.io));
+      previous?.start &&
+      optionsNotice(this.#options, previous.name, previous.start, false, createLifecycleContext(this.#log.io));
     if (notice) this.#log.report(notice);
     const entry = this.#entryOf(broker, { isStarting: true });
     // The start may still fail, and `ottla purge` must find the new data then.
-    if (record !== undefined && former?.node?.clusterId !== broker.clusterId)
-      writeRecord({ ...record, node: entry, start: former?.start ?? this.#lastStart() }, env);
+    if (record !== undefined && previous?.node?.clusterId !== broker.clusterId)
+      writeInstanceRecord({ ...record, node: entry, start: previous?.start ?? this.#lastStart() }, env);
     // A node that waits for its controllers is not announced, and it must be possible to stop it all the same.
     const { quorumVoters, quorumBootstrapServers } = broker.node;
     if (quorumVoters.length + quorumBootstrapServers.length > 0 || this.#options.seed !== undefined || entry.zooKeeper)
@@ -160,7 +165,7 @@ export class Registration {
   }
 
   /** Registers the broker as ready, then prints the ready message. */
-  async announce(started: StartedNode): Promise<Announcement> {
+  async announce(started: StartedNode): Promise<StartupInfo> {
     const { io } = this.#log;
     const { broker, http, access } = started;
     const announcement = await announcementOf(started, { ...this.#options, name: this.#record?.name }, io);
@@ -171,7 +176,7 @@ export class Registration {
     const node = { ...entry, ports: [...(entry.ports ?? []), ...registryPorts] };
     if (this.#record !== undefined) this.#record = { ...this.#record, node, start: this.#lastStart(announcement) };
     if (this.#record !== undefined && this.#isRecorded) this.#store(this.#record);
-    if (this.#isKnown) this.#publish(node);
+    if (this.#isDiscoverable) this.#publish(node);
     await announce(announcement, this.#options, io);
     if (this.#options.isServerScript === true) {
       // Scripts wait for this line of Apache Kafka.
@@ -179,7 +184,7 @@ export class Registration {
       const stream = io.output === 'json' && this.#options.launched !== true ? io.stderr : io.stdout;
       stream.write(`${timePrefix(io)} INFO ${line}\n`);
     }
-    if (this.#isRecorded) forgetEphemeral(io.env);
+    if (this.#isRecorded) unregisterDeadEphemeral(io.env);
     return announcement;
   }
 
@@ -192,6 +197,6 @@ export class Registration {
     if (ephemeral !== true || record === undefined || !this.#isRecorded) return;
     this.#log.close();
     // After a failure, the next start of a broker removes the files.
-    attempt(() => forget(record, io.env));
+    attempt(() => unregisterInstance(record, io.env));
   }
 }

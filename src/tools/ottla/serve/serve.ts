@@ -9,8 +9,8 @@ import { releaseWorkingDirectory } from '../../../base/system/processes/working-
 import { safeLine } from '../../../base/text/escape.ts';
 import { type StartEvent, sendToLauncher } from '../../../cluster/processes/launch.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
-import { hasPending } from '../../../control/seeds/keeping/pending.ts';
-import type { Announcement } from '../../../instances/announcement.ts';
+import { hasPendingMarker } from '../../../control/seeds/keeping/pending.ts';
+import type { StartupInfo } from '../../../instances/announcement.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { readInputs } from '../../../instances/options/broker-options.ts';
@@ -18,8 +18,8 @@ import { markSeeding } from '../../../instances/seeding.ts';
 import type { NodeOptions, StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import { errorSentences } from '../../framework/render.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { messageWithHint } from '../../framework/render.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { BrokerLog } from './broker-log.ts';
 import { brokerError, causeText } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
@@ -28,9 +28,9 @@ import { checkInCluster, startInCluster } from './placement/placement.ts';
 import { Registration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it is deferred until a typical broker is ready. */
-const USUAL_START_MS = 100;
+const STDIN_WATCH_DELAY_MS = 100;
 
-type OnEvent = (event: StartEvent<Announcement, ErrorCode>) => void | Promise<void>;
+type OnEvent = (event: StartEvent<StartupInfo, ErrorCode>) => void | Promise<void>;
 
 /** Runs a broker until it is interrupted. Throws CommandError when it cannot run; if its output is a log, it returns 1 instead. */
 export async function serve(
@@ -41,14 +41,15 @@ export async function serve(
   const log = new BrokerLog(options, io, (message, subject) => void onEvent({ type: 'message', message, subject }));
   // On a terminal, config warnings are deferred until the broker is open, so that the cause of a failed start is
   // printed first.
-  let held: string[] | undefined = io.terminal.stderr ? [] : undefined;
+  let deferredWarnings: string[] | undefined = io.terminal.stderr ? [] : undefined;
   const onOpen = (): void => {
-    for (const message of held ?? []) log.report(message);
-    held = undefined;
+    for (const message of deferredWarnings ?? []) log.report(message);
+    deferredWarnings = undefined;
   };
   const logger: StartLogger = {
-    info: (message) => log.inform(safeLine(message)),
-    warn: (message, subject) => void (held?.push(safeLine(message)) ?? log.report(safeLine(message), subject)),
+    info: (message) => log.info(safeLine(message)),
+    warn: (message, subject) =>
+      void (deferredWarnings?.push(safeLine(message)) ?? log.report(safeLine(message), subject)),
     error: (message, cause) => log.report(safeLine(message) + (cause === undefined ? '' : `: ${causeText(cause)}`)),
     onPasswordReset: (user) => void onEvent({ type: 'password-reset', user }),
   };
@@ -60,12 +61,12 @@ export async function serve(
   } catch (thrown) {
     const error = await brokerError(thrown, options, io);
     await onEvent({ type: 'failed', code: error.code, message: error.message, hint: error.details.hint });
-    lifecycleOf(io).reportWithError(held ?? []);
+    createLifecycleContext(io).reportWithError(deferredWarnings ?? []);
     if (options.logTimes === true) {
-      log.report(errorSentences(error));
+      log.report(messageWithHint(error));
       return 1;
     }
-    log.append(`${io.name}: ${errorSentences(error)}\n`);
+    log.append(`${io.name}: ${messageWithHint(error)}\n`);
     throw error;
   } finally {
     log.close();
@@ -73,8 +74,8 @@ export async function serve(
 }
 
 /** Prepares for a long run, during which the package may be reinstalled and the caller's directory may be deleted. */
-function outliveCaller({ broker: { node } }: StartedNode, { logFile }: ServeOptions): void {
-  for (const remember of [locateDependencies, ottlaCommand, packageVersion]) attempt<unknown>(remember);
+function detachFromCaller({ broker: { node } }: StartedNode, { logFile }: ServeOptions): void {
+  for (const primeCache of [locateDependencies, ottlaCommand, packageVersion]) attempt<unknown>(primeCache);
   const isDaemon = logFile !== undefined;
   if (isDaemon && [...node.logDirs, node.metadataLogDir, logFile, tmpdir()].every(isAbsolute))
     releaseWorkingDirectory();
@@ -87,7 +88,7 @@ function onStopRequest(stop: () => void, options: ServeOptions, io: CommandConte
   const endStopRequests = acceptStopRequests(io.clock);
   // A file as stdin only ends, and a broken pipe only closes.
   const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
-  const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(USUAL_START_MS, watchStdin) : undefined;
+  const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(STDIN_WATCH_DELAY_MS, watchStdin) : undefined;
   return () => {
     unhook();
     endStopRequests();
@@ -106,13 +107,13 @@ async function runBroker(
 ): Promise<string | undefined> {
   const { io } = log;
   const startedMs = io.clock.nowMs();
-  const { values, complete } = await readInputs(options, lifecycleOf(io));
+  const { values, complete } = await readInputs(options, createLifecycleContext(io));
   const registration = new Registration(complete, log);
   const { seed } = values;
-  const translated = nodeOptions(values, logger, io, log.isOnlyFile);
-  if (seed !== undefined && translated.properties.get('process.roles')?.includes('broker') === false)
+  const baseOptions = nodeOptions(values, logger, io, log.isFileOnly);
+  if (seed !== undefined && baseOptions.properties.get('process.roles')?.includes('broker') === false)
     throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
-  if (options.dryRun) return void (await checkInCluster(translated, complete, io));
+  if (options.dryRun) return void (await checkInCluster(baseOptions, complete, io));
   let fatal: string | undefined;
   let finish = (): void => {};
   const finished = new Promise<void>((resolve) => {
@@ -123,46 +124,49 @@ async function runBroker(
     finish();
   };
   let faults: { stop(): void } | undefined;
-  let opened: { close(): Promise<void> } | undefined;
+  let openNode: { close(): Promise<void> } | undefined;
   let endSeeding = (): void => {};
   let isStopping = false;
   const stop = (): void => {
     isStopping = true;
     finish();
     // A broker that is still starting may wait for a quorum forever.
-    void opened?.close();
+    void openNode?.close();
   };
   const unhook = onStopRequest(stop, options, io);
-  const needsSeeding = ({ node }: StartedNode['broker']): boolean => seed !== undefined || hasPending(node.logDirs[0]);
+  const needsSeeding = ({ node }: StartedNode['broker']): boolean =>
+    seed !== undefined || hasPendingMarker(node.logDirs[0]);
   const prepare: NodeOptions['prepare'] = async (view, target) => {
     if (needsSeeding(view))
       await writeStartSeed(
         await target(),
         { seed, startedMs, stopped: finished },
-        { ...lifecycleOf(io), report: log.report },
+        { ...createLifecycleContext(io), report: log.report },
       );
     endSeeding();
   };
   const onOpened: NodeOptions['onOpened'] = (node) => {
-    opened = node;
+    openNode = node;
     onOpen();
     registration.onOpen(node.view);
     if (needsSeeding(node.view)) endSeeding = markSeeding(node.clusterId, io.env);
     const { cutsFile: path } = options;
-    if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
+    if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.isolateFrom(nodeIds));
   };
   const announceReady = async (node: StartedNode): Promise<void> => {
     // The parent may kill this broker as soon as it is ready.
-    if (options.untilStdinEnds === true) io.keepCompiledCode?.();
-    else outliveCaller(node, options);
+    if (options.untilStdinEnds === true) io.flushCompileCache?.();
+    else detachFromCaller(node, options);
     await onEvent({ type: 'ready', announcement: await registration.announce(node) });
   };
   try {
-    const announcing = options.launched !== true && { announce: announceReady };
-    const name = () => registration.instanceName(translated.http?.clusterDirectory);
-    const http = translated.http && { ...translated.http, name };
-    const given = { ...translated, http, onFatal, onOpened, prepare, ...announcing };
-    const node = await startInCluster(given, { options: complete, logger, io }, (note) => registration.describe(note));
+    const announceOption = options.launched !== true && { announce: announceReady };
+    const name = () => registration.instanceName(baseOptions.http?.clusterDirectory);
+    const http = baseOptions.http && { ...baseOptions.http, name };
+    const startOptions = { ...baseOptions, http, onFatal, onOpened, prepare, ...announceOption };
+    const node = await startInCluster(startOptions, { options: complete, logger, io }, (discovery) =>
+      registration.setDiscovery(discovery),
+    );
     // The launcher shows the warnings up to the ready event, so that comes last.
     if (options.launched === true) await io.stderr.drained().then(() => announceReady(node));
     await finished;

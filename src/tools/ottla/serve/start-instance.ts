@@ -5,35 +5,35 @@ import { startBroker, unlessRunning } from '../../../instances/lifecycle/start-b
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { ioWith } from '../../framework/context.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { announce, readyText } from './announcement.ts';
 /** `ottla serve` with `--name` or `--detach`. Returns the exit code. */
 export async function startAsInstance(options: ServeOptions, io: CommandContext): Promise<number> {
   const inForeground = async (
-    { options: all, context: { cwd, env } }: BrokerPlan,
+    { options: resolved, context: { cwd, env } }: BrokerPlan,
     release: () => void,
   ): Promise<number> => {
     if (cwd !== io.cwd) process.chdir(cwd);
     const { serve } = await import('./serve.ts');
-    return serve(all, ioWith(io, { cwd, env }), ({ type }) => (type === 'ready' ? release() : undefined));
+    return serve(resolved, ioWith(io, { cwd, env }), ({ type }) => (type === 'ready' ? release() : undefined));
   };
   const starting = options.detach
-    ? startBroker(options, lifecycleOf(io))
-    : unlessRunning(options, lifecycleOf(io), inForeground);
+    ? startBroker(options, createLifecycleContext(io))
+    : unlessRunning(options, createLifecycleContext(io), inForeground);
   const started = await starting.catch((error: unknown) => {
     if (error instanceof InstanceError && error.code === 'CANCELLED') return error.details.exitCode ?? 1;
     throw error;
   });
   if (typeof started === 'number') return started;
   const { name, announcement, isZooKeeper } = started;
-  const line = (command: string): string => `${commandName(io.env, io.cwd)} ${command} ${name}`;
+  const commandFor = (command: string): string => `${commandName(io.env, io.cwd)} ${command} ${name}`;
   await io.stderr.drained();
   if (!announcement.ready.wasRunning)
     await announce(
       announcement,
       { ...options, isZooKeeper },
       io,
-      `Running in the background. "${line('stop')}" stops it, and "${line('logs')}" shows its log.`,
+      `Running in the background. "${commandFor('stop')}" stops it, and "${commandFor('logs')}" shows its log.`,
     );
   else if (io.output === 'json') io.stdout.write(`${JSON.stringify(announcement.ready)}\n`);
   else io.stdout.write(readyText(announcement, `broker "${name}" is already running`));

@@ -12,7 +12,7 @@ import {
   type ValueType,
 } from '../../../node/options/table.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
-import { collect, collectPairs, notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { collect, collectPairs, integerInRange, notEmpty } from '../../framework/options/values.ts';
 
 const CONTROLLER = /^(\d+)@(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+):(.+)$/;
 
@@ -24,14 +24,14 @@ export function parseVoters(text: string): StartOptions['initialControllers'] {
       throw new InvalidArgumentError(`Each must be ID@HOST:PORT:DIRECTORY_ID, received ${JSON.stringify(part)}.`);
     }
     if (!isUuid(directoryId)) {
-      const what = `The directory id of controller ${id} must be a UUID in base64`;
-      throw new InvalidArgumentError(`${what}, received ${JSON.stringify(directoryId)}.`);
+      const problem = `The directory id of controller ${id} must be a UUID in base64`;
+      throw new InvalidArgumentError(`${problem}, received ${JSON.stringify(directoryId)}.`);
     }
     return { id: Number(id), host: ipv6 ?? host ?? '', port: Number(port), directoryId };
   });
 }
 
-const port = wholeNumber(0, 65_535);
+const port = integerInRange(0, 65_535);
 
 /** The parsers of the types whose flags take a value. */
 const PARSERS: Partial<Record<ValueType, (text: string, previous: never) => unknown>> = {
@@ -39,8 +39,8 @@ const PARSERS: Partial<Record<ValueType, (text: string, previous: never) => unkn
   texts: collect,
   port,
   ports: (text, previous: number[] = []) => [...previous, port(text)],
-  count: wholeNumber(1, 100),
-  countFromZero: wholeNumber(0, 100),
+  count: integerInRange(1, 100),
+  countFromZero: integerInRange(0, 100),
   properties: collectPairs,
   topics: collect,
   seed: notEmpty,
@@ -49,7 +49,7 @@ const PARSERS: Partial<Record<ValueType, (text: string, previous: never) => unkn
   voters: parseVoters,
 };
 
-const LETTERS: Partial<Record<OptionName, string>> = { topics: '-t', replicationFactor: '-r' };
+const SHORT_FLAGS: Partial<Record<OptionName, string>> = { topics: '-t', replicationFactor: '-r' };
 
 /** The headings of the help. All other options come before them. */
 const GROUPS: Readonly<Record<string, readonly OptionName[]>> = {
@@ -59,17 +59,17 @@ const GROUPS: Readonly<Record<string, readonly OptionName[]>> = {
   'KRaft options:': ['controllers', 'clusterId', 'directoryId', 'initialControllers'],
 };
 
-function optionsFor(name: OptionName, row: StartOption, starter: StartCommand, ownHelp?: string): Option[] {
-  const { type, flag, takenBy, help, off = {}, preset, implies } = row;
-  const negation = off[starter] === undefined ? [] : [option(flagOf(row).replace('--', '--no-'), off[starter])];
-  if (!takenBy.includes(starter)) return negation;
-  const flags = name in LETTERS ? `${LETTERS[name]}, ${flag}` : flag;
-  const made = option(flags, ownHelp ?? (typeof help === 'object' ? help[starter] : help), PARSERS[type]);
-  if (preset !== undefined) made.preset(preset);
-  if (implies !== undefined) made.implies({ [implies]: true });
+function optionsFor(name: OptionName, spec: StartOption, command: StartCommand, helpOverride?: string): Option[] {
+  const { type, flag, acceptedBy, help, off = {}, preset, implies } = spec;
+  const negation = off[command] === undefined ? [] : [option(flagOf(spec).replace('--', '--no-'), off[command])];
+  if (!acceptedBy.includes(command)) return negation;
+  const flags = name in SHORT_FLAGS ? `${SHORT_FLAGS[name]}, ${flag}` : flag;
+  const cliOption = option(flags, helpOverride ?? (typeof help === 'object' ? help[command] : help), PARSERS[type]);
+  if (preset !== undefined) cliOption.preset(preset);
+  if (implies !== undefined) cliOption.implies({ [implies]: true });
   // --no-users is a switch of its own, which sets noUsers to true.
-  made.negate = false;
-  return [made, ...negation];
+  cliOption.negate = false;
+  return [cliOption, ...negation];
 }
 
 /**
@@ -77,12 +77,14 @@ function optionsFor(name: OptionName, row: StartOption, starter: StartCommand, o
  * them.
  * @param helpOverride command-specific help texts
  */
-export function startOptions(starter: StartCommand, ownHelp: Partial<Record<OptionName, string>> = {}): Option[] {
+export function startOptions(command: StartCommand, helpOverride: Partial<Record<OptionName, string>> = {}): Option[] {
   const groupOf = (name: OptionName): string =>
     Object.keys(GROUPS).find((heading) => GROUPS[heading]?.includes(name)) ?? 'Options:';
   return ['Options:', ...Object.keys(GROUPS)].flatMap((heading) =>
-    START_OPTIONS.filter(([name]) => groupOf(name) === heading).flatMap(([name, row]) =>
-      optionsFor(name, row, starter, ownHelp[name]).map((made) => storedAs(name, made).helpGroup(heading)),
+    START_OPTIONS.filter(([name]) => groupOf(name) === heading).flatMap(([name, spec]) =>
+      optionsFor(name, spec, command, helpOverride[name]).map((cliOption) =>
+        storedAs(name, cliOption).helpGroup(heading),
+      ),
     ),
   );
 }

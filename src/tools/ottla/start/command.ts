@@ -1,7 +1,7 @@
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { integerInRange, notEmpty } from '../../framework/options/values.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { startOptions } from '../start-options/start-options.ts';
 
@@ -15,7 +15,7 @@ ottla serve -d --name NAME.`,
   options: () => [
     option('-d, --detach'),
     option('--name <instance>', undefined, notEmpty),
-    option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', wholeNumber(1, 100)),
+    option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', integerInRange(1, 100)),
     [...startOptions('serve'), ...startOptions('cluster')]
       .filter(({ long }, i, all) => long !== '--brokers' && all.findIndex((other) => other.long === long) === i)
       .map((hidden) => hidden.hideHelp()),

@@ -3,8 +3,8 @@ import { localInstances } from '../../../instances/instances.ts';
 import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import type { Result } from '../../framework/render.ts';
-import { instanceToRead } from '../../instances/choose-instance.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
 import { plainTable } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 
@@ -40,16 +40,16 @@ async function nodeTable({ kind, nodes }: InstanceStatus, io: CommandContext): P
   return `\n${io.terminal.stdout ? await terminalTable(head, rows, io.columns) : plainTable([head, ...rows])}`;
 }
 
-export async function status(names: readonly string[], io: CommandContext): Promise<Result<InstanceStatus>> {
-  const instance = await instanceToRead(names, localInstances(io.env), io);
+export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
+  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
   const json = statusOf(instance);
   const hasStopped = json.state === 'stopped' || json.nodes.some(({ state }) => state === 'stopped');
-  const what = json.state === 'stopped' ? 'it' : 'the stopped nodes';
+  const subject = json.state === 'stopped' ? 'it' : 'the stopped nodes';
   return {
     json,
     text: summaryLines(json),
     view: () => nodeTable(json, io),
-    notes: () => (hasStopped ? `\nTo start ${what}: ${instance.startCommand}\n` : ''),
+    notes: () => (hasStopped ? `\nTo start ${subject}: ${instance.startCommand}\n` : ''),
     exitCode: json.state === 'stopped' ? STOPPED_EXIT_CODE : 0,
   };
 }

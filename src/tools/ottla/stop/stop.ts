@@ -1,14 +1,14 @@
 import { ClusterError } from '../../../cluster/layout.ts';
 import { STOP_TIMEOUT_MS } from '../../../cluster/processes/termination.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { isEphemeral, titleOf } from '../../../instances/instance.ts';
+import { instanceLabel, isEphemeral } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import type { Result } from '../../framework/render.ts';
+import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstances, forEachInstance } from '../../instances/choose-instance.ts';
-import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 
 export interface StoppedEvent {
   readonly event: 'stopped';
@@ -18,14 +18,14 @@ export interface StoppedEvent {
   readonly wasRunning: boolean;
 }
 
-async function stopOne(instance: LocalInstance, io: CommandContext): Promise<Result<StoppedEvent>> {
+async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
   const { name, kind, isRunning, nodes, startCommand } = instance;
-  const title = titleOf(instance);
-  if (!(await stopInstance(instance, lifecycleOf(io))))
+  const title = instanceLabel(instance);
+  if (!(await stopInstance(instance, createLifecycleContext(io))))
     throw new ClusterError(`${title} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
   const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
-  const again = hasOptions ? `: ${startCommand}` : ', repeat its command line.';
-  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : `To start it again${again}`;
+  const restartHint = hasOptions ? `: ${startCommand}` : ', repeat its command line.';
+  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : `To start it again${restartHint}`;
   const text = isRunning ? `Stopped ${title}. ${next}` : `Already stopped: ${title}.`;
   return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text };
 }
@@ -34,7 +34,7 @@ export async function stop(
   names: readonly string[],
   isAll: boolean,
   io: CommandContext,
-): Promise<Result<StoppedEvent>> {
+): Promise<CommandResult<StoppedEvent>> {
   if (isAll && names.length > 0) throw usageError('--all cannot be used with a name');
   const all = syncInstances(io.env);
   const candidates = all.filter(({ isRunning }) => isRunning);

@@ -1,16 +1,23 @@
 import { InvalidArgumentError } from 'commander';
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { ConfigResourceType } from '../../../client/admin/configs.ts';
 import { TOPIC_CONFIGS } from '../../../configs/topic-configs.ts';
-import type { TopicFacts } from '../../../inspect/topics.ts';
+import type { TopicInfo } from '../../../inspect/topics.ts';
 import { type AlterationReport, planAlteration } from '../../../operations/alter-topics.ts';
 import { type AdjustedConfigs, adjustedConfigs } from '../../../operations/change-configs.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
 import { collectList } from '../../framework/options/values.ts';
-import { askChoice, askName, askText, canAsk, numberProblem } from '../../terminal/terminal.ts';
-import { addHints, applyChange, changeResult, type ItemResult, replicasHint, siteOf } from '../admin/changes.ts';
+import { canPrompt, integerValidator, promptChoice, promptName, promptText } from '../../terminal/terminal.ts';
+import {
+  addHints,
+  adminContextOf,
+  applyChange,
+  changeResult,
+  type ItemOutput,
+  replicasHint,
+} from '../admin/changes.ts';
 import { topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import * as configs from './configs.ts';
@@ -77,34 +84,46 @@ export const addPartitions = defineCommand({
     }),
 });
 
-async function askForChange({ admin, io }: AdminSession, topics: readonly TopicFacts[]): Promise<Options> {
-  if (!canAsk(io)) throw usageError('nothing to alter', 'Add -p, -r, -c or --delete-config.');
+async function promptForChange({ admin, io }: AdminSession, topics: readonly TopicInfo[]): Promise<Options> {
+  if (!canPrompt(io)) throw usageError('nothing to alter', 'Add -p, -r, -c or --delete-config.');
   const { size } = admin.metadata.brokers;
   const choices = ['a config', 'the number of partitions', ...(size > 1 ? ['the replication factor'] : [])];
-  const choice = choices.indexOf(await askChoice('What to change:', choices));
+  const choice = choices.indexOf(await promptChoice('What to change:', choices));
   if (choice === 2)
-    return { replicationFactor: Number(await askText('Replication factor:', undefined, numberProblem(1, size))) };
+    return { replicationFactor: Number(await promptText('Replication factor:', undefined, integerValidator(1, size))) };
   if (choice === 1) {
-    const now = Math.max(...topics.map(({ partitions }) => partitions.length));
-    return { partitions: Number(await askText(`Partitions (${now} now):`, undefined, numberProblem(now + 1))) };
+    const currentCount = Math.max(...topics.map(({ partitions }) => partitions.length));
+    return {
+      partitions: Number(
+        await promptText(`Partitions (${currentCount} now):`, undefined, integerValidator(currentCount + 1)),
+      ),
+    };
   }
   const known = TOPIC_CONFIGS.flatMap(({ name, internal }) => (internal ? [] : name)).sort();
-  const name = await askName('Config:', known, true);
-  return { config: { [name]: await askText(`${name}:`) } };
+  const name = await promptName('Config:', known, true);
+  return { config: { [name]: await promptText(`${name}:`) } };
 }
 
 async function alterTopics(session: AdminSession<Options>) {
-  const { io, options: given } = session;
-  const { names, typed } = configs.splitConfigs(session.names, given.config);
+  const { io, options: cliOptions } = session;
+  const { names, rawConfigs } = configs.splitConfigs(session.names, cliOptions.config);
   const topics = await selectTopics({ ...session, names }, 'alter');
-  const hasChange = typed.size > 0 || (given.deleteConfig ?? given.partitions ?? given.num ?? given.replicationFactor);
-  const options = hasChange ? given : await askForChange(session, topics);
-  if (!hasChange) for (const [name, value] of Object.entries(options.config ?? {})) typed.set(name, value);
+  const hasChange =
+    rawConfigs.size > 0 ||
+    (cliOptions.deleteConfig ?? cliOptions.partitions ?? cliOptions.num ?? cliOptions.replicationFactor);
+  const options = hasChange ? cliOptions : await promptForChange(session, topics);
+  if (!hasChange) for (const [name, value] of Object.entries(options.config ?? {})) rawConfigs.set(name, value);
   const { partitions, num: addedPartitions, replicationFactor, deleteConfig: resetConfigs = [] } = options;
-  const change = { configs: configs.plainConfigs(typed), resetConfigs, partitions, addedPartitions, replicationFactor };
+  const change = {
+    configs: configs.normalizeConfigs(rawConfigs),
+    resetConfigs,
+    partitions,
+    addedPartitions,
+    replicationFactor,
+  };
   const selected = topics.map(({ name }) => name);
   const tooManyReplicas = replicationFactor === undefined ? '' : await replicasHint(session, replicationFactor);
-  const plan = await planAlteration(siteOf(session), selected, change).catch(
+  const plan = await planAlteration(adminContextOf(session), selected, change).catch(
     addHints({
       'fewer-partitions': '-p takes the new total.',
       'too-many-replicas': tooManyReplicas,
@@ -117,15 +136,15 @@ async function alterTopics(session: AdminSession<Options>) {
     return { ...report, adjusted: await adjustedConfigs(session.admin, resource, report.item.ops, report) };
   };
   const applied = await applyChange(session, async () => Promise.all((await plan.apply()).map(withAdjusted)));
-  configs.warnOfConfigs(io, typed);
-  return changeResult(io, applied, (report) => describeAlteration(report, options, typed));
+  configs.warnOfConfigs(io, rawConfigs);
+  return changeResult(io, applied, (report) => describeAlteration(report, options, rawConfigs));
 }
 
 function describeAlteration(
   report: AlterationReport & { readonly adjusted: AdjustedConfigs },
   { partitions, num, replicationFactor }: Options,
-  typed: configs.TypedConfigs,
-): ItemResult<Alteration> {
+  rawConfigs: configs.RawConfigs,
+): ItemOutput<Alteration> {
   const { name: topic, item, doneParts, adjusted } = report;
   const json: Alteration = { topic };
   const clauses: string[] = [];
@@ -133,19 +152,23 @@ function describeAlteration(
     const defaults = item.ops.flatMap(({ name, value }) => (value === null ? `the default ${name}` : []));
     json.configs = Object.fromEntries([...item.ops.map(({ name, value }) => [name, value]), ...adjusted]);
     if (adjusted.length > 0) clauses.push(`has ${configs.adjustedText(adjusted)}, although the change was accepted`);
-    else clauses.push(`now has ${[configs.configsText(typed), ...defaults].filter(Boolean).join(', ')}`);
+    else clauses.push(`now has ${[configs.configsText(rawConfigs), ...defaults].filter(Boolean).join(', ')}`);
   }
   if ((partitions ?? num) !== undefined && doneParts.includes('partitions')) {
     json.partitions = item.newPartitions;
     const when = item.newPartitions > item.oldPartitions ? 'now' : 'already';
-    clauses.push(`${when} has ${counted(item.newPartitions, 'partition')}`);
+    clauses.push(`${when} has ${pluralize(item.newPartitions, 'partition')}`);
   }
   if (replicationFactor !== undefined && doneParts.includes('replicas')) {
     json.replicationFactor = replicationFactor;
     const factor = `replication factor ${replicationFactor}`;
     clauses.push(
-      item.moves.length > 0 || item.isMoving ? `gets ${factor}, in the background` : `already has ${factor}`,
+      item.moves.length > 0 || item.isReassigning ? `gets ${factor}, in the background` : `already has ${factor}`,
     );
   }
-  return { json, text: clauses.map((clause) => `Topic ${topic} ${clause}.`), hint: configs.configHint(typed, report) };
+  return {
+    json,
+    text: clauses.map((clause) => `Topic ${topic} ${clause}.`),
+    hint: configs.configHint(rawConfigs, report),
+  };
 }

@@ -8,19 +8,19 @@ const KAFKA_ACTIONS = ['list', 'create', 'delete', 'alter', 'describe', 'version
  * Rewrites arguments such as `--create orders` to the subcommand. They cannot be meant for kafka-topics, which needs
  * `--topic` for every change.
  */
-function ownForm(argv: readonly string[]): readonly string[] | undefined {
-  const nameOf = (word: string): string => /^--?([^=]+)/.exec(word)?.[1] ?? '';
-  if (argv.some((word) => nameOf(word) === 'topic')) return undefined;
-  const actions = argv.filter((word) => KAFKA_ACTIONS.includes(nameOf(word)));
-  const words = argv.filter((word) => word !== '-w' && word !== '--watch');
-  const [first = '', second = ''] = words;
+function toSubcommandArgs(argv: readonly string[]): readonly string[] | undefined {
+  const nameOf = (arg: string): string => /^--?([^=]+)/.exec(arg)?.[1] ?? '';
+  if (argv.some((arg) => nameOf(arg) === 'topic')) return undefined;
+  const actions = argv.filter((arg) => KAFKA_ACTIONS.includes(nameOf(arg)));
+  const args = argv.filter((arg) => arg !== '-w' && arg !== '--watch');
+  const [first = '', second = ''] = args;
   // rpk deletes a config with `--delete`.
   const isAlter = /^(?:alter|alter-config|set-config|update)$/.test(first);
-  if (isAlter && actions.every((word) => word.startsWith('--delete'))) return argv;
+  if (isAlter && actions.every((arg) => arg.startsWith('--delete'))) return argv;
   // With a named broker, kafka-topics ignores the word after `--describe`, and describes all topics.
-  const isSubcommand = /^--(?:create|alter|delete)$/.test(first) || (first === '--describe' && words.length === 2);
+  const isSubcommand = /^--(?:create|alter|delete)$/.test(first) || (first === '--describe' && args.length === 2);
   if (!isSubcommand || actions.length > 1 || !/^\w[\w.-]*$/.test(second)) return undefined;
-  return [...argv.filter((word) => !words.includes(word)), first.slice(2), '--topic', ...words.slice(1)];
+  return [...argv.filter((arg) => !args.includes(arg)), first.slice(2), '--topic', ...args.slice(1)];
 }
 
 export const command = defineCommand({
@@ -50,7 +50,7 @@ export const command = defineCommand({
     async () => (await import('./unsupported.ts')).UNSUPPORTED,
   ],
   kafkaTools: { 'kafka-topics': KAFKA_ACTIONS },
-  ownForm,
+  translateKafkaArgs: toSubcommandArgs,
   configure: exposeSubcommands,
   run: async (args, options: AdminOptions, io) => (await import('./list.ts')).list.run?.(args, options, io),
 });

@@ -1,26 +1,26 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { type CreationReport, isExisting, planCreation } from '../../../operations/create-topics.ts';
-import { brokersFor } from '../../../operations/replicas.ts';
+import { type CreationReport, isTopicExistsError, planTopicCreation } from '../../../operations/create-topics.ts';
+import { requireLiveBrokers } from '../../../operations/replicas.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
-import { askForNewTopic, newNameProblem } from '../../terminal/new-topic.ts';
+import { newNameProblem, promptForNewTopic } from '../../terminal/new-topic.ts';
 import { withProgress } from '../../terminal/progress.ts';
-import { canAsk } from '../../terminal/terminal.ts';
+import { canPrompt } from '../../terminal/terminal.ts';
 import {
   addHints,
+  adminContextOf,
   applyChange,
   changeResult,
-  type ItemResult,
+  type ItemOutput,
+  nullIfOutcomeUnknown,
   replicasHint,
-  siteOf,
-  unlessUnknown,
 } from '../admin/changes.ts';
 import { topicOptions, unsupportedOption } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
-import { configHint, configsText, plainConfigs, splitConfigs, type TypedConfigs, warnOfConfigs } from './configs.ts';
+import { configHint, configsText, normalizeConfigs, type RawConfigs, splitConfigs, warnOfConfigs } from './configs.ts';
 import { type LayoutOptions, layoutOptions } from './options.ts';
 import { withTopics } from './session.ts';
 
@@ -60,52 +60,61 @@ export const create = defineCommand({
 });
 
 async function createTopics(session: AdminSession<Options>) {
-  const { admin, io, look, options } = session;
-  const { names, typed } = splitConfigs(session.names, options.config);
-  if (names.length === 0 && !canAsk(io)) throw usageError('the topic is missing', `Name it: ${io.name} create NAME`);
+  const { admin, io, initialMetadata, options } = session;
+  const { names, rawConfigs } = splitConfigs(session.names, options.config);
+  if (names.length === 0 && !canPrompt(io)) throw usageError('the topic is missing', `Name it: ${io.name} create NAME`);
   for (const name of names) {
     const hint = newNameProblem(name, []);
     if (hint) throw new CommandError('INVALID_TOPIC_EXCEPTION', `invalid topic name ${nameText(name)}`, { hint });
   }
-  const asked = names.length === 0 ? await askForNewTopic(admin, [...look.topics.keys()], options) : undefined;
-  const { partitions: numPartitions, replicationFactor } = { ...options, ...asked };
-  const configs = plainConfigs(typed);
-  const topics = (asked ? [asked.name] : names).map((name) => ({ name, numPartitions, replicationFactor, configs }));
+  const prompted =
+    names.length === 0 ? await promptForNewTopic(admin, [...initialMetadata.topics.keys()], options) : undefined;
+  const { partitions: numPartitions, replicationFactor } = { ...options, ...prompted };
+  const configs = normalizeConfigs(rawConfigs);
+  const topics = (prompted ? [prompted.name] : names).map((name) => ({
+    name,
+    numPartitions,
+    replicationFactor,
+    configs,
+  }));
 
-  const site = siteOf(session);
-  const applied = await withProgress(io, { what: 'Creating' }, async () =>
-    applyChange(session, (await planCreation(site, topics, options)).apply),
+  const context = adminContextOf(session);
+  const applied = await withProgress(io, { label: 'Creating' }, async () =>
+    applyChange(session, (await planTopicCreation(context, topics, options)).apply),
   );
   const lacksBrokers = ({ outcome, failure }: CreationReport): boolean =>
     outcome === 'refused' && failure?.errorName === 'INVALID_REPLICATION_FACTOR';
   if (applied.reports.every(lacksBrokers)) {
     const hints = { 'too-many-replicas': await replicasHint(session, replicationFactor) };
-    await brokersFor(site, replicationFactor).catch(addHints(hints));
+    await requireLiveBrokers(context, replicationFactor).catch(addHints(hints));
   }
 
   const number = names.slice(1).find((name) => /^\d+$/.test(name));
   if (number !== undefined && numPartitions === undefined)
     warn(io, `${number} is taken as the name of a topic. For the number of partitions, use: -p ${number}`);
-  warnOfConfigs(io, typed);
-  return changeResult(io, applied, (report) => describeCreation(report, typed));
+  warnOfConfigs(io, rawConfigs);
+  return changeResult(io, applied, (report) => describeCreation(report, rawConfigs));
 }
 
-function describeCreation(report: CreationReport, typed: TypedConfigs): ItemResult<Creation> {
+function describeCreation(report: CreationReport, rawConfigs: RawConfigs): ItemOutput<Creation> {
   const { name: topic, created, failure } = report;
   if (created === undefined) {
-    const json = { topic, created: unlessUnknown(report, false) };
+    const json = { topic, created: nullIfOutcomeUnknown(report, false) };
     if (failure === undefined) return { json, text: `Topic ${topic} already exists.` };
     if (report.isBeingDeleted)
       return { json, hint: 'Its deletion ends when all its replicas are online. Try again then.' };
-    return { json, hint: isExisting(failure) ? 'Use alter, or add --if-not-exists.' : configHint(typed, report) };
+    return {
+      json,
+      hint: isTopicExistsError(failure) ? 'Use alter, or add --if-not-exists.' : configHint(rawConfigs, report),
+    };
   }
   const partitions = created.numPartitions > 0 ? created.numPartitions : null;
   const replicationFactor = created.replicationFactor > 0 ? created.replicationFactor : null;
-  const layout = partitions ? ` with ${counted(partitions, 'partition')}` : '';
+  const layout = partitions ? ` with ${pluralize(partitions, 'partition')}` : '';
   const replicas = created.replicationFactor > 1 ? ` and replication factor ${replicationFactor}` : '';
-  const hasUnit = [...plainConfigs(typed)].some(([name, value]) => value !== typed.get(name));
+  const hasUnit = [...normalizeConfigs(rawConfigs)].some(([name, value]) => value !== rawConfigs.get(name));
   return {
     json: { topic, created: true, topicId: created.topicId, partitions, replicationFactor },
-    text: `Created topic ${topic}${layout}${replicas}.${hasUnit ? ` It has ${configsText(typed)}.` : ''}`,
+    text: `Created topic ${topic}${layout}${replicas}.${hasUnit ? ` It has ${configsText(rawConfigs)}.` : ''}`,
   };
 }

@@ -5,7 +5,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
 import { withProgress } from '../../terminal/progress.ts';
-import { applyChange, changeResult, deletionOf, siteOf } from '../admin/changes.ts';
+import { adminContextOf, applyChange, changeResult, deletionOf } from '../admin/changes.ts';
 import { type AdminOptions, topicOptions, unsupportedOption } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { selectTopics } from './names.ts';
@@ -27,7 +27,7 @@ export const remove = defineCommand({
   ],
   examples: { 'ottla topics delete orders prices': 'Delete two topics' },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   run: (args, options: AdminOptions, io) =>
     withTopics(args, options, io, async (session) => {
@@ -36,8 +36,8 @@ export const remove = defineCommand({
         options.ifExists && session.names.length > 0
           ? session.names
           : (await selectTopics(session, 'delete', question)).map(({ name }) => name);
-      const plan = await planTopicDeletion(siteOf(session), names, options.ifExists);
-      const applied = await withProgress(io, { what: 'Deleting' }, () => applyChange(session, plan.apply));
+      const plan = await planTopicDeletion(adminContextOf(session), names, options.ifExists);
+      const applied = await withProgress(io, { label: 'Deleting' }, () => applyChange(session, plan.apply));
       for (const { name, outcome } of applied.reports) if (outcome === 'done') warnIfOnlyMarked(session, name);
       return changeResult(io, applied, (report) => {
         const { deleted, text } = deletionOf(io, 'topic', report);
@@ -47,8 +47,8 @@ export const remove = defineCommand({
 });
 
 /** With ZooKeeper, a deletion waits for every replica, although the broker reports success. */
-function warnIfOnlyMarked({ admin, io, look }: AdminSession, topic: string): void {
-  const replicas = look.topics.get(topic)?.partitions.flatMap((partition) => partition.replicas);
+function warnIfOnlyMarked({ admin, io, initialMetadata }: AdminSession, topic: string): void {
+  const replicas = initialMetadata.topics.get(topic)?.partitions.flatMap((partition) => partition.replicas);
   const offline = replicas?.find((id) => !admin.metadata.brokers.has(id));
   if (offline === undefined || !usesZooKeeper(admin)) return;
   warn(

@@ -1,9 +1,9 @@
-import { about, counted } from '../../../base/text/counts.ts';
+import { approxPrefix, pluralize } from '../../../base/text/counts.ts';
 import { durationText } from '../../../base/text/durations.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { partitionName } from '../../../client/index.ts';
-import { succeeded } from '../../../client/results.ts';
+import { successfulResults } from '../../../client/results.ts';
 import { inspectTopics, retentionText, type TopicOverview } from '../../../inspect/topic-overview.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
@@ -53,18 +53,18 @@ interface PartitionDetail {
   readonly endOffset: number | null;
 }
 
-const isOwn = ({ source }: ConfigEntry): boolean => source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
+const isOverride = ({ source }: ConfigEntry): boolean => source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
 
 function headline(overview: TopicOverview): string {
   const { topic, partitions, records, isEstimate, sizeBytes } = overview;
   const retention = retentionText(overview);
-  const facts = [
-    counted(partitions, 'partition'),
-    ...(records === null ? [] : [`${about(isEstimate)}${counted(records, 'record')}`]),
+  const summary = [
+    pluralize(partitions, 'partition'),
+    ...(records === null ? [] : [`${approxPrefix(isEstimate)}${pluralize(records, 'record')}`]),
     ...(sizeBytes === null ? [] : [sizeText(sizeBytes, 'down')]),
     ...(retention === '' ? [] : [retention.startsWith('compacted') ? retention : `retention ${retention}`]),
   ];
-  return `Topic ${topic}: ${facts.join(', ')}`;
+  return `Topic ${topic}: ${summary.join(', ')}`;
 }
 
 function partitionRow({ partition, leader, replicas, isr, startOffset, endOffset }: PartitionDetail): Cell[] {
@@ -101,30 +101,36 @@ async function topicText(
     paragraph(headline(overview), io) + (groups.length > 0 ? paragraph(`Groups: ${groups.join(', ')}`, io) : ''),
     await terminalTable(head, partitions.map(partitionRow), columns),
   ];
-  const rows = configs.map((entry) => [entry.name, valueText(entry), isOwn(entry) ? 'topic' : 'default']);
+  const rows = configs.map((entry) => [entry.name, valueText(entry), isOverride(entry) ? 'topic' : 'default']);
   if (rows.length > 0) parts.push(await terminalTable(['Config', 'Value', 'From'], rows, columns));
   return parts.join('\n');
 }
 
 async function describeTopics(session: AdminSession<Options>) {
-  const { admin, io, look, options } = session;
+  const { admin, io, initialMetadata, options } = session;
   const matches = expandPatterns(session);
   if (matches.length === 0 && session.names.length > 0)
     throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', 'there is no topic to describe');
   const topics = await selectTopics({ ...session, names: matches }, 'describe');
-  const { overviews, survey } = await inspectTopics(admin, topics, look, await observerFor(session), 'all');
-  const logs = succeeded(survey.offsets);
+  const { overviews, logMetadata } = await inspectTopics(
+    admin,
+    topics,
+    initialMetadata,
+    await observerFor(session),
+    'all',
+  );
+  const logs = successfulResults(logMetadata.offsets);
   const described = overviews.map((overview) => {
-    const facts = look.topics.get(overview.topic);
-    const partitions = (facts?.partitions ?? []).map(({ leader, replicas, isr }, partition): PartitionDetail => {
+    const topicInfo = initialMetadata.topics.get(overview.topic);
+    const partitions = (topicInfo?.partitions ?? []).map(({ leader, replicas, isr }, partition): PartitionDetail => {
       const { startOffset = null, endOffset = null } = logs.get(partitionName(overview.topic, partition)) ?? {};
       return { partition, leader: leader < 0 ? null : leader, replicas, isr, startOffset, endOffset };
     });
-    const configs = (survey.configs.get(overview.topic)?.entries ?? []).filter(
-      (entry) => options.configs || isOwn(entry),
+    const configs = (logMetadata.configs.get(overview.topic)?.entries ?? []).filter(
+      (entry) => options.configs || isOverride(entry),
     );
     configs.sort((a, b) => (a.name < b.name ? -1 : 1));
-    return { overview, topicId: facts?.id, partitions, configs };
+    return { overview, topicId: topicInfo?.id, partitions, configs };
   });
   const json = described.map(({ overview, topicId, partitions, configs }) => {
     const values = Object.fromEntries(configs.map(({ name, value }) => [name, value]));

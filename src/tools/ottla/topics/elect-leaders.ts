@@ -1,9 +1,9 @@
-import { counted } from '../../../base/text/counts.ts';
+import { pluralize } from '../../../base/text/counts.ts';
 import { type Election, planElection } from '../../../operations/elect-leaders.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
-import { applyChange, changeResult, siteOf, unlessUnknown } from '../admin/changes.ts';
+import { adminContextOf, applyChange, changeResult, nullIfOutcomeUnknown } from '../admin/changes.ts';
 import { type AdminOptions, topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { requireTopics } from './names.ts';
@@ -38,15 +38,15 @@ export const electLeaders = defineCommand({
 const brokerOrNull = (id: number | undefined): number | null => (id === undefined || id < 0 ? null : id);
 
 async function elect(session: AdminSession<ElectionOptions>) {
-  const { io, look, names, options } = session;
+  const { io, initialMetadata, names, options } = session;
   const { type = 'preferred' } = options;
   if (options.all && names.length > 0) throw usageError('--all cannot be used with the names of topics');
   if (type === 'unclean' && names.length === 0)
     throw usageError('an unclean election may lose records, so it needs the names of its topics');
   await requireTopics(session, names);
   const { items, apply } = await planElection(
-    siteOf(session),
-    names.length > 0 ? names : [...look.topics.keys()].sort(),
+    adminContextOf(session),
+    names.length > 0 ? names : [...initialMetadata.topics.keys()].sort(),
     type,
   );
   const result = changeResult(io, await applyChange(session, apply), (report) => {
@@ -55,13 +55,15 @@ async function elect(session: AdminSession<ElectionOptions>) {
     const elected = isNeeded && outcome === 'done';
     const text = `${name}: leader ${previousLeader ?? 'none'} -> ${leader ?? 'unknown'}`;
     return {
-      json: { topic, partition, leader, previousLeader, elected: unlessUnknown(report, elected) },
+      json: { topic, partition, leader, previousLeader, elected: nullIfOutcomeUnknown(report, elected) },
       text: elected ? text : undefined,
     };
   });
-  const settled = items.filter(({ isNeeded }) => !isNeeded).length;
+  const skippedCount = items.filter(({ isNeeded }) => !isNeeded).length;
   const state = type === 'preferred' ? 'led by the preferred replica' : 'with a leader';
   const summary =
-    settled === 0 && items.length > 0 ? [] : `No election needed: ${counted(settled, 'partition', String)} ${state}.`;
+    skippedCount === 0 && items.length > 0
+      ? []
+      : `No election needed: ${pluralize(skippedCount, 'partition', String)} ${state}.`;
   return { ...result, text: [result.text ?? [], summary].flat() };
 }

@@ -1,9 +1,9 @@
-import { about, counted } from '../../../base/text/counts.ts';
+import { approxPrefix, pluralize } from '../../../base/text/counts.ts';
 import { RecordCounter } from '../../../inspect/record-counter.ts';
-import { type Emptying, planEmptying } from '../../../operations/empty-topics.ts';
+import { planTopicPurge, type TopicPurge } from '../../../operations/empty-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { addHints, applyChange, changeResult, siteOf, unlessUnknown } from '../admin/changes.ts';
+import { addHints, adminContextOf, applyChange, changeResult, nullIfOutcomeUnknown } from '../admin/changes.ts';
 import { type AdminOptions, topicOptions } from '../admin/options.ts';
 import type { AdminSession } from '../admin/session.ts';
 import { selectTopics } from './names.ts';
@@ -16,28 +16,28 @@ export const empty = defineCommand({
   options: () => [option('-y, --yes', 'Do not confirm a topic selected from a list'), topicOptions()],
   examples: { 'ottla topics empty orders': 'Delete the records of a topic' },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   watch: 'hidden',
   json: 'document',
   run: (args, options: AdminOptions, io) => withTopics(args, options, io, emptyTopics),
 });
 
-const unsized = (logs: Emptying['logs']) => logs.map((log) => ({ ...log, sizeBytes: null }));
+const withoutSizes = (logs: TopicPurge['logs']) => logs.map((log) => ({ ...log, sizeBytes: null }));
 
 async function emptyTopics(session: AdminSession) {
   const topics = await selectTopics(session, 'empty', (topic) => `Delete all records of topic ${topic}?`);
   const names = topics.map(({ name }) => name);
   const hints = addHints({ 'no-leader': 'Run ottla doctor for details.' });
-  const { items, apply } = await planEmptying(siteOf(session), names).catch(hints);
+  const { items, apply } = await planTopicPurge(adminContextOf(session), names).catch(hints);
   const counter = new RecordCounter();
-  if (items.every(({ refusal }) => refusal === undefined))
-    await counter.follow(session.admin, unsized(items.flatMap(({ logs }) => logs)));
+  if (items.every(({ validationError }) => validationError === undefined))
+    await counter.refresh(session.admin, withoutSizes(items.flatMap(({ logs }) => logs)));
   return changeResult(session.io, await applyChange(session, apply), (report) => {
     const { name: topic, outcome, logs } = report;
-    const { count: deleted, isExact } = counter.total(unsized(logs));
+    const { count: deleted, isExact } = counter.total(withoutSizes(logs));
     const isEstimate = isExact ? undefined : true;
-    const text = `${topic}: ${about(isEstimate)}${counted(deleted, 'record', String)} deleted`;
-    const json = { topic, deleted: unlessUnknown(report, deleted), isEstimate };
+    const text = `${topic}: ${approxPrefix(isEstimate)}${pluralize(deleted, 'record', String)} deleted`;
+    const json = { topic, deleted: nullIfOutcomeUnknown(report, deleted), isEstimate };
     return { json, text: outcome === 'done' || deleted > 0 ? text : undefined };
   });
 }

@@ -1,6 +1,6 @@
 import type { Option } from 'commander';
 import { option, withAliases } from '../../framework/options/option.ts';
-import { collectPairs, wholeNumber } from '../../framework/options/values.ts';
+import { collectPairs, integerInRange } from '../../framework/options/values.ts';
 import { type AdminOptions, unsupportedOption } from '../admin/options.ts';
 
 export interface LayoutOptions extends AdminOptions {
@@ -9,13 +9,13 @@ export interface LayoutOptions extends AdminOptions {
   readonly config?: Readonly<Record<string, string>>;
 }
 
-export const partitionCount = wholeNumber(1, 0x7fffffff);
+export const partitionCount = integerInRange(1, 0x7fffffff);
 
 export function layoutOptions(partitionsHelp: string, replicasHelp: string): Option[] {
   const config = option('-c, --config <topic-config>', 'Set a config, as NAME=VALUE; repeatable', collectPairs);
   return [
     option('-p, --partitions <n>', partitionsHelp, partitionCount),
-    ...withAliases(option('-r, --replication-factor <n>', replicasHelp, wholeNumber(1, 32_767)), '--replicas'),
+    ...withAliases(option('-r, --replication-factor <n>', replicasHelp, integerInRange(1, 32_767)), '--replicas'),
     ...withAliases(config, '--topic-config', '--set'),
   ];
 }

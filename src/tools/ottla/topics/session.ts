@@ -11,14 +11,16 @@ import { listTopics } from './overview.ts';
 const LISTING_OPTIONS = new Set(['internal', 'exact', 'subcommand', 'subcommands']);
 
 /** Before there were subcommands, `ottla topics delete orders` listed two topics. It still does when both exist. */
-function meansListing(words: readonly string[], { look, options }: AdminSession): boolean {
-  const hasOwnOptions = Object.keys(options).some((name) => !LISTING_OPTIONS.has(name));
-  return options.subcommand !== 'empty' && !hasOwnOptions && words.every((name) => look.topics.has(name));
+function isLegacyListing(args: readonly string[], { initialMetadata, options }: AdminSession): boolean {
+  const hasSubcommandOptions = Object.keys(options).some((name) => !LISTING_OPTIONS.has(name));
+  return (
+    options.subcommand !== 'empty' && !hasSubcommandOptions && args.every((name) => initialMetadata.topics.has(name))
+  );
 }
 
 function rejectPatterns({ names, io }: AdminSession): void {
   // An argument with `=` is a config, and its value may be `*`.
-  const pattern = names.find((word) => isPattern(word) && !word.includes('='));
+  const pattern = names.find((arg) => isPattern(arg) && !arg.includes('='));
   if (pattern === undefined) return;
   const hint = `Name each topic. To list those that match: ${suggestOnTarget(io, io.name, [pattern])}`;
   throw usageError(`a change takes no pattern, received ${JSON.stringify(pattern)}`, hint);
@@ -32,11 +34,11 @@ export function withTopics<Options extends AdminOptions, T>(
   work: (session: AdminSession<Options>) => Promise<T>,
 ): Promise<T | undefined> {
   return withSession(args, options, io, async (session) => {
-    const { subcommand: word = '' } = options;
-    if (meansListing([word, ...args], session)) {
-      await printResult(io, await listTopics({ ...session, names: [word, ...args] }));
-      const hint = `To run the subcommand: ${io.name} ${word} -t TOPIC`;
-      warn(io, `a topic is named "${word}", so topics were listed and nothing was changed.\n${hint}`);
+    const { subcommand: arg = '' } = options;
+    if (isLegacyListing([arg, ...args], session)) {
+      await printResult(io, await listTopics({ ...session, names: [arg, ...args] }));
+      const hint = `To run the subcommand: ${io.name} ${arg} -t TOPIC`;
+      warn(io, `a topic is named "${arg}", so topics were listed and nothing was changed.\n${hint}`);
       return undefined;
     }
     if (io.writes) {

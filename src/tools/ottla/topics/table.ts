@@ -17,20 +17,20 @@ function problemIn(topic: string, status: TopicGroup['verdict']): string[] {
 }
 
 /** @param isTerminal false for a pipe, where scripts expect only the lag, in the stable format `3 behind` */
-export function groupText(reader: TopicGroup, topic: string, isTerminal: boolean): string {
-  const { group, lag, isLagPartial, verdict } = reader;
+export function groupText(topicGroup: TopicGroup, topic: string, isTerminal: boolean): string {
+  const { group, lag, isLagPartial, verdict } = topicGroup;
   const lagMs = verdict?.lagMs ?? 0;
   // The time is that of the whole group.
   const time = !isLagPartial && lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
-  const lagFact = isTerminal ? `lag ${lagText(reader)}${time}` : `${lagText(reader)} behind`;
-  const facts = [...(isTerminal ? problemIn(topic, verdict) : []), ...(lag || isLagPartial ? [lagFact] : [])];
-  return facts.length === 0 ? group : `${group} (${facts.join(', ')})`;
+  const lagDetail = isTerminal ? `lag ${lagText(topicGroup)}${time}` : `${lagText(topicGroup)} behind`;
+  const details = [...(isTerminal ? problemIn(topic, verdict) : []), ...(lag || isLagPartial ? [lagDetail] : [])];
+  return details.length === 0 ? group : `${group} (${details.join(', ')})`;
 }
 
 function groupsText({ topic, readBy, unavailable }: TopicOverview, isTerminal: boolean): string {
   if (readBy.length === 0 && unavailable?.groups !== undefined) return 'unknown';
-  const shown = readBy.slice(0, MAX_GROUPS).map((group) => groupText(group, topic, isTerminal));
-  return `${shown.join(', ')}${readBy.length > MAX_GROUPS ? ` and ${readBy.length - MAX_GROUPS} more` : ''}`;
+  const texts = readBy.slice(0, MAX_GROUPS).map((group) => groupText(group, topic, isTerminal));
+  return `${texts.join(', ')}${readBy.length > MAX_GROUPS ? ` and ${readBy.length - MAX_GROUPS} more` : ''}`;
 }
 
 /** @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts */
@@ -39,11 +39,11 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
   const head = [
     'Topic',
     'Partitions',
-    ...(isTerminal ? [{ title: 'Replicas', leaveOut: 4 }] : []),
+    ...(isTerminal ? [{ title: 'Replicas', dropOrder: 4 }] : []),
     'Records',
-    { title: 'Size', leaveOut: 3 },
-    { title: 'Retention', leaveOut: 2 },
-    { title: 'Groups', leaveOut: 1, shorten: 'end' } as const,
+    { title: 'Size', dropOrder: 3 },
+    { title: 'Retention', dropOrder: 2 },
+    { title: 'Groups', dropOrder: 1, shorten: 'end' } as const,
   ];
   const rows = topics.map((topic) => [
     topic.topic,
@@ -58,14 +58,14 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
 }
 
 /** Explains what transactions do to the numbers of the table; empty when no topic has any. */
-export function transactionsNote(topics: readonly TopicOverview[], namesEstimates: boolean): string {
-  const line = (isMeant: (topic: TopicOverview) => boolean, text: string): string => {
-    const names = topics.filter(isMeant).map(({ topic }) => topic);
+export function transactionsNote(topics: readonly TopicOverview[], explainsEstimates: boolean): string {
+  const line = (matches: (topic: TopicOverview) => boolean, text: string): string => {
+    const names = topics.filter(matches).map(({ topic }) => topic);
     return names.length === 0 ? '' : `${names.join(', ')}: ${text}\n`;
   };
   return (
     line(
-      ({ isEstimate }) => namesEstimates && isEstimate === true,
+      ({ isEstimate }) => explainsEstimates && isEstimate === true,
       'the numbers may include aborted or compacted records, and one for the end of each transaction',
     ) +
     line(

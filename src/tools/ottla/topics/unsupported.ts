@@ -8,7 +8,7 @@ import type { AdminOptions } from '../admin/options.ts';
 import { withTopics } from './session.ts';
 
 /** @param argsTemplate the arguments of `command`, where TOPIC stands for the given topic */
-function unsupported(name: string, purpose: string, command: string, words = 'TOPIC') {
+function unsupported(name: string, purpose: string, command: string, argsTemplate = 'TOPIC') {
   return defineCommand({
     name,
     summary: `Suggest ${command}`,
@@ -21,8 +21,11 @@ function unsupported(name: string, purpose: string, command: string, words = 'TO
     configure: (parser) => parser.helpOption(false).allowUnknownOption(),
     run: (args, options: AdminOptions, io) =>
       withTopics(args, options, io, async ({ names: [first = ''] }): Promise<undefined> => {
-        const line = /^\w[\w.-]*$/.test(first) ? words.replace('TOPIC', first) : words;
-        throw usageError(`unknown command "${name}"`, `${purpose}: ${suggestOnTarget(io, command, line.split(' '))}`);
+        const suggestedArgs = /^\w[\w.-]*$/.test(first) ? argsTemplate.replace('TOPIC', first) : argsTemplate;
+        throw usageError(
+          `unknown command "${name}"`,
+          `${purpose}: ${suggestOnTarget(io, command, suggestedArgs.split(' '))}`,
+        );
       }),
   });
 }

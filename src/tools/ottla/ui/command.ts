@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { collect, notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { collect, integerInRange, notEmpty } from '../../framework/options/values.ts';
 import { CLIENT_HINTS, registryOption } from '../serde/options.ts';
 import type { UiJson, UiOptions } from './ui.ts';
 
@@ -12,7 +12,7 @@ export const command = defineCommand<UiOptions, UiJson>({
     option(
       '--port <port>',
       'Port to listen on; 0 for any (default: 8080, or the next free one)',
-      wholeNumber(0, 65_535),
+      integerInRange(0, 65_535),
     ),
     option('--host <host>', 'Address to listen on; 0.0.0.0 for all', notEmpty).default('127.0.0.1'),
     option('--allowed-host <name>', 'Host name that browsers may use; repeatable', collect),

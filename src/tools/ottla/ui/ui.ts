@@ -1,11 +1,11 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { messageOf } from '../../../base/errors.ts';
-import { listenOn, whyPortIsTaken } from '../../../base/system/listen.ts';
-import { allowedTo } from '../../../client/refusals/allowed.ts';
+import { bindFailureReason, listenOn } from '../../../base/system/listen.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
-import type { RegistryAccess } from '../../../registry/sources/http-client.ts';
+import type { RegistryConnection } from '../../../registry/sources/http-client.ts';
 import { withOttlaAdmin } from '../../connection/ottla-session.ts';
 import { principalOf } from '../../connection/security/missing-permissions.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -14,7 +14,7 @@ import { printResult } from '../../framework/render.ts';
 import { isRemote } from '../../instances/local-pages.ts';
 import { printNote } from '../../records/messages.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
-import { reachWithSchemas, usableRegistry } from '../serde/choice.ts';
+import { openTargetWithSchemas, usableRegistry } from '../serde/choice.ts';
 
 export interface UiOptions {
   readonly schemaRegistry?: string;
@@ -27,27 +27,30 @@ export interface UiOptions {
 /** The event when the web UI is ready. */
 export type UiJson = { readonly url: string; readonly bootstrapServers: string };
 
-const USUAL_PORT = 8080;
-const MORE_PORTS = 20;
+const DEFAULT_PORT = 8080;
+const FALLBACK_PORT_COUNT = 20;
 
 /** Serves the web UI for any Kafka cluster until interrupted. */
 export async function serveUi(options: UiOptions, io: CommandContext): Promise<undefined> {
-  const open = await reachWithSchemas(options, io, { uses: ['admin', 'producer', 'consumer'], mayChangeData: true });
-  const { target, settings: properties } = open;
+  const connection = await openTargetWithSchemas(options, io, {
+    uses: ['admin', 'producer', 'consumer'],
+    mayChangeData: true,
+  });
+  const { target, settings: properties } = connection;
   const warn = (message: string): void => printNote(io, message);
   // The web UI shows which cluster it changes, so it may follow an address whose broker returns with a new cluster ID.
   // A named instance stays pinned.
   const { guard, selectedReadOnly } = target;
   if (guard.clusterId === undefined && selectedReadOnly === undefined && !target.bootstrapServers.includes(','))
     guard.onReplaced = (cluster) => warn(`${target.bootstrapServers} now belongs to ${cluster}; the web UI shows that`);
-  const registry = await usableRegistry(open.schemas.registry, io, warn);
-  const exposed = proofIn(properties) ?? (await proofFor(registry));
-  checkHost(options.host, exposed);
+  const registry = await usableRegistry(connection.schemas.registry, io, warn);
+  const exposedSecret = clusterSecretKind(properties) ?? (await registrySecretKind(registry));
+  checkHost(options.host, exposedSecret);
   const bootstrapServer = target.bootstrapServers;
   // A wrong password or missing settings end the command here.
-  const { isLimited, isGuest, principal } = await withOttlaAdmin(open, io, async (admin) => ({
-    isLimited: (await allowedTo(admin)).isLimited,
-    isGuest: options.exact !== true && (await isRemote(target, admin, io)),
+  const { isLimited, isMetadataOnly, principal } = await withOttlaAdmin(connection, io, async (admin) => ({
+    isLimited: (await getAuthorizedOperations(admin)).isLimited,
+    isMetadataOnly: options.exact !== true && (await isRemote(target, admin, io)),
     principal: principalOf(admin),
   }));
   const { HttpService } = await import('../../../node/http/service.ts');
@@ -65,7 +68,7 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
     clientProperties: properties,
     guard,
     schemaRegistry: registry,
-    isGuest,
+    isMetadataOnly,
     terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     name: () => target.profile?.name ?? target.instanceName,
     allowedHosts: options.allowedHost ?? [],
@@ -80,13 +83,15 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
   const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
   const url = `http://${host}:${port}`;
   const profile = target.profile ? ` for ${target.profile.description}` : '';
-  const risk = exposed ? ` (no authentication: every user of this machine can use it with your ${exposed})` : '';
+  const risk = exposedSecret
+    ? ` (no authentication: every user of this machine can use it with your ${exposedSecret})`
+    : '';
   const json: UiJson = { url, bootstrapServers: bootstrapServer };
   await printResult(io, { json, text: `${io.name}: ${bootstrapServer} is on ${url}${profile}${risk}` });
-  const own = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
-  if (own !== undefined && !isLimited && io.terminal.stderr) {
+  const localNode = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
+  if (localNode !== undefined && !isLimited && io.terminal.stderr) {
     const scheme = schemeOf({ securityProtocol: properties.get('security.protocol')?.toUpperCase() ?? '' });
-    warn(`this broker has its own web UI, which shows more: ${scheme}://${own.bootstrapServers}`);
+    warn(`this broker has its own web UI, which shows more: ${scheme}://${localNode.bootstrapServers}`);
   }
   await new Promise<void>((resolve) => {
     const unhook = io.onInterrupt(() => {
@@ -100,36 +105,36 @@ export async function serveUi(options: UiOptions, io: CommandContext): Promise<u
 }
 
 /** The kind of secret with which the settings authenticate to the cluster. */
-function proofIn(properties: ReadonlyMap<string, string>): 'credentials' | 'certificate' | undefined {
+function clusterSecretKind(properties: ReadonlyMap<string, string>): 'credentials' | 'certificate' | undefined {
   if (/^\s*SASL/i.test(properties.get('security.protocol') ?? '')) return 'credentials';
   return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
 }
 
-async function proofFor(registry: RegistryAccess | undefined): Promise<string | undefined> {
+async function registrySecretKind(registry: RegistryConnection | undefined): Promise<string | undefined> {
   const endpoints = (await registry?.endpoints().catch(() => undefined)) ?? [];
-  return endpoints.some(({ hasProof }) => hasProof) ? 'credentials for the schema registry' : undefined;
+  return endpoints.some(({ isAuthenticated }) => isAuthenticated) ? 'credentials for the schema registry' : undefined;
 }
 
 /** The web UI has no authentication, so it must not let other machines act with the user's password or certificate. */
-function checkHost(host: string, exposed: string | undefined): void {
-  if (isLoopback(host) || exposed === undefined) return;
+function checkHost(host: string, exposedSecret: string | undefined): void {
+  if (isLoopback(host) || exposedSecret === undefined) return;
   throw usageError(
-    `the web UI cannot listen on ${host}: everybody who reaches it could use the cluster with your ${exposed}`,
+    `the web UI cannot listen on ${host}: everybody who reaches it could use the cluster with your ${exposedSecret}`,
     'Leave out --host; from another machine, use a tunnel: ssh -L 8080:localhost:8080 THIS-MACHINE',
   );
 }
 
 /** Listens on `--port`, or on the first free port from the default on. */
 async function listen(server: Server, { host, port }: UiOptions): Promise<number> {
-  const last = port ?? USUAL_PORT + MORE_PORTS;
-  for (let candidate = port ?? USUAL_PORT; ; candidate++) {
+  const last = port ?? DEFAULT_PORT + FALLBACK_PORT_COUNT;
+  for (let candidate = port ?? DEFAULT_PORT; ; candidate++) {
     try {
       return await listenOn(server, host, candidate);
     } catch (error) {
-      const taken = whyPortIsTaken(error);
-      if (taken !== undefined && candidate < last) continue;
-      const why = taken === undefined ? (error as Error).message : `the port ${taken}`;
-      throw new CommandError('PORT_IN_USE', `cannot listen on ${host}:${candidate}: ${why}`);
+      const inUseReason = bindFailureReason(error);
+      if (inUseReason !== undefined && candidate < last) continue;
+      const reason = inUseReason === undefined ? (error as Error).message : `the port ${inUseReason}`;
+      throw new CommandError('PORT_IN_USE', `cannot listen on ${host}:${candidate}: ${reason}`);
     }
   }
 }

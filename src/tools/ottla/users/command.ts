@@ -20,8 +20,8 @@ export const command = defineCommand({
   hints: { ...ADMIN_HINTS, '--list --describe': 'Did you mean ottla users list?' },
   subcommands: [() => import('./list.ts'), () => import('./create.ts'), () => import('./delete.ts')],
   configure: takeUnknownSubcommand,
-  async run([word], options: AdminOptions, io) {
-    rejectSubcommand(word?.replace(/:.*/s, ':...'), options, io);
+  async run([arg], options: AdminOptions, io) {
+    rejectSubcommand(arg?.replace(/:.*/s, ':...'), options, io);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

@@ -1,5 +1,5 @@
-import { counted } from '../../../base/text/counts.ts';
-import { ifAnswered } from '../../../client/results.ts';
+import { pluralize } from '../../../base/text/counts.ts';
+import { ignoreKafkaError } from '../../../client/results.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { readAcls } from '../../../operations/change-acls.ts';
 import { deleteCredentials, type Mechanism } from '../../../operations/change-users.ts';
@@ -7,11 +7,18 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { applyChange, changeResult, deletionOf, siteOf } from '../admin/changes.ts';
+import { adminContextOf, applyChange, changeResult, deletionOf } from '../admin/changes.ts';
 import { type AdminOptions, formatOption } from '../admin/options.ts';
-import { reportWith } from '../admin/resources.ts';
+import { createItemReport } from '../admin/resources.ts';
 import { requireWritable, withSession } from '../admin/session.ts';
-import { existingUsers, mechanismOption, mechanismsOf, missingUsers, userNamed, wordsFor } from './existing.ts';
+import {
+  existingUsers,
+  mechanismOption,
+  mechanismsOf,
+  missingUsersError,
+  resolveUserName,
+  userChangeWording,
+} from './existing.ts';
 import { passwordOptions } from './password.ts';
 
 interface Options extends AdminOptions {
@@ -31,24 +38,28 @@ export const remove = defineCommand({
   ],
   examples: { 'ottla users delete bob': 'Delete a user' },
   writes: true,
-  destroys: true,
+  isDestructive: true,
   json: 'document',
   run: (args, options: Options, io) =>
     withSession(args, options, io, async (session) => {
       requireWritable(session, 'change users');
       const users = await existingUsers(session.admin, args, io);
-      const chosen = (user: string): Mechanism[] =>
+      const mechanismsToDelete = (user: string): Mechanism[] =>
         mechanismsOf(user, users).filter((it) => it === (options.mechanism ?? it));
-      const names = args.map((word) => userNamed(word, users));
-      const missing = names.filter((user) => chosen(user).length === 0);
-      if (missing.length > 0 && !options.ifExists) throw await missingUsers(session.admin, missing, options.mechanism);
+      const names = args.map((arg) => resolveUserName(arg, users));
+      const missing = names.filter((user) => mechanismsToDelete(user).length === 0);
+      if (missing.length > 0 && !options.ifExists)
+        throw await missingUsersError(session.admin, missing, options.mechanism);
       const noun = options.mechanism === undefined ? 'user' : `${options.mechanism} credential of user`;
       const principals = names.map((user) => `User:${user}`);
-      const acls = [...((await ifAnswered(readAcls(session.admin, { principals })))?.values() ?? [])];
+      const acls = [...((await ignoreKafkaError(readAcls(session.admin, { principals })))?.values() ?? [])];
       const applied = await applyChange(session, async () => {
-        const endings = await deleteCredentials(siteOf(session), new Map(names.map((user) => [user, chosen(user)])));
-        return Array.from(endings, ([user, ending]) => ({
-          ...reportWith(wordsFor('deleted', io), user, `${noun} ${nameText(user)}`, ending),
+        const results = await deleteCredentials(
+          adminContextOf(session),
+          new Map(names.map((user) => [user, mechanismsToDelete(user)])),
+        );
+        return Array.from(results, ([user, result]) => ({
+          ...createItemReport(userChangeWording('deleted', io), user, `${noun} ${nameText(user)}`, result),
           wasMissing: missing.includes(user),
         }));
       });
@@ -56,11 +67,18 @@ export const remove = defineCommand({
         const { deleted, text } = deletionOf(io, noun, report);
         const principal = `User:${report.name}`;
         const aclCount = acls.filter((acl) => acl.principal === principal).length;
-        if (deleted && aclCount > 0 && chosen(report.name).length === mechanismsOf(report.name, users).length) {
-          const line = suggestOnTarget(io, 'ottla acls delete', ['--principal', principal]);
-          warn(io, `${nameText(principal)} still has ${counted(aclCount, 'ACL')}. To review and delete them: ${line}`);
+        if (
+          deleted &&
+          aclCount > 0 &&
+          mechanismsToDelete(report.name).length === mechanismsOf(report.name, users).length
+        ) {
+          const suggestion = suggestOnTarget(io, 'ottla acls delete', ['--principal', principal]);
+          warn(
+            io,
+            `${nameText(principal)} still has ${pluralize(aclCount, 'ACL')}. To review and delete them: ${suggestion}`,
+          );
         }
-        return { json: { user: report.name, mechanisms: chosen(report.name), deleted }, text };
+        return { json: { user: report.name, mechanisms: mechanismsToDelete(report.name), deleted }, text };
       });
     }),
 });

@@ -1,11 +1,11 @@
 /** Reads the SCRAM users of a cluster, and its enabled mechanisms. */
 import { InvalidArgumentError, type Option } from 'commander';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { sameName, similarName } from '../../../base/text/closest.ts';
+import { resolveAlias, similarName } from '../../../base/text/closest.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { allowedTo } from '../../../client/refusals/allowed.ts';
-import { ifAnswered, resultOf } from '../../../client/results.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { nameText } from '../../../inspect/words.ts';
 import {
@@ -15,19 +15,19 @@ import {
   readAllUsers,
   readUsers,
 } from '../../../operations/change-users.ts';
-import { withPermission } from '../../../operations/outcome.ts';
+import { withPermissionHint } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import type { ChangeWords } from '../admin/resources.ts';
+import type { ChangeLabels } from '../admin/resources.ts';
 import type { AdminSession } from '../admin/session.ts';
 
 export type Users = ReadonlyMap<string, readonly Credential[]>;
 
 export function mechanismOption(help: string): Option {
   return option('--mechanism <scram-mechanism>', help, (text) => {
-    const mechanism = sameName(text, MECHANISMS);
+    const mechanism = resolveAlias(text, MECHANISMS);
     if (mechanism === undefined) throw new InvalidArgumentError(`It must be ${MECHANISMS.join(' or ')}.`);
     return mechanism;
   });
@@ -37,12 +37,12 @@ export function mechanismOption(help: string): Option {
  * The users named by `args`, or all users if there are none. Alter implies Describe, so a change requires only that
  * permission.
  */
-export async function existingUsers(admin: KafkaClient, words: readonly string[], io: CommandContext): Promise<Users> {
-  const names = words.flatMap((word) => [word, word.replace(/^User:/, '')]);
-  const users = await resultOf(words.length === 0 ? readAllUsers(admin) : readUsers(admin, names));
+export async function existingUsers(admin: KafkaClient, args: readonly string[], io: CommandContext): Promise<Users> {
+  const names = args.flatMap((arg) => [arg, arg.replace(/^User:/, '')]);
+  const users = await resultOf(args.length === 0 ? readAllUsers(admin) : readUsers(admin, names));
   if (!(users instanceof KafkaError)) return users;
   if (users.errorName !== 'UNSUPPORTED_VERSION')
-    throw withPermission(users, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);
+    throw withPermissionHint(users, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);
   const hint = 'Managing SCRAM users needs Kafka 2.7 or newer, and with KRaft 3.5 or newer.';
   throw new CommandError('UNSUPPORTED_VERSION', users.message, { hint });
 }
@@ -51,31 +51,35 @@ export const mechanismsOf = (user: string, users: Users): Mechanism[] =>
   (users.get(user) ?? []).map(({ mechanism }) => mechanism);
 
 /** Strips the `User:` prefix of a principal, unless a user has that exact name. */
-export const userNamed = (word: string, users: Users): string => (users.has(word) ? word : word.replace(/^User:/, ''));
+export const resolveUserName = (arg: string, users: Users): string =>
+  users.has(arg) ? arg : arg.replace(/^User:/, '');
 
-export async function missingUsers(
+export async function missingUsersError(
   admin: KafkaClient,
   names: readonly string[],
   mechanism?: Mechanism,
 ): Promise<CommandError> {
-  const users: Users = (await ifAnswered(readAllUsers(admin))) ?? new Map();
+  const users: Users = (await ignoreKafkaError(readAllUsers(admin))) ?? new Map();
   const similar = names.flatMap((name) => (users.has(name) ? [] : (similarName(name, users.keys()) ?? [])));
   const message = `there is no ${mechanism ?? 'SCRAM'} user ${names.map(nameText).join(', ')}`;
   const hint = similar.length === 0 ? undefined : `Did you mean ${similar.map(nameText).join(', ')}?`;
   return new CommandError('RESOURCE_NOT_FOUND', message, { hint });
 }
 
-export function wordsFor(participle: string, io: CommandContext): ChangeWords {
+export function userChangeWording(participle: string, io: CommandContext): ChangeLabels {
   return { participle, permission: 'Alter on the cluster', showCommand: suggestOnTarget(io, 'ottla users list', []) };
 }
 
 /** The SASL mechanisms of a broker's listeners; empty without a SASL listener, and undefined when its configs cannot be read. */
-export async function offeredMechanisms({ admin, look }: AdminSession): Promise<string[] | undefined> {
-  const [allowed, silent] = await Promise.all([ifAnswered(allowedTo(admin)), look.silent]);
-  const id = [...admin.metadata.brokers.keys()].find((it) => !silent.has(it));
+export async function enabledMechanisms({ admin, initialMetadata }: AdminSession): Promise<string[] | undefined> {
+  const [allowed, unresponsive] = await Promise.all([
+    ignoreKafkaError(getAuthorizedOperations(admin)),
+    initialMetadata.unresponsive,
+  ]);
+  const id = [...admin.metadata.brokers.keys()].find((it) => !unresponsive.has(it));
   if (id === undefined || allowed?.onCluster('DESCRIBE_CONFIGS') !== true) return undefined;
   const [described] = await describeConfigs(admin, [{ type: ConfigResourceType.BROKER, name: String(id) }], {
-    timeoutMs: look.timeoutMs,
+    timeoutMs: initialMetadata.timeoutMs,
   });
   const itemsOf = (name: string): string[] =>
     listOf(described?.entries.find((entry) => entry.name === name)?.value?.toUpperCase());
@@ -89,7 +93,7 @@ export async function offeredMechanisms({ admin, look }: AdminSession): Promise<
   return listeners.flatMap((name) => {
     const isSasl = protocolOf(name).startsWith('SASL_');
     if (!isSasl || itemsOf('controller.listener.names').includes(name)) return [];
-    const own = itemsOf(`listener.name.${name.toLowerCase()}.sasl.enabled.mechanisms`);
-    return own.length > 0 ? own : itemsOf('sasl.enabled.mechanisms');
+    const listenerMechanisms = itemsOf(`listener.name.${name.toLowerCase()}.sasl.enabled.mechanisms`);
+    return listenerMechanisms.length > 0 ? listenerMechanisms : itemsOf('sasl.enabled.mechanisms');
   });
 }

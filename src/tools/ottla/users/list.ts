@@ -3,7 +3,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import { type AdminOptions, formatOption } from '../admin/options.ts';
 import { widthOf } from '../admin/status.ts';
-import { existingUsers, mechanismsOf, missingUsers, userNamed } from './existing.ts';
+import { existingUsers, mechanismsOf, missingUsersError, resolveUserName } from './existing.ts';
 import { passwordOptions } from './password.ts';
 
 export const list = defineCommand({
@@ -22,11 +22,11 @@ export const list = defineCommand({
     if (options.unsupported !== undefined) throw options.unsupported;
     const users = await withTargetAdmin(io, async (admin) => {
       const found = await existingUsers(admin, args, io);
-      const missing = args.map((word) => userNamed(word, found)).filter((name) => !found.has(name));
-      if (missing.length > 0) throw await missingUsers(admin, missing);
+      const missing = args.map((arg) => resolveUserName(arg, found)).filter((name) => !found.has(name));
+      if (missing.length > 0) throw await missingUsersError(admin, missing);
       return found;
     });
-    const names = args.length > 0 ? args.map((word) => userNamed(word, users)) : [...users.keys()].sort();
+    const names = args.length > 0 ? args.map((arg) => resolveUserName(arg, users)) : [...users.keys()].sort();
     const json = names.map((user) => ({ user, credentials: users.get(user) ?? [] }));
     if (names.length === 0) return { json, notes: () => 'There are no SCRAM users.\n' };
     const rows = names.map((user) => [user, mechanismsOf(user, users).join(',')]);

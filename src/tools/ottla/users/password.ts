@@ -5,22 +5,22 @@ import { nameText } from '../../../inspect/words.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
-import { askPassword, canAsk } from '../../terminal/terminal.ts';
+import { canPrompt, promptPassword } from '../../terminal/terminal.ts';
 
-const WAYS = 'Type it at the prompt on a terminal, pipe it in with --password-stdin, or set OTTLA_PASSWORD.';
+const PASSWORD_HINT = 'Type it at the prompt on a terminal, pipe it in with --password-stdin, or set OTTLA_PASSWORD.';
 const MAX_PASSWORD_BYTES = 65_536;
 
-export function passwordOnLine(): CommandError {
+export function passwordArgumentError(): CommandError {
   return usageError(
     "a password is not taken from the command line, which the process list and the shell's history show",
-    WAYS,
+    PASSWORD_HINT,
   );
 }
 
 /** The options of rpk. They are declared, because the error for an unknown `-psecret` would repeat it. */
 export function passwordOptions(): Option[] {
   return ['-p, --password [password]', '--new-password [password]'].map((flags) =>
-    option(flags).implies({ unsupported: passwordOnLine() }),
+    option(flags).implies({ unsupported: passwordArgumentError() }),
   );
 }
 
@@ -39,11 +39,12 @@ async function readStdin({ stdin }: CommandContext): Promise<string> {
 
 /** `--password-stdin` wins over the variable, and that over the prompt. */
 export async function readPassword(user: string, isOnStdin: boolean, io: CommandContext): Promise<string> {
-  if (isOnStdin && !canAsk(io)) return readStdin(io);
+  if (isOnStdin && !canPrompt(io)) return readStdin(io);
   const variable = isOnStdin ? undefined : io.env['OTTLA_PASSWORD'];
   if (variable) return variable;
-  if (!canAsk(io)) throw usageError(variable === '' ? 'OTTLA_PASSWORD is empty' : 'the password is missing', WAYS);
-  const password = await askPassword(`Password for ${nameText(user)}:`);
-  if (password === (await askPassword('Repeat the password:'))) return password;
+  if (!canPrompt(io))
+    throw usageError(variable === '' ? 'OTTLA_PASSWORD is empty' : 'the password is missing', PASSWORD_HINT);
+  const password = await promptPassword(`Password for ${nameText(user)}:`);
+  if (password === (await promptPassword('Repeat the password:'))) return password;
   throw new CommandError('INVALID_INPUT', 'the two passwords differ');
 }

@@ -1,15 +1,15 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { duration } from '../../framework/options/duration.ts';
+import { durationParser } from '../../framework/options/duration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { CONTROL_READ, nonNegative, USES_URL } from '../control/options.ts';
+import { nonNegative, OTTLA_URL_HELP, TEST_API_READ } from '../control/options.ts';
 import type { WaitJson, WaitOptions } from './wait.ts';
 
 export const command = defineCommand<WaitOptions, WaitJson>({
-  ...CONTROL_READ,
+  ...TEST_API_READ,
   name: 'wait',
   summary: 'Wait for records, a consumer group or a fault',
-  description: USES_URL,
+  description: OTTLA_URL_HELP,
   options: (io) => [
     option('-t, --topic <topic>', 'Wait for records in this topic; it may not exist yet', notEmpty).conflicts('group'),
     option('-n, --count <n>', 'Minimum number of committed records (default: 1)', nonNegative).conflicts('group'),
@@ -21,7 +21,7 @@ export const command = defineCommand<WaitOptions, WaitJson>({
     option('--lag <n>', 'Maximum lag of the group', nonNegative).conflicts(['topic', 'fault']),
     option('--fault <id>', 'Wait for hits of this fault', nonNegative).conflicts(['topic', 'count']),
     option('--hits <n>', 'Minimum number of hits (default: 1)', nonNegative).conflicts(['topic', 'group']),
-    option('--timeout <duration>', 'Fail after this time', duration(io)).default(30_000, '30s'),
+    option('--timeout <duration>', 'Fail after this time', durationParser(io)).default(30_000, '30s'),
   ],
   examples: {
     'ottla wait --topic orders --count 3': 'Wait for three records',

@@ -1,27 +1,34 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { SILENT_DOCTOR } from '../../../control/findings.ts';
+import { DOCTOR_TIMEOUT_FINDING } from '../../../control/findings.ts';
 import { remoteBroker } from '../../../control/remote.ts';
 import { Session } from '../../../control/session.ts';
 import type { Finding } from '../../../doctor/types.ts';
-import { OPEN_ACCESS } from '../../../security/setup/client-settings.ts';
+import { UNSECURED_LISTENER } from '../../../security/setup/client-settings.ts';
 import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import { localAccounts } from '../../instances/local-accounts.ts';
-import { localBrokers } from '../../instances/local-pages.ts';
+import { localDiagnostics } from '../../instances/local-accounts.ts';
+import { localBrokerHttpTargets } from '../../instances/local-pages.ts';
 import { sendCall } from '../control/send-call.ts';
 
 /**
  * Collects the doctor's findings: from local ottla brokers, which know their clients, or else through the Kafka
  * protocol.
  */
-async function examine(client: KafkaClient, bootstrapServers: string, io: CommandContext): Promise<readonly Finding[]> {
-  const pages = await localBrokers(client, io);
-  const answers = await Promise.allSettled(pages.map((page, i) => remoteBroker(i, async () => page).findings()));
-  const inside = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  if (inside.length > 0) return [...inside.flat(), ...(inside.length < answers.length ? [SILENT_DOCTOR] : [])];
+async function collectFindings(
+  client: KafkaClient,
+  bootstrapServers: string,
+  io: CommandContext,
+): Promise<readonly Finding[]> {
+  const httpEndpoints = await localBrokerHttpTargets(client, io);
+  const results = await Promise.allSettled(
+    httpEndpoints.map((endpoint, i) => remoteBroker(i, async () => endpoint).findings()),
+  );
+  const brokerFindings = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  if (brokerFindings.length > 0)
+    return [...brokerFindings.flat(), ...(brokerFindings.length < results.length ? [DOCTOR_TIMEOUT_FINDING] : [])];
   const { Doctor } = await import('../../../doctor/diagnose.ts');
   const { findings, skipped } = await new Doctor(client, { prefix: { command: 'ottla', bootstrapServers } }).examine();
   return [...findings, ...skipped];
@@ -41,14 +48,14 @@ export async function withLocalSession<T>(io: CommandContext, work: (session: Se
   const properties = settings.set('bootstrap.servers', bootstrapServers);
   const session: Session = new Session({
     kind: 'cluster',
-    forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
+    connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => properties,
     clientEnvironment: new WaitReporter(io).environment,
     brokers: () => [],
-    accounts: (client) => localAccounts(client, io, url !== undefined),
-    examine: async () =>
+    diagnosticsSource: (client) => localDiagnostics(client, io, url !== undefined),
+    diagnose: async () =>
       url === undefined
-        ? session.withClient((client) => examine(client, bootstrapServers, io))
+        ? session.withClient((client) => collectFindings(client, bootstrapServers, io))
         : ((await sendCall('doctor', {}, io)).findings as Finding[]),
   });
   try {

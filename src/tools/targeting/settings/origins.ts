@@ -2,20 +2,20 @@
 import { originsText } from '../../../base/setting-origins.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { mergeLayers } from '../../../security/client-settings/merging.ts';
-import { PARTS, type Setting } from '../../../security/client-settings/spellings.ts';
+import { NON_KAFKA_SETTINGS, type Setting } from '../../../security/client-settings/spellings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printOnce } from '../../framework/warnings.ts';
 import { logLine } from '../../kafka/java/log-line.ts';
 import type { Target } from '../target.ts';
 
-function originOf({ layer, givenName }: Setting, { env }: CommandContext): string {
-  if (layer.origin === '-X') return layer.options?.get(givenName) ?? '-X (--command-property)';
+function originOf({ layer, originalName }: Setting, { env }: CommandContext): string {
+  if (layer.origin === '-X') return layer.options?.get(originalName) ?? '-X (--command-property)';
   return layer.origin === env['OTTLA_COMMAND_CONFIG'] ? `${layer.origin} (OTTLA_COMMAND_CONFIG)` : layer.origin;
 }
 
 /** An address in `--bootstrap-server` needs no explanation. */
-function addressOrigin({ origin, source, isNamed }: Target): string | undefined {
-  if (!isNamed || origin === '--bootstrap-server') return undefined;
+function addressOrigin({ origin, source, isExplicit }: Target): string | undefined {
+  if (!isExplicit || origin === '--bootstrap-server') return undefined;
   return source === `from ${origin}` && origin !== '-X' ? `the variable ${origin}` : source.replace(/^from /, '');
 }
 
@@ -25,10 +25,12 @@ export function printOrigins(names: readonly string[], io: CommandContext): void
   const settings = [...mergeLayers(target?.layers ?? []).settings.values()];
   const origins = names.flatMap((name): [string, string][] => {
     const isAddress = name === 'bootstrap.servers';
-    const known = isAddress ? target && addressOrigin(target) : io.target.origins.get(name);
-    if (known !== undefined) return [[name, known]];
-    const given = isAddress ? [] : settings.filter((setting) => [setting.name, PARTS.get(setting.name)].includes(name));
-    return given.map((setting) => [setting.givenName, originOf(setting, io)]);
+    const knownOrigin = isAddress ? target && addressOrigin(target) : io.target.origins.get(name);
+    if (knownOrigin !== undefined) return [[name, knownOrigin]];
+    const matching = isAddress
+      ? []
+      : settings.filter((setting) => [setting.name, NON_KAFKA_SETTINGS.get(setting.name)].includes(name));
+    return matching.map((setting) => [setting.originalName, originOf(setting, io)]);
   });
   if (origins.length === 0) return;
   const text = safeLine(originsText(origins));

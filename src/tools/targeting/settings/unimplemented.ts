@@ -1,9 +1,9 @@
 /** The settings that other clients have and ottla's client does not. The lists only tell such a setting from a misspelled one. */
 
-const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
+const nameSet = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /** From the tables of the admin client, the producer and the consumer of Kafka 4. */
-export const OF_KAFKA = words(`
+export const KAFKA_ONLY_SETTINGS = nameSet(`
   auto.include.jmx.reporter config.providers enable.metrics.push interceptor.classes key.deserializer key.serializer
   metadata.max.idle.ms metadata.recovery.rebootstrap.trigger.ms metric.reporters metrics.num.samples metrics.recording.level
   metrics.sample.window.ms partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms sasl.client.callback.handler.class
@@ -22,7 +22,7 @@ export const OF_KAFKA = words(`
 `);
 
 /** From `kcat -X list`, without the callbacks, which no file can set. */
-export const OF_LIBRDKAFKA = words(`
+export const LIBRDKAFKA_ONLY_SETTINGS = nameSet(`
   api.version.fallback.ms api.version.request api.version.request.timeout.ms batch.num.messages broker.address.family broker.address.ttl
   broker.version.fallback builtin.features consume.callback.max.messages coordinator.query.interval.ms debug delivery.report.only.error
   enable.auto.offset.store enable.gapless.guarantee enable.partition.eof enable.random.seed enabled_events fetch.error.backoff.ms
@@ -37,14 +37,14 @@ export const OF_LIBRDKAFKA = words(`
 `);
 
 /** The settings of rpk for itself and for Redpanda's other services. */
-export const OF_RPK = /^(?:admin|registry|cloud|globals)\./;
+export const RPK_SETTING_PATTERN = /^(?:admin|registry|cloud|globals)\./;
 
 /** The settings of Confluent's serializers, which many files of clients have. */
-export const OF_SERIALIZERS =
+export const SERIALIZER_SETTING_PATTERN =
   /^(?:schema\.registry\.|basic\.auth\.|bearer\.auth\.|auto\.register\.schemas$|use\.latest\.version$)/;
 
 /** The values of these settings that match ottla's fixed behaviour, and so need no warning. */
-export const USUAL_VALUES: Readonly<Record<string, RegExp>> = {
+export const NO_OP_VALUES: Readonly<Record<string, RegExp>> = {
   'api.version.request': /^true$/,
   'enable.auto.offset.store': /^true$/,
   'enable.metrics.push': /^false$/,

@@ -1,6 +1,6 @@
 /** Goal: brokers report unclean elections and the acknowledged records that a failover drops, and nothing after a harmless one. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { Facts } from '../../../../src/doctor/facts.ts';
+import type { RuleContext } from '../../../../src/doctor/facts.ts';
 import { foundBy } from '../../../doctor/harness.ts';
 import { ReplicaCluster } from './replica-cluster.ts';
 
@@ -40,7 +40,7 @@ function sentences(cluster: ReplicaCluster): string[] {
   const findings = cluster.alive.flatMap(({ replicaManager: { replication } }) => {
     const inside = { dataLosses: () => replication.dataLoss.list() };
     const facts = { inside, prefix: { command: 'ottla', bootstrapServers: '' } };
-    return foundBy('records-truncated', facts as unknown as Facts);
+    return foundBy('records-truncated', facts as unknown as RuleContext);
   });
   return [...new Set(findings.map(({ sentence }) => sentence))];
 }

@@ -4,7 +4,7 @@ import type { Logger } from '../../../../src/base/logger.ts';
 import { type Random, seededRandom } from '../../../../src/base/random.ts';
 import { FetchCall, type FetchServices } from '../../../../src/broker/handlers/fetch-call.ts';
 import { NetworkMemory } from '../../../../src/broker/listeners/network-memory.ts';
-import { Turns } from '../../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../../src/broker/listeners/turns.ts';
 import type { Partition } from '../../../../src/broker/partitions/partition.ts';
 import { ReplicaManager } from '../../../../src/broker/partitions/replica-manager.ts';
 import { Replication } from '../../../../src/broker/partitions/replication/replication.ts';
@@ -126,7 +126,7 @@ export class SimulatedBroker {
       image,
       cluster: new ClusterView(image, id, [], random),
       replicaManager: this.replicaManager,
-      listeners: { memory: new NetworkMemory(Number.POSITIVE_INFINITY, clock), turns: new Turns(clock) },
+      listeners: { memory: new NetworkMemory(Number.POSITIVE_INFINITY, clock), scheduler: new RequestScheduler(clock) },
       fetch: { sessions: new FetchSessionCache(1000, clock, random), maxFetchWaitMs: Number.POSITIVE_INFINITY },
       // Every second broker cuts the last batch of a fetch, as Kafka does.
       leniencies: lenienciesOf(id % 2 === 0),
@@ -215,7 +215,7 @@ export class SimulatedBroker {
       fail: (error: unknown) => {
         throw error;
       },
-      nothing: () => {},
+      noResponse: () => {},
       disconnect: () => {},
     });
     new FetchCall(this.services, request, contextOf(FETCH_VERSION, this.clock.monotonicMs()), answer).run();
@@ -281,7 +281,7 @@ function contextOf(apiVersion: number, receivedAtMs: number): RequestContext {
       clientSoftwareVersion: '',
       clientId: '',
       requestCount: 0,
-      hasWorked: false,
+      isPastBootstrap: false,
       lastFetchMs: -1,
       fetched: [],
       connectedMs: 0,
@@ -434,7 +434,7 @@ export class ReplicaCluster {
     this.controller.controller.heartbeat(request, (result) => {
       if (!broker.isAlive || result instanceof KafkaError || broker.isTakenUp || result.isCaughtUp !== true) return;
       broker.isTakenUp = true;
-      broker.replicaManager.takeUpAll();
+      broker.replicaManager.startAll();
     });
   }
 

@@ -193,9 +193,9 @@ describe('a consumer with a session', () => {
   test('leaves nothing at the replica when its session ends', async () => {
     const cluster = await idleCluster(1, [1]);
     const consumer = restingConsumer(cluster.get(1), 1);
-    const { restingConsumers } = cluster.get(1).partition();
-    expect(restingConsumers.all).toHaveLength(1);
+    const { idleConsumerFetches } = cluster.get(1).partition();
+    expect(idleConsumerFetches.all).toHaveLength(1);
     consumer.fetch({}, { sessionEpoch: -1, maxWaitMs: 0 });
-    expect(restingConsumers.all).toEqual([]);
+    expect(idleConsumerFetches.all).toEqual([]);
   });
 });

@@ -34,7 +34,7 @@ function assignment(partitions: number[]): Buffer {
   const writer = new Writer();
   writer.int16(3);
   consumerProtocolAssignment.encode(writer, 3, { assignedPartitions: [{ topic: 't', partitions }] });
-  return writer.finishWhole();
+  return writer.toBuffer();
 }
 
 /** A fake coordinator with one member. Tests can change its answers while it runs. */

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/base/random.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { parseFormat } from '../../../../src/tools/ottla/consume/format.ts';
-import { type OffsetRange, wholeRanges } from '../../../../src/tools/records/offset-ranges.ts';
+import { fetchLogRanges, type OffsetRange } from '../../../../src/tools/records/offset-ranges.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { isMissing } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
@@ -43,7 +43,7 @@ function commonFormat(random: Random): string {
     const format = formatOf(random);
     if (/%[a-zA-Z]\{%/.test(format)) continue;
     const parsed = parseFormat(format);
-    if (parsed !== 'json' && parsed.pieces.every(({ text }) => !text.includes(0))) return format;
+    if (parsed !== 'json' && parsed.segments.every(({ text }) => !text.includes(0))) return format;
   }
 }
 
@@ -138,8 +138,8 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
       const [topic, random] = [`topic-${kind.index}`, seededRandom(SEED * 100 + kind.index)];
       const producer = await fillTopic(broker, topic, kind, random);
       const partitions = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic, partition }));
-      const logs = await wholeRanges(producer.client, partitions, false);
-      const committed = await wholeRanges(producer.client, partitions, true);
+      const logs = await fetchLogRanges(producer.client, partitions, false);
+      const committed = await fetchLogRanges(producer.client, partitions, true);
       const stamps = await kcat(topic, ['-f', '%T\n', '-X', 'isolation.level=read_uncommitted']);
       const times = [...stamps.split('\n').slice(0, -1).map(Number), Date.now()];
       let compared = 0;

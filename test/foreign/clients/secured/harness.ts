@@ -2,11 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemRandom } from '../../../../src/base/random.ts';
-import {
-  type CertifiedKey,
-  makeAuthority,
-  makeCertificate,
-} from '../../../../src/security/certificates/certificates.ts';
+import { type CertifiedKey, createCa, issueCertificate } from '../../../../src/security/certificates/certificates.ts';
 import { PLAIN_MODULE, SCRAM_MODULE } from '../../../../src/security/sasl/jaas.ts';
 
 export type Properties = Readonly<Record<string, string>>;
@@ -33,13 +29,13 @@ export function writeProperties(path: string, properties: Properties): string {
  */
 export function writeCertificates(folder: string): void {
   const common = { nowMs: Date.now(), random: systemRandom };
-  const authority = makeAuthority({ ...common, subject: 'CN=Test CA' });
+  const authority = createCa({ ...common, subject: 'CN=Test CA' });
   // A Java client shows only a certificate whose issuer has a name that the broker asks for.
-  const other = makeAuthority({ ...common, subject: 'CN=Test CA' });
+  const other = createCa({ ...common, subject: 'CN=Test CA' });
   writeFileSync(join(folder, 'ca.pem'), authority.certificate);
   writeFileSync(join(folder, 'other-ca.pem'), other.certificate);
   const write = (file: string, user: string, issuer: CertifiedKey): void => {
-    const { key, certificate } = makeCertificate(issuer, {
+    const { key, certificate } = issueCertificate(issuer, {
       ...common,
       subject: `CN=${user},O=Shop`,
       hosts: ['localhost'],

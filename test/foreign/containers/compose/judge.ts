@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
-import { Reading } from '../../../../src/cluster/compose/document/reading.ts';
+import { ParseContext } from '../../../../src/cluster/compose/document/reading.ts';
 import { type ComposeFile, readComposeFile } from '../../../../src/cluster/compose/project/file.ts';
 import { isActive, warningsOf } from '../../../../src/cluster/compose/project/problems.ts';
 import { ClusterError } from '../../../../src/cluster/layout.ts';
@@ -123,13 +123,13 @@ export async function judge(project: Project, folder: string): Promise<{ docker:
   const args = Object.entries(flags).flatMap(([flag, values]) => values.flatMap((value) => [flag, value]));
   const docker = await askDocker(args, cwd, project.env);
   const env = { ...process.env, ...project.env };
-  const reading = new Reading(nodeFileSystem);
+  const context = new ParseContext(nodeFileSystem);
   const options = {
     cwd,
     profiles,
     envFiles: envFiles.map((path) => join(cwd, path)),
-    areFound: !named.length,
-    reading,
+    areDiscovered: !named.length,
+    context,
   };
   try {
     const file = readComposeFile(composeFiles(named, cwd, env, options), nodeFileSystem, env, options);

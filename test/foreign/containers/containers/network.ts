@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackgroundProcess, type Finished, type RunOptions, repository, run } from '../../../support/processes.ts';
+import { BackgroundProcess, type ProcessResult, type RunOptions, repository, run } from '../../../support/processes.ts';
 
 export const NETWORK_PROGRAMS = ['unshare', 'nsenter', 'mount', 'ip', 'nft', 'kcat', 'curl'];
 export const OTTLA = [process.execPath, join(repository, 'bin/ottla')];
@@ -54,7 +54,7 @@ export class Machine {
     return { ...options, env: { XDG_DATA_HOME: this.#folder, TMPDIR: this.#folder, no_proxy: '*', ...options.env } };
   }
 
-  run(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
+  run(command: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
     return run('nsenter', this.#enter(command), this.#options({ timeoutMs: 120_000, ...options }));
   }
 

@@ -17,13 +17,13 @@ import { batchOf } from '../../../support/batches.ts';
 import { freePort } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import {
-  answer,
   type Body,
   type BrokerPair,
-  type Case,
-  expectSameAnswers,
-  expectSameNotes,
-  untilAnswered,
+  expectSameRecording,
+  expectSameResponses,
+  type RawRequest,
+  sendRawRequest,
+  sendUntilSuccess,
 } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -38,18 +38,18 @@ function change(
   name: string,
   value: string | null,
   configOperation = SET,
-): Case {
+): RawRequest {
   const resources = [{ resourceType, resourceName, configs: [{ name, value, configOperation }] }];
   return [44, 1, { resources, validateOnly: true }];
 }
 
 async function createTopic(bootstrap: string, name: string, configs: Body[] = []): Promise<void> {
-  await answer(bootstrap, [
+  await sendRawRequest(bootstrap, [
     19,
     7,
     { topics: [{ name, numPartitions: 1, replicationFactor: 1, configs }], timeoutMs: 30_000 },
   ]);
-  await untilAnswered(bootstrap, [2, 7, { replicaId: -1, topics: [{ name, partitions: [{ timestamp: -1 }] }] }]);
+  await sendUntilSuccess(bootstrap, [2, 7, { replicaId: -1, topics: [{ name, partitions: [{ timestamp: -1 }] }] }]);
 }
 
 /** Runs a comparison on controller listeners. That of Apache Kafka has the port after the broker's. */
@@ -70,7 +70,7 @@ async function compareApiVersions({ ours, theirs }: BrokerPair): Promise<void> {
   for (const version of [0, 3, 5]) {
     const ask = async (bootstrap: string) => {
       const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
-      const response = (await answer(bootstrap, [18, version, software])) as ApiVersionsResponse;
+      const response = (await sendRawRequest(bootstrap, [18, version, software])) as ApiVersionsResponse;
       response.finalizedFeatures.sort((a, b) => a.name.localeCompare(b.name));
       return { ...response, finalizedFeaturesEpoch: 0 };
     };
@@ -78,7 +78,7 @@ async function compareApiVersions({ ours, theirs }: BrokerPair): Promise<void> {
   }
 }
 
-const LOGGER_CASES: readonly Case[] = [
+const LOGGER_CASES: readonly RawRequest[] = [
   change(LOGGER, '1', 'root', 'DEBUG'),
   change(LOGGER, '1', 'kafka.request.logger', null, DELETE),
   change(LOGGER, '1', 'root', null, DELETE),
@@ -93,7 +93,7 @@ const LOGGER_CASES: readonly Case[] = [
   ),
   change(LOGGER, '2', 'root', 'INFO'),
   change(LOGGER, '', 'root', 'INFO'),
-  ...['1', '2', ''].map((resourceName): Case => {
+  ...['1', '2', ''].map((resourceName): RawRequest => {
     const resources = [{ resourceType: LOGGER, resourceName, configurationKeys: ['root', 'none'] }];
     return [32, 4, { resources, includeSynonyms: true, includeDocumentation: true }];
   }),
@@ -104,17 +104,17 @@ export function administrationAnswers(pair: BrokerPair): void {
   test('ApiVersions of a controller are equal', () => onControllers(pair, compareApiVersions));
 
   test('loggers', async () => {
-    await expectSameAnswers(pair, LOGGER_CASES, ['value']);
-    await onControllers(pair, (controllers) => expectSameAnswers(controllers, LOGGER_CASES, ['value']));
+    await expectSameResponses(pair, LOGGER_CASES, ['value']);
+    await onControllers(pair, (controllers) => expectSameResponses(controllers, LOGGER_CASES, ['value']));
   });
 
   test('a change of any read-only broker config is refused', async () => {
     const readOnly = [...BROKER_TABLE.values()].filter(({ updateMode }) => updateMode === 'read-only');
-    const legacy = (resourceName: string): Case => {
+    const legacy = (resourceName: string): RawRequest => {
       const resources = [{ resourceType: BROKER, resourceName, configs: [{ name: 'num.partitions', value: '2' }] }];
       return [33, 2, { resources, validateOnly: true }];
     };
-    await expectSameAnswers(pair, [
+    await expectSameResponses(pair, [
       ...readOnly.map(({ name, defaultValue }) => change(BROKER, '1', name, defaultValue ?? '1')),
       change(BROKER, '', 'num.partitions', '2'),
       change(BROKER, '1', 'num.partitions', null, DELETE),
@@ -128,20 +128,20 @@ export function administrationAnswers(pair: BrokerPair): void {
 
   test('broker configs through a controller', () =>
     onControllers(pair, (controllers) =>
-      expectSameAnswers(controllers, [
+      expectSameResponses(controllers, [
         change(BROKER, '1', 'max.connections', '1000'),
         change(BROKER, '7', 'max.connections', '1000'),
       ]),
     ));
 
   test('the same configs are read-only and have documentation', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       await createTopic(bootstrap, `${RUN}-documented`);
       for (const resourceType of [TOPIC, BROKER, GROUP, CLIENT_METRICS]) {
         const resources = [
           { resourceType, resourceName: resourceType === BROKER ? '1' : `${RUN}-documented`, configurationKeys: null },
         ];
-        const { results } = (await answer(bootstrap, [
+        const { results } = (await sendRawRequest(bootstrap, [
           32,
           4,
           { resources, includeDocumentation: true },
@@ -154,19 +154,21 @@ export function administrationAnswers(pair: BrokerPair): void {
     }));
 
   test('quotas for addresses', () => {
-    const cases = ['10.0.0.1', '::1', '[::1]', 'localhost', null, 'a b', '1:2:3', 'a..b'].map((entityName): Case => {
-      const entries = [
-        { entity: [{ entityType: 'ip', entityName }], ops: [{ key: 'connection_creation_rate', value: 5 }] },
-      ];
-      return [49, 1, { entries, validateOnly: true }];
-    });
-    return expectSameAnswers(pair, cases);
+    const cases = ['10.0.0.1', '::1', '[::1]', 'localhost', null, 'a b', '1:2:3', 'a..b'].map(
+      (entityName): RawRequest => {
+        const entries = [
+          { entity: [{ entityType: 'ip', entityName }], ops: [{ key: 'connection_creation_rate', value: 5 }] },
+        ];
+        return [49, 1, { entries, validateOnly: true }];
+      },
+    );
+    return expectSameResponses(pair, cases);
   });
 
   test('AlterReplicaLogDirs', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       await createTopic(bootstrap, RUN);
-      const described = await answer(bootstrap, [35, 5, { topics: [{ topic: RUN, partitions: [0] }] }]);
+      const described = await sendRawRequest(bootstrap, [35, 5, { topics: [{ topic: RUN, partitions: [0] }] }]);
       const own = note('the folders', described as DescribeLogDirsResponse).results[0]?.logDir;
       for (const [i, path] of [own, `${own}/`, '/none', ''].entries()) {
         for (const [name, partitions] of [
@@ -178,14 +180,14 @@ export function administrationAnswers(pair: BrokerPair): void {
         ]) {
           note(
             `path ${i}: ${name} ${partitions}`,
-            await answer(bootstrap, [34, 1 + (i % 2), { dirs: [{ path, topics: [{ name, partitions }] }] }]),
+            await sendRawRequest(bootstrap, [34, 1 + (i % 2), { dirs: [{ path, topics: [{ name, partitions }] }] }]),
           );
         }
       }
     }));
 
   test('max.decompressed.message.bytes limits each record of a compressed batch', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const name = `${RUN}-decompressed`;
       await createTopic(bootstrap, name, [{ name: 'max.decompressed.message.bytes', value: '100' }]);
       for (const codec of ['none', 'gzip'] as const) {
@@ -193,7 +195,7 @@ export function administrationAnswers(pair: BrokerPair): void {
           const records = batchOf(['small', 'x'.repeat(length)], { codec });
           note(
             `${codec} ${length}`,
-            await answer(bootstrap, [
+            await sendRawRequest(bootstrap, [
               0,
               9,
               { acks: -1, timeoutMs: 10_000, topicData: [{ name, partitionData: [{ records }] }] },
@@ -215,16 +217,16 @@ function compareTelemetry(pair: BrokerPair): Promise<void> {
     [{ clientInstanceId: ZERO_UUID }],
   ];
   const clients = pushes.map((changes) => ({ changes, clientInstanceId: randomBytes(16).toString('base64url') }));
-  const subscription = (configOperation: number): Case => {
+  const subscription = (configOperation: number): RawRequest => {
     const values = { metrics: 'org.apache.kafka.producer., b, a', 'interval.ms': '200000', match: 'client_id=r.w' };
     const configs = Object.entries(values).map(([name, value]) => ({ name, value, configOperation }));
     return [44, 1, { resources: [{ resourceType: CLIENT_METRICS, resourceName: RUN, configs }] }];
   };
-  return expectSameNotes(pair, async (bootstrap, note) => {
+  return expectSameRecording(pair, async (bootstrap, note) => {
     const connection = await connectTo(bootstrap);
     const subscribe = (clientInstanceId: string) =>
       connection.send(getTelemetrySubscriptionsRequest, getTelemetrySubscriptionsResponse, 0, { clientInstanceId });
-    await answer(bootstrap, subscription(SET));
+    await sendRawRequest(bootstrap, subscription(SET));
     try {
       await until(
         'the broker has the subscription',
@@ -245,7 +247,7 @@ function compareTelemetry(pair: BrokerPair): Promise<void> {
       }
     } finally {
       connection.close();
-      await answer(bootstrap, subscription(DELETE));
+      await sendRawRequest(bootstrap, subscription(DELETE));
     }
   });
 }

@@ -5,7 +5,13 @@ import type { FetchResponse } from '../../../../src/protocol/messages/01-fetch.t
 import { batchOf } from '../../../support/batches.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
 import { ShareQueue } from '../../../support/share-queue.ts';
-import { answer, type Body, type BrokerPair, expectSameNotes, untilAnswered } from '../../../support/side-by-side.ts';
+import {
+  type Body,
+  type BrokerPair,
+  expectSameRecording,
+  sendRawRequest,
+  sendUntilSuccess,
+} from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
 const RUN = Date.now();
@@ -18,25 +24,25 @@ const MIB = 1024 * 1024;
 /** Creates a topic with two partitions, and returns the functions that write and read it. */
 async function topicAt(bootstrap: string, name: string, configs: readonly Body[] = []) {
   const created = [{ name, numPartitions: 2, replicationFactor: 1, configs }];
-  await untilAnswered(bootstrap, [19, 7, { topics: created, timeoutMs: 30_000 }]);
+  await sendUntilSuccess(bootstrap, [19, 7, { topics: created, timeoutMs: 30_000 }]);
   return {
     async append(index: number, ...batches: Buffer[]): Promise<void> {
       for (const records of batches) {
         const topicData = [{ name, partitionData: [{ index, records }] }];
-        await untilAnswered(bootstrap, [0, 9, { acks: -1, timeoutMs: 30_000, topicData }]);
+        await sendUntilSuccess(bootstrap, [0, 9, { acks: -1, timeoutMs: 30_000, topicData }]);
       }
     },
     async fetch(partitionMaxBytes: number, body: Body = {}, fetchOffset = 0, version = 12) {
       const partitions = [0, 1].map((partition) => ({ partition, fetchOffset, partitionMaxBytes }));
       const request = { maxWaitMs: 0, minBytes: 1, maxBytes: MIB, ...body, topics: [{ topic: name, partitions }] };
-      return (await answer(bootstrap, [1, version, request])) as FetchResponse;
+      return (await sendRawRequest(bootstrap, [1, version, request])) as FetchResponse;
     },
   };
 }
 
 export function cutBatchAnswers(pair: BrokerPair): void {
   test('the limits of partitions and of the response', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const { append, fetch } = await topicAt(bootstrap, `cut-${RUN}`);
       for (const index of [0, 1]) await append(index, BATCH, BATCH, BATCH);
       for (const limit of LIMITS) {
@@ -51,7 +57,7 @@ export function cutBatchAnswers(pair: BrokerPair): void {
     }));
 
   test('a read ends with its segment', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const { append, fetch } = await topicAt(bootstrap, `cut-segment-${RUN}`, [
         { name: 'segment.bytes', value: `${MIB}` },
       ]);
@@ -62,7 +68,7 @@ export function cutBatchAnswers(pair: BrokerPair): void {
     }));
 
   test('a read of committed records ends before an open transaction', () =>
-    expectSameNotes(
+    expectSameRecording(
       pair,
       async (bootstrap, note) => {
         const name = `cut-transaction-${RUN}`;
@@ -86,7 +92,7 @@ export function cutBatchAnswers(pair: BrokerPair): void {
     ));
 
   test('ShareFetch', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const queue = await new ShareQueue(bootstrap, `cut-share-${RUN}`).create();
       await queue.produce(Array(12).fill(1), { value: 'x'.repeat(28) });
       const member = await queue.member('a');

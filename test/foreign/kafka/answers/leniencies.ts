@@ -6,12 +6,12 @@ import type { MetadataResponse } from '../../../../src/protocol/messages/03-meta
 import { createKafka, DEFAULT_FETCH_WAIT } from '../../../support/kafkajs.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import {
-  answer,
   type BrokerPair,
-  type Case,
-  expectSameAnswers,
-  expectSameNotes,
-  untilAnswered,
+  expectSameRecording,
+  expectSameResponses,
+  type RawRequest,
+  sendRawRequest,
+  sendUntilSuccess,
   untilTopicsKnown,
 } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
@@ -19,7 +19,7 @@ import { until } from '../../../support/wait.ts';
 /** Names are unique, because the Apache Kafka of OTTLA_KAFKA may have seen an earlier run. */
 const RUN = Date.now();
 
-const FIRST_REQUESTS: readonly Case[] = [
+const FIRST_REQUESTS: readonly RawRequest[] = [
   [22, 4, { transactionalId: null, transactionTimeoutMs: 1000 }],
   [10, 3, { key: 'group', keyType: 0 }],
   [10, 4, { coordinatorKeys: ['transaction'], keyType: 1 }],
@@ -28,30 +28,30 @@ const FIRST_REQUESTS: readonly Case[] = [
 
 export function firstAnswers(pair: BrokerPair): void {
   test('the first producer id and the first coordinator of each kind', async () => {
-    await expectSameAnswers(pair, FIRST_REQUESTS);
+    await expectSameResponses(pair, FIRST_REQUESTS);
     for (const bootstrap of [pair.ours, pair.theirs]) {
-      for (const request of FIRST_REQUESTS) await untilAnswered(bootstrap, request);
+      for (const request of FIRST_REQUESTS) await sendUntilSuccess(bootstrap, request);
     }
   });
 }
 
 export function leniencyAnswers(pair: BrokerPair): void {
   test.each([0, 6, 13])('a new topic, and a deleted one that is named again, in Metadata v%i', (version) =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const name = `new-${version}-${RUN}`;
-      const create: Case = [3, version, { topics: [{ name }] }];
-      note('a new topic', await answer(bootstrap, create));
+      const create: RawRequest = [3, version, { topics: [{ name }] }];
+      note('a new topic', await sendRawRequest(bootstrap, create));
       await untilTopicsKnown(bootstrap, name);
-      note('the second request', await answer(bootstrap, create));
-      await untilAnswered(bootstrap, [20, 5, { topicNames: [name], timeoutMs: 30_000 }]);
+      note('the second request', await sendRawRequest(bootstrap, create));
+      await sendUntilSuccess(bootstrap, [20, 5, { topicNames: [name], timeoutMs: 30_000 }]);
       await until(`${name} is gone`, async () => {
-        const request: Case = [3, 9, { topics: [{ name }], allowAutoTopicCreation: false }];
-        const { topics } = (await answer(bootstrap, request)) as MetadataResponse;
+        const request: RawRequest = [3, 9, { topics: [{ name }], allowAutoTopicCreation: false }];
+        const { topics } = (await sendRawRequest(bootstrap, request)) as MetadataResponse;
         return topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       });
-      note('a deleted topic', await answer(bootstrap, create));
+      note('a deleted topic', await sendRawRequest(bootstrap, create));
       // Kafka ignores the request while it still waits for the response to the first creation.
-      await untilAnswered(bootstrap, create);
+      await sendUntilSuccess(bootstrap, create);
     }),
   );
 
@@ -65,13 +65,16 @@ export function leniencyAnswers(pair: BrokerPair): void {
   });
 
   test('a commit that does not fit into a batch', () =>
-    expectSameNotes(pair, async (bootstrap, note) => {
+    expectSameRecording(pair, async (bootstrap, note) => {
       const name = `large-commit-${RUN}`;
-      await untilAnswered(bootstrap, [3, 9, { topics: [{ name }] }]);
+      await sendUntilSuccess(bootstrap, [3, 9, { topics: [{ name }] }]);
       await stableOffset(bootstrap, name, name);
       const partition = { partitionIndex: 0, committedOffset: 1, committedMetadata: 'x'.repeat(4000) };
       const topics = [{ name, partitions: Array(300).fill(partition) }];
-      note('the commit', await answer(bootstrap, [8, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics }]));
+      note(
+        'the commit',
+        await sendRawRequest(bootstrap, [8, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics }]),
+      );
       note('the offset', await stableOffset(bootstrap, name, name));
     }));
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { QuotaClient } from '../../../support/quota-client.ts';
 import { connectTo } from '../../../support/raw-client.ts';
-import { type BrokerPair, expectSameNotes, type Note } from '../../../support/side-by-side.ts';
+import { type BrokerPair, expectSameRecording, type ResponseRecorder } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
 /** The pauses of these scripts lie in the middle between two powers of ten, or are exactly one second. */
@@ -14,7 +14,7 @@ async function ask<T>(bootstrap: string, clientId: string, send: (client: QuotaC
   return send(client).finally(() => client.connection.close());
 }
 
-async function script(bootstrap: string, note: Note): Promise<void> {
+async function script(bootstrap: string, note: ResponseRecorder): Promise<void> {
   const as = <T>(clientId: string, send: (client: QuotaClient) => Promise<T>) => ask(bootstrap, clientId, send);
   const see = async (
     what: string,
@@ -47,10 +47,10 @@ async function script(bootstrap: string, note: Note): Promise<void> {
   await see('a validation overdraws the bucket', 'topics', (c) => c.create(6, { 'quota-a': 1 }, true));
   await see('a new CreateTopics', 'topics', (c) => c.create(6, { 'quota-a': 1 }));
   await see('an invalid CreateTopics', 'topics', (c) => c.create(6, { 'quota-t': 1 }));
-  await see('a new CreatePartitions', 'topics', (c) => c.extend(3, 'quota-t', 2));
+  await see('a new CreatePartitions', 'topics', (c) => c.createPartitions(3, 'quota-t', 2));
   await see('a new DeleteTopics', 'topics', (c) => c.delete(5, 'quota-t'));
   await see('an old CreateTopics', 'topics', (c) => c.create(4, { 'quota-a': 4 }));
-  await see('an old CreatePartitions', 'topics', (c) => c.extend(2, 'quota-a', 5));
+  await see('an old CreatePartitions', 'topics', (c) => c.createPartitions(2, 'quota-a', 5));
   await see('an old DeleteTopics', 'topics', (c) => c.delete(4, 'quota-a'));
   const { topics } = await as('topics', (c) => c.metadata('quota-auto'));
   expect(topics[0]?.errorCode).not.toBe(0);
@@ -58,5 +58,5 @@ async function script(bootstrap: string, note: Note): Promise<void> {
 }
 
 export function quotaAnswers(pair: BrokerPair): void {
-  test('bytes, time and changes of topics', () => expectSameNotes(pair, script, ['configSource', 'value']));
+  test('bytes, time and changes of topics', () => expectSameRecording(pair, script, ['configSource', 'value']));
 }

@@ -6,9 +6,9 @@ import { batchOf, withByte } from '../../../support/batches.ts';
 import {
   type Body,
   type BrokerPair,
-  type Case,
-  expectSameAnswers,
-  untilAnswered,
+  expectSameResponses,
+  type RawRequest,
+  sendUntilSuccess,
 } from '../../../support/side-by-side.ts';
 
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
@@ -24,7 +24,7 @@ interface ProduceOptions {
 function produce(
   records: Buffer,
   { version = 9, acks = -1, topic = 'd1', topicId, partition = 0 }: ProduceOptions = {},
-): Case {
+): RawRequest {
   const topicData = [{ name: topic, topicId, partitionData: [{ index: partition, records }] }];
   return [0, version, { acks, timeoutMs: 60_000, transactionalId: null, topicData }];
 }
@@ -37,7 +37,7 @@ interface FetchOptions {
   partition?: Body;
 }
 
-function fetch({ version = 11, topic = 'd1', topicId, body = {}, partition = {} }: FetchOptions = {}): Case {
+function fetch({ version = 11, topic = 'd1', topicId, body = {}, partition = {} }: FetchOptions = {}): RawRequest {
   const asked = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000, ...partition };
   const topics = [{ topic, topicId, partitions: [asked] }];
   return [1, version, { replicaId: -1, maxWaitMs: 0, minBytes: 1, maxBytes: 1_000_000, ...body, topics }];
@@ -46,7 +46,7 @@ function fetch({ version = 11, topic = 'd1', topicId, body = {}, partition = {} 
 function listOffsets(
   timestamp: number,
   { version = 11, topic = 'd1', body = {}, partition = {} }: FetchOptions = {},
-): Case {
+): RawRequest {
   const partitions = [{ partitionIndex: 0, timestamp, ...partition }];
   return [2, version, { replicaId: -1, ...body, topics: [{ name: topic, partitions }] }];
 }
@@ -57,7 +57,7 @@ const producer = (producerId: number, producerEpoch: number, baseSequence: numbe
   baseSequence,
 });
 
-const PRODUCE: readonly Case[] = [
+const PRODUCE: readonly RawRequest[] = [
   produce(batchOf(['a', 'b'])),
   produce(batchOf(['c']), { version: 3 }),
   produce(batchOf(['c']), { version: 12, topic: 'none' }),
@@ -87,7 +87,7 @@ const PRODUCE: readonly Case[] = [
   produce(batchOf(['x'], { isControl: true })),
 ];
 
-const READ: readonly Case[] = [
+const READ: readonly RawRequest[] = [
   fetch(),
   fetch({ version: 4 }),
   fetch({ version: 12 }),
@@ -115,26 +115,26 @@ const READ: readonly Case[] = [
   listOffsets(-1, { partition: { currentLeaderEpoch: 4 } }),
   listOffsets(-2, { body: { replicaId: -2 } }),
   listOffsets(-1, { body: { replicaId: 3 } }),
-  ...[0, 5, -1].map((leaderEpoch): Case => {
+  ...[0, 5, -1].map((leaderEpoch): RawRequest => {
     return [23, 4, { replicaId: -2, topics: [{ topic: 'd1', partitions: [{ partition: 0, leaderEpoch }] }] }];
   }),
   [23, 4, { replicaId: -2, topics: [{ topic: 'none', partitions: [{ partition: 0 }] }] }],
 ];
 
-function deleteRecords(name: string, partitionIndex: number, offset: number): Case {
+function deleteRecords(name: string, partitionIndex: number, offset: number): RawRequest {
   return [21, 2, { timeoutMs: 60_000, topics: [{ name, partitions: [{ partitionIndex, offset }] }] }];
 }
 
-function metadata(version: number, body: Body): Case {
+function metadata(version: number, body: Body): RawRequest {
   return [3, version, { ...(version >= 4 ? { allowAutoTopicCreation: false } : {}), ...body }];
 }
 
 const initProducerId = { transactionalId: null, transactionTimeoutMs: 1000, producerId: -1, producerEpoch: -1 };
 const anyAcl = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
 const newAcl = { resourceType: 2, resourceName: 't', resourcePatternType: 3, principal: 'User:x', host: '*' };
-const quota = (component: Body): Case => [48, 1, { components: [component], strict: false }];
+const quota = (component: Body): RawRequest => [48, 1, { components: [component], strict: false }];
 
-const REST: readonly Case[] = [
+const REST: readonly RawRequest[] = [
   deleteRecords('d1', 0, 1),
   deleteRecords('d1', 1, 100),
   deleteRecords('d1', 5, 0),
@@ -191,13 +191,13 @@ export function recordAnswers(pair: BrokerPair): void {
       { name: 'd1', numPartitions: 2, replicationFactor: 1 },
       { name: 'dc', numPartitions: 1, replicationFactor: 1, configs: [{ name: 'cleanup.policy', value: 'compact' }] },
     ];
-    const create: Case = [19, 7, { topics, timeoutMs: 60_000 }];
+    const create: RawRequest = [19, 7, { topics, timeoutMs: 60_000 }];
     for (const bootstrap of [pair.ours, pair.theirs]) {
-      await untilAnswered(bootstrap, create);
+      await sendUntilSuccess(bootstrap, create);
       // Kafka answers CreateTopics before its broker leads the partitions.
-      await untilAnswered(bootstrap, fetch({ topic: 'd1', partition: { partition: 1 } }));
-      await untilAnswered(bootstrap, fetch({ topic: 'd1' }));
-      await untilAnswered(bootstrap, fetch({ topic: 'dc' }));
+      await sendUntilSuccess(bootstrap, fetch({ topic: 'd1', partition: { partition: 1 } }));
+      await sendUntilSuccess(bootstrap, fetch({ topic: 'd1' }));
+      await sendUntilSuccess(bootstrap, fetch({ topic: 'dc' }));
     }
   }, 300_000);
 
@@ -205,5 +205,5 @@ export function recordAnswers(pair: BrokerPair): void {
     ['for Produce', PRODUCE],
     ['for Fetch, ListOffsets and OffsetForLeaderEpoch', READ],
     ['for all other APIs', REST],
-  ])('%s', (_what, cases) => expectSameAnswers(pair, cases));
+  ])('%s', (_what, cases) => expectSameResponses(pair, cases));
 }

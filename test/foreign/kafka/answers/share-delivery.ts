@@ -7,14 +7,14 @@ import type { InitProducerIdResponse } from '../../../../src/protocol/messages/2
 import { AcknowledgeType } from '../../../../src/share/partition/acknowledgement.ts';
 import { batchOf } from '../../../support/batches.ts';
 import { seedsOf } from '../../../support/seeds.ts';
-import { type Acknowledged, ShareQueue } from '../../../support/share-queue.ts';
+import { type AcknowledgementRange, ShareQueue } from '../../../support/share-queue.ts';
 import {
-  answer,
   type BrokerPair,
-  type Case,
-  expectSameNotes,
-  type Note,
-  untilAnswered,
+  expectSameRecording,
+  type RawRequest,
+  type ResponseRecorder,
+  sendRawRequest,
+  sendUntilSuccess,
 } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -24,7 +24,7 @@ const BRIEFLY = { maxWaitMs: 20 };
 const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };
 const SEED_COUNT = 2;
 
-type Script = (queue: ShareQueue, note: Note) => Promise<void>;
+type Script = (queue: ShareQueue, note: ResponseRecorder) => Promise<void>;
 
 const sessions =
   (version: number): Script =>
@@ -73,7 +73,7 @@ const acknowledgements =
     const [a, b] = [await queue.member('a', version), await queue.member('b', version)];
     note('a', await a.fetch({ maxRecords: 7, batchSize: 5 }));
     note('b', await b.fetch({ maxBytes: 1 }));
-    const cases: Acknowledged[][] = [
+    const cases: AcknowledgementRange[][] = [
       [[3, 2, accept]],
       [[0, 1]],
       [[0, 2, accept, accept]],
@@ -100,13 +100,13 @@ const acknowledgements =
     ];
     for (const batches of cases) note(JSON.stringify(batches), await a.acknowledge({}, ...batches));
     note('the offset of another member', await b.acknowledge({}, [4, 4, accept]));
-    note('state', await queue.askCoordinator(84));
+    note('state', await queue.sendStateRequest(84));
     note('a fetch that acknowledges', await b.fetch({}, [10, 14, accept]));
     note('a fetch that cannot', await b.fetch(BRIEFLY, [10, 14, accept]));
     note('rest of a', await a.acknowledge({}, [4, 4, accept]));
     note('rest of b', await b.acknowledge({}, [2, 2, accept], [15, 19, accept]));
     note('nothing in flight', await b.acknowledge({}, [20, 20, accept]));
-    note('last state', await queue.askCoordinator(84));
+    note('last state', await queue.sendStateRequest(84));
   };
 
 const renewals =
@@ -147,7 +147,7 @@ const randomWork =
         note(`step ${step}`, await a.acknowledge({}, [firstOffset, lastOffset, ...types]));
       }
     }
-    note('state', await queue.askCoordinator(84));
+    note('state', await queue.sendStateRequest(84));
   };
 
 const start =
@@ -160,7 +160,7 @@ const start =
     note('first', await a.fetch({ minBytes: 0 }));
     // The deletion ends between two batches. Apache Kafka can deliver deleted records of a batch that remains.
     await queue.produce([2, 2]);
-    await untilAnswered(queue.bootstrap, [
+    await sendUntilSuccess(queue.bootstrap, [
       21,
       2,
       { timeoutMs: 60_000, topics: [{ name: queue.name, partitions: [{ partitionIndex: 0, offset: 7 }] }] },
@@ -170,13 +170,13 @@ const start =
     await queue.initialize(5, 8);
     note('after new offsets', await a.acknowledge({}, [7, 8, accept]));
     note('from the new offset', await a.acquire());
-    await queue.askCoordinator(86);
+    await queue.sendStateRequest(86);
     note('after the end of the group', await a.acknowledge({}, [8, 8, accept]));
   };
 
 async function lastStableOffset(bootstrap: string, name: string): Promise<number | undefined> {
   const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
-  const response = (await answer(bootstrap, [
+  const response = (await sendRawRequest(bootstrap, [
     2,
     7,
     { replicaId: -1, isolationLevel: 1, topics },
@@ -188,21 +188,21 @@ const transactions =
   (level: string): Script =>
   async (queue, note) => {
     const { bootstrap, name } = await queue.create({ 'share.isolation.level': level });
-    const init: Case = [22, 4, { transactionalId: name, transactionTimeoutMs: 60_000 }];
-    await untilAnswered(bootstrap, [10, 3, { keyType: 1, key: name }]);
-    await untilAnswered(bootstrap, init);
-    const { producerId, producerEpoch } = (await answer(bootstrap, init)) as InitProducerIdResponse;
+    const init: RawRequest = [22, 4, { transactionalId: name, transactionTimeoutMs: 60_000 }];
+    await sendUntilSuccess(bootstrap, [10, 3, { keyType: 1, key: name }]);
+    await sendUntilSuccess(bootstrap, init);
+    const { producerId, producerEpoch } = (await sendRawRequest(bootstrap, init)) as InitProducerIdResponse;
     const producer = { transactionalId: name, producerId, producerEpoch };
     // The last transaction stays open. The epoch stays, too, so a write before a marker would join the previous transaction.
     for (const [i, committed] of [true, false, true, undefined].entries()) {
       const records = batchOf(['a', 'b'], { ...producer, isTransactional: true, baseSequence: 2 * i });
-      await untilAnswered(bootstrap, [
+      await sendUntilSuccess(bootstrap, [
         0,
         12,
         { ...producer, acks: -1, timeoutMs: 60_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] },
       ]);
       if (committed === undefined) break;
-      await untilAnswered(bootstrap, [26, 3, { ...producer, committed }]);
+      await sendUntilSuccess(bootstrap, [26, 3, { ...producer, committed }]);
       await until('the marker is written', async () => (await lastStableOffset(bootstrap, name)) === 3 * (i + 1));
     }
     const a = await queue.member('a');
@@ -233,7 +233,7 @@ const deadLetters =
 export function shareDeliveryAnswers(pair: BrokerPair): void {
   const compare = (script: Script): Promise<void> => {
     const name = `queue-${Date.now()}`;
-    return expectSameNotes(pair, (bootstrap, note) => {
+    return expectSameRecording(pair, (bootstrap, note) => {
       const queue = new ShareQueue(bootstrap, name);
       return script(queue, note).finally(() => queue.close());
     });

@@ -5,12 +5,12 @@ import { test } from 'vitest';
 import { createTopicsRequest, createTopicsResponse } from '../../../../src/protocol/messages/19-create-topics.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import {
-  answer,
   type Body,
   type BrokerPair,
-  type Case,
-  expectSameNotes,
-  untilAnswered,
+  expectSameRecording,
+  type RawRequest,
+  sendRawRequest,
+  sendUntilSuccess,
 } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -19,7 +19,7 @@ interface Scene {
   readonly name: string;
   readonly topicId: string;
   /** Sends a request about the group, and notes the response. */
-  send(...request: Case): Promise<unknown>;
+  send(...request: RawRequest): Promise<unknown>;
   /** Waits until the group has state for both partitions. */
   initialized(): Promise<unknown>;
 }
@@ -29,19 +29,19 @@ const GROUP_RESOURCE = 32;
 
 function compare(pair: BrokerPair, script: (scene: Scene) => Promise<void>, hidden: string[] = []): Promise<void> {
   const name = `share-${randomUUID()}`;
-  return expectSameNotes(
+  return expectSameRecording(
     pair,
     async (bootstrap, note) => {
       const topicId = await prepare(bootstrap, name);
       const offsets = async () =>
-        JSON.stringify(await answer(bootstrap, [90, 0, { groups: [{ groupId: name, topics: null }] }]));
+        JSON.stringify(await sendRawRequest(bootstrap, [90, 0, { groups: [{ groupId: name, topics: null }] }]));
       await script({
         name,
         topicId,
         send: async (apiKey, version, body) =>
           note(
             `API ${apiKey} v${version} ${JSON.stringify(body)}`,
-            await answer(bootstrap, [apiKey, version, { groupId: name, ...body }]),
+            await sendRawRequest(bootstrap, [apiKey, version, { groupId: name, ...body }]),
           ),
         initialized: () =>
           until('the group has state', async () => (await offsets()).includes('"partitionIndex":1'), 60_000),
@@ -54,7 +54,7 @@ function compare(pair: BrokerPair, script: (scene: Scene) => Promise<void>, hidd
 // Three names that differ in their last letter reach all three partitions of a coordinator's topic.
 async function prepare(bootstrap: string, name: string): Promise<string> {
   const configs = [{ name: 'share.assignment.interval.ms', value: '0' }];
-  await untilAnswered(bootstrap, [
+  await sendUntilSuccess(bootstrap, [
     44,
     1,
     { resources: [{ resourceType: GROUP_RESOURCE, resourceName: name, configs }] },
@@ -64,11 +64,11 @@ async function prepare(bootstrap: string, name: string): Promise<string> {
   const created = await connection.send(createTopicsRequest, createTopicsResponse, 7, { topics, timeoutMs: 30_000 });
   connection.close();
   const topicId = created.topics[0]?.topicId ?? '';
-  await untilAnswered(bootstrap, [10, 6, { keyType: 0, coordinatorKeys: [name] }]);
-  await untilAnswered(bootstrap, [10, 6, { keyType: 2, coordinatorKeys: [`${name}:${topicId}:0`] }]);
+  await sendUntilSuccess(bootstrap, [10, 6, { keyType: 0, coordinatorKeys: [name] }]);
+  await sendUntilSuccess(bootstrap, [10, 6, { keyType: 2, coordinatorKeys: [`${name}:${topicId}:0`] }]);
   for (const groupId of [name, 'a', 'b', 'c']) {
-    await untilAnswered(bootstrap, [90, 0, { groups: [{ groupId, topics: null }] }]);
-    await untilAnswered(bootstrap, [
+    await sendUntilSuccess(bootstrap, [90, 0, { groups: [{ groupId, topics: null }] }]);
+    await sendUntilSuccess(bootstrap, [
       87,
       0,
       { groupId, topics: [{ topicId, partitions: [{ partition: 0 }, { partition: 1 }] }] },

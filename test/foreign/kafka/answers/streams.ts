@@ -8,13 +8,13 @@ import type { StreamsGroupHeartbeatResponse } from '../../../../src/protocol/mes
 import type { StreamsGroupDescribeResponse } from '../../../../src/protocol/messages/89-streams-group-describe.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import {
-  answer,
   type BrokerPair,
-  type Case,
-  expectSameAnswers,
-  expectSameNotes,
-  type Note,
-  untilAnswered,
+  expectSameRecording,
+  expectSameResponses,
+  type RawRequest,
+  type ResponseRecorder,
+  sendRawRequest,
+  sendUntilSuccess,
   untilTopicsKnown,
 } from '../../../support/side-by-side.ts';
 import {
@@ -41,17 +41,17 @@ const UNREPORTED = { activeTasks: null, standbyTasks: null, warmupTasks: null };
 /** One group on one broker. Its responses are noted for the comparison. */
 class Talk {
   readonly bootstrap: string;
-  readonly note: Note;
+  readonly note: ResponseRecorder;
   readonly groupId: string;
 
-  constructor(bootstrap: string, note: Note, name: string) {
+  constructor(bootstrap: string, note: ResponseRecorder, name: string) {
     this.bootstrap = bootstrap;
     this.note = note;
     this.groupId = `${RUN}-${name}`;
   }
 
-  async send(...request: Case): Promise<unknown> {
-    return this.note(JSON.stringify(request), await answer(this.bootstrap, request));
+  async send(...request: RawRequest): Promise<unknown> {
+    return this.note(JSON.stringify(request), await sendRawRequest(this.bootstrap, request));
   }
 
   /** Sets group configs; by default, assignments do not wait. */
@@ -68,7 +68,7 @@ class Talk {
 
   async beat(thread: StreamThread, fields: Heartbeat = {}, version = 1): Promise<void> {
     const request = thread.request(fields);
-    const response = (await answer(this.bootstrap, [88, version, request])) as StreamsGroupHeartbeatResponse;
+    const response = (await sendRawRequest(this.bootstrap, [88, version, request])) as StreamsGroupHeartbeatResponse;
     // Kafka lists the subtopologies of an endpoint in an order that changes from one start of its JVM to the next.
     for (const { activePartitions, standbyPartitions } of response.partitionsByUserEndpoint ?? []) {
       for (const list of [activePartitions, standbyPartitions]) {
@@ -84,13 +84,13 @@ class Talk {
       includeAuthorizedOperations: true,
       includeTopologyDescription: version > 0,
     };
-    const response = (await answer(this.bootstrap, [89, version, body])) as StreamsGroupDescribeResponse;
+    const response = (await sendRawRequest(this.bootstrap, [89, version, body])) as StreamsGroupDescribeResponse;
     response.groups[0]?.members.sort((a, b) => a.memberId.localeCompare(b.memberId));
     this.note(`describe ${this.groupId}`, response);
   }
 
   async list(state: string): Promise<void> {
-    const { groups } = (await answer(this.bootstrap, [16, 5, { statesFilter: [state] }])) as ListGroupsResponse;
+    const { groups } = (await sendRawRequest(this.bootstrap, [16, 5, { statesFilter: [state] }])) as ListGroupsResponse;
     this.note(
       `list ${state}`,
       groups.filter(({ groupId }) => groupId === this.groupId),
@@ -104,11 +104,15 @@ let markCount = 0;
 async function untilPublished(bootstrap: string): Promise<void> {
   const groupId = `${RUN}-mark${markCount++}`;
   const configs = [{ name: 'streams.heartbeat.interval.ms', value: '5001' }];
-  await answer(bootstrap, [44, 1, { resources: [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }] }]);
-  const join: Case = [88, 1, new StreamThread(groupId, 'a', topologyOf()).request()];
+  await sendRawRequest(bootstrap, [
+    44,
+    1,
+    { resources: [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }] },
+  ]);
+  const join: RawRequest = [88, 1, new StreamThread(groupId, 'a', topologyOf()).request()];
   await until(
     'the config is in use',
-    async () => ((await answer(bootstrap, join)) as StreamsGroupHeartbeatResponse).heartbeatIntervalMs === 5001,
+    async () => ((await sendRawRequest(bootstrap, join)) as StreamsGroupHeartbeatResponse).heartbeatIntervalMs === 5001,
   );
 }
 
@@ -190,9 +194,9 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
       sourceTopics: [TWO],
       stateChangelogTopics: [{ name: `${RUN}-wide`, replicationFactor: 3 }],
     });
-    const join: Case = [88, 1, talk.thread('a', {}, topology).request()];
+    const join: RawRequest = [88, 1, talk.thread('a', {}, topology).request()];
     await until('the refusal is known', async () =>
-      JSON.stringify(await answer(talk.bootstrap, join)).includes('failed'),
+      JSON.stringify(await sendRawRequest(talk.bootstrap, join)).includes('failed'),
     );
     await talk.send(...join);
   },
@@ -248,10 +252,10 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
     const topics = [{ name: FOUR, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
     const a = talk.thread('a');
     for (const rackId of ['r1', 'r2']) await talk.beat(a, { rackId });
-    const init: Case = [22, 5, { transactionalId: groupId, transactionTimeoutMs: 60_000 }];
-    await untilAnswered(bootstrap, [10, 3, { key: groupId, keyType: 1 }]);
-    await untilAnswered(bootstrap, init);
-    const { producerId, producerEpoch } = (await answer(bootstrap, init)) as InitProducerIdResponse;
+    const init: RawRequest = [22, 5, { transactionalId: groupId, transactionTimeoutMs: 60_000 }];
+    await sendUntilSuccess(bootstrap, [10, 3, { key: groupId, keyType: 1 }]);
+    await sendUntilSuccess(bootstrap, init);
+    const { producerId, producerEpoch } = (await sendRawRequest(bootstrap, init)) as InitProducerIdResponse;
     const producer = { transactionalId: groupId, producerId, producerEpoch };
     for (const [memberId, epoch] of [
       ['a', 3],
@@ -266,7 +270,7 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
       for (const version of [5, 4, 3]) await talk.send(28, version, { ...commit, ...producer });
       await talk.send(9, 9, { groups: [{ groupId, memberId, memberEpoch: epoch, topics: null }] });
     }
-    await answer(bootstrap, [26, 5, { ...producer, committed: true }]);
+    await sendRawRequest(bootstrap, [26, 5, { ...producer, committed: true }]);
     await talk.send(47, 0, { groupId, topics });
   },
 
@@ -299,7 +303,7 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
     await talk.send(42, 2, { groupsNames: [groupId] });
     await talk.beat(a, { memberEpoch: -1 });
     await talk.send(68, 1, consumer);
-    await untilAnswered(talk.bootstrap, [11, 3, join]);
+    await sendUntilSuccess(talk.bootstrap, [11, 3, join]);
     await talk.beat(a);
     await talk.send(9, 7, { groupId, topics: null });
   },
@@ -351,24 +355,24 @@ export function streamsAnswers(pair: BrokerPair): void {
       replicationFactor: 1,
     }));
     for (const bootstrap of [pair.ours, pair.theirs]) {
-      await answer(bootstrap, [19, 7, { topics, timeoutMs: 30_000 }]);
-      await untilAnswered(bootstrap, [10, 3, { key: RUN }]);
-      await untilAnswered(bootstrap, [15, 5, { groups: ['0', '1', '2'] }]);
+      await sendRawRequest(bootstrap, [19, 7, { topics, timeoutMs: 30_000 }]);
+      await sendUntilSuccess(bootstrap, [10, 3, { key: RUN }]);
+      await sendUntilSuccess(bootstrap, [15, 5, { groups: ['0', '1', '2'] }]);
       await untilCreated(bootstrap, TWO, FOUR, LOG);
     }
   }, 120_000);
 
   test.each([0, 1])('invalid requests in version %i', (version) => {
     const thread = new StreamThread(RUN, 'a', STATEFUL);
-    return expectSameAnswers(pair, [
-      ...INVALID_HEARTBEATS.map((fields): Case => [88, version, thread.request(fields)]),
-      ...[[], [''], [RUN, RUN]].map((groupIds): Case => [89, version, { groupIds }]),
+    return expectSameResponses(pair, [
+      ...INVALID_HEARTBEATS.map((fields): RawRequest => [88, version, thread.request(fields)]),
+      ...[[], [''], [RUN, RUN]].map((groupIds): RawRequest => [89, version, { groupIds }]),
     ]);
   });
 
   Object.entries(SCRIPTS).forEach(([name, script], i) => {
     test(name, () =>
-      expectSameNotes(pair, async (bootstrap, note) => {
+      expectSameRecording(pair, async (bootstrap, note) => {
         const talk = new Talk(bootstrap, note, String(i));
         await talk.configure();
         await script(talk);

@@ -7,10 +7,15 @@ import type { JoinGroupResponse } from '../../../../src/protocol/messages/11-joi
 import type { ConsumerGroupHeartbeatResponse } from '../../../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { batchOf } from '../../../support/batches.ts';
 import { createTopicAndGroup, RawProducer, readCommitted, stableOffset } from '../../../support/raw-transactions.ts';
-import { answer, type BrokerPair, expectSameNotes, type Note } from '../../../support/side-by-side.ts';
+import {
+  type BrokerPair,
+  expectSameRecording,
+  type ResponseRecorder,
+  sendRawRequest,
+} from '../../../support/side-by-side.ts';
 
 /** A script has a producer, and a topic and a group with the name of its transactional id. */
-type Script = (producer: RawProducer, name: string, note: Note) => Promise<void>;
+type Script = (producer: RawProducer, name: string, note: ResponseRecorder) => Promise<void>;
 type Step = (producer: RawProducer, name: string) => Promise<unknown>;
 
 const HIDDEN = ['producerId', 'transactionStartTimeMs', 'lastTimestamp', 'logAppendTimeMs'];
@@ -39,10 +44,10 @@ const REQUESTS: Readonly<Record<string, Step>> = {
   verify: (producer, name) => producer.add(name, [0], 5, true),
   'write v11': (producer, name) => producer.write(name, 'y', { version: 11 }),
   'write v12': (producer, name) => producer.write(name, 'y'),
-  'commit v4': (producer) => producer.startToEnd(true, 4),
-  'commit v5': (producer) => producer.startToEnd(true),
-  'abort v4': (producer) => producer.startToEnd(false, 4),
-  'abort v5': (producer) => producer.startToEnd(false),
+  'commit v4': (producer) => producer.sendEndTxn(true, 4),
+  'commit v5': (producer) => producer.sendEndTxn(true),
+  'abort v4': (producer) => producer.sendEndTxn(false, 4),
+  'abort v5': (producer) => producer.sendEndTxn(false),
 };
 
 const everyState: Script = async ({ address }, name, note) => {
@@ -111,7 +116,11 @@ const wrongRequests: Script = async (producer, name, note) => {
       index,
       records: batchOf(['x'], { ...producer.identity, isTransactional: true, baseSequence: 0, ...options }),
     }));
-    return answer(producer.address, [0, 12, { transactionalId: name, acks: -1, topicData: [{ name, partitionData }] }]);
+    return sendRawRequest(producer.address, [
+      0,
+      12,
+      { transactionalId: name, acks: -1, topicData: [{ name, partitionData }] },
+    ]);
   };
   note('two producers', JSON.stringify(await write({}, { producerEpoch: 1 })).match(/"error[^,]*/g));
   note('first sequence is not 0', await write({ baseSequence: 3 }));
@@ -127,12 +136,13 @@ const wrongRequests: Script = async (producer, name, note) => {
 
 const offsets: Script = async (producer, name, note) => {
   const { address } = producer;
-  const topicId = ((await answer(address, [3, 12, { topics: [{ name }] }])) as MetadataResponse).topics[0]?.topicId;
+  const topicId = ((await sendRawRequest(address, [3, 12, { topics: [{ name }] }])) as MetadataResponse).topics[0]
+    ?.topicId;
   const [classic, consumer] = [`${name}-classic`, `${name}-consumer`];
   for (const groupId of [classic, consumer, `${name}-none`]) await stableOffset(address, groupId, name);
   const protocols = [{ name: 'p', metadata: Buffer.alloc(0) }];
   const join = { groupId: classic, sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000, protocolType: 'x', protocols };
-  const { memberId, generationId } = (await answer(address, [11, 3, join])) as JoinGroupResponse;
+  const { memberId, generationId } = (await sendRawRequest(address, [11, 3, join])) as JoinGroupResponse;
   const heartbeat = {
     groupId: consumer,
     memberId,
@@ -140,7 +150,7 @@ const offsets: Script = async (producer, name, note) => {
     subscribedTopicNames: [],
     topicPartitions: [],
   };
-  const { memberEpoch } = (await answer(address, [68, 1, heartbeat])) as ConsumerGroupHeartbeatResponse;
+  const { memberEpoch } = (await sendRawRequest(address, [68, 1, heartbeat])) as ConsumerGroupHeartbeatResponse;
   const partitions = [{ partitionIndex: 0, committedOffset: 1 }];
   for (const version of [5, 6]) {
     const commit = async (what: string, body: object) => {
@@ -169,7 +179,7 @@ const offsets: Script = async (producer, name, note) => {
       }
     }
   }
-  note('deleted meanwhile', await answer(address, [42, 2, { groupsNames: [name] }]));
+  note('deleted meanwhile', await sendRawRequest(address, [42, 2, { groupsNames: [name] }]));
   await producer.end(true);
   for (const groupId of [name, classic, consumer]) note(groupId, await stableOffset(address, groupId, name));
 };
@@ -178,8 +188,8 @@ const markers: Script = async (producer, name, note) => {
   const { address } = producer;
   await producer.init();
   await producer.write(name, 'hanging');
-  note('no markers', await answer(address, [27, 1, { markers: [] }]));
-  note('unknown topic', await producer.mark('none'));
+  note('no markers', await sendRawRequest(address, [27, 1, { markers: [] }]));
+  note('unknown topic', await producer.writeMarker('none'));
   for (const [version, marker] of [
     [1, { producerEpoch: 0 }],
     [2, { transactionVersion: 2 }],
@@ -188,11 +198,14 @@ const markers: Script = async (producer, name, note) => {
     [2, { coordinatorEpoch: 5, transactionVersion: 2, transactionResult: true }],
   ] as const) {
     const what = JSON.stringify(marker);
-    note(what, await producer.mark(name, marker, version));
+    note(what, await producer.writeMarker(name, marker, version));
     note(`records after ${what}`, await readCommitted(address, name));
-    note(`producers after ${what}`, await answer(address, [61, 0, { topics: [{ name, partitionIndexes: [0] }] }]));
+    note(
+      `producers after ${what}`,
+      await sendRawRequest(address, [61, 0, { topics: [{ name, partitionIndexes: [0] }] }]),
+    );
     const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
-    note(`end after ${what}`, await answer(address, [2, 7, { replicaId: -1, isolationLevel: 1, topics }]));
+    note(`end after ${what}`, await sendRawRequest(address, [2, 7, { replicaId: -1, isolationLevel: 1, topics }]));
   }
 };
 
@@ -207,7 +220,7 @@ const lists: Script = async (producer, name, note) => {
     ...['', 'txn', 'txn-.*', '('].map((transactionalIdPattern) => [2, { transactionalIdPattern }] as const),
   ] as const) {
     const request = { producerIdFilters: [producer.producerId], ...filter };
-    note(JSON.stringify(filter), await answer(producer.address, [66, version, request]));
+    note(JSON.stringify(filter), await sendRawRequest(producer.address, [66, version, request]));
   }
 };
 
@@ -221,10 +234,10 @@ export function transactionAnswers(pair: BrokerPair): void {
     ['for lists', lists],
   ])('%s', (_what, script) => {
     const name = `txn-${randomUUID()}`;
-    const run = async (bootstrap: string, note: Note): Promise<void> => {
+    const run = async (bootstrap: string, note: ResponseRecorder): Promise<void> => {
       await createTopicAndGroup(bootstrap, name);
       await script(await RawProducer.start(bootstrap, name), name, note);
     };
-    return expectSameNotes(pair, run, HIDDEN);
+    return expectSameRecording(pair, run, HIDDEN);
   });
 }

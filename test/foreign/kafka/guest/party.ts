@@ -7,8 +7,8 @@ import { listOffsetsAt, OffsetSpec } from '../../../../src/client/admin/topics/o
 import { createTopics } from '../../../../src/client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
-import { deleteByIds, topicIdsOf } from '../../../../src/control/changes.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
+import { deleteTopicsById, topicIdsOf } from '../../../../src/control/changes.ts';
 import { committed } from '../../../control/seeds/harness.ts';
 
 interface Facts {
@@ -52,7 +52,7 @@ export class Party {
   async delete(name: string): Promise<void> {
     const { id } = this.ledger.get(name) ?? {};
     this.ledger.delete(name);
-    if (id !== undefined) await deleteByIds(this.#client, new Map([[name, id]]));
+    if (id !== undefined) await deleteTopicsById(this.#client, new Map([[name, id]]));
   }
 
   /** Replaces a topic of somebody else by one with the same configs, as a script for migrations would. */
@@ -60,7 +60,7 @@ export class Party {
     const present = await topicIdsOf(this.#client, [name]);
     if (present.size === 0 || this.ledger.has(name)) return;
     const configs = await this.#configsOf(name);
-    await deleteByIds(this.#client, present);
+    await deleteTopicsById(this.#client, present);
     await this.create(
       name,
       Object.fromEntries(Object.entries(configs).map(([config, value]) => [config, value ?? ''])),
@@ -70,7 +70,7 @@ export class Party {
   async commit(group: string, topic: string, offset: number): Promise<void> {
     const facts = this.ledger.get(topic);
     if (facts === undefined) return;
-    allSucceeded(await alterConsumerGroupOffsets(this.#client, group, [{ topic, partition: 0, offset }]));
+    unwrapResults(await alterConsumerGroupOffsets(this.#client, group, [{ topic, partition: 0, offset }]));
     facts.commits[group] = offset;
   }
 
@@ -86,7 +86,7 @@ export class Party {
     const facts = new Map<string, Facts>();
     for (const [topic, id] of ids) {
       const offsetAt = async (time: number) =>
-        allSucceeded(await listOffsetsAt(this.#client, [{ topic, partition: 0 }], time)).get(`${topic}-0`)?.offset;
+        unwrapResults(await listOffsetsAt(this.#client, [{ topic, partition: 0 }], time)).get(`${topic}-0`)?.offset;
       const commits: Facts['commits'] = {};
       for (const group of Object.keys(this.ledger.get(topic)?.commits ?? {}))
         commits[group] = (await committed({ bootstrapServers: this.#bootstrapServers }, group))[`${topic}-0`];

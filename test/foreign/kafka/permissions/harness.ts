@@ -13,7 +13,7 @@ import {
 import { apis } from '../../../../src/protocol/messages/all.ts';
 import type { Fields } from '../../../../src/protocol/schema.ts';
 import { connectTo, type KafkaConnection } from '../../../support/raw-client.ts';
-import type { Body, Case } from '../../../support/side-by-side.ts';
+import type { Body, RawRequest } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
 export type ListenerType = 'broker' | 'controller';
@@ -98,7 +98,11 @@ export class Side {
   }
 
   /** The response, or the text of the error when the node closes the connection. */
-  async ask<Response = unknown>(user: string, request: Case, listener: ListenerType = 'broker'): Promise<Response> {
+  async ask<Response = unknown>(
+    user: string,
+    request: RawRequest,
+    listener: ListenerType = 'broker',
+  ): Promise<Response> {
     const [apiKey, version] = request;
     const api = apiOf(apiKey);
     const connection = await this.#connection(user, listener);
@@ -108,12 +112,12 @@ export class Side {
     }) as Promise<Response>;
   }
 
-  bodyOf([apiKey, version, body]: Case): Body {
+  bodyOf([apiKey, version, body]: RawRequest): Body {
     return this.#fit(apiOf(apiKey).request.fields, version, body);
   }
 
   /** Repeats a request until the JSON text of its response passes a check; by default, until it has no error. */
-  askUntil<Response = unknown>(user: string, request: Case, isDone = hasNoError, listener?: ListenerType) {
+  askUntil<Response = unknown>(user: string, request: RawRequest, isDone = hasNoError, listener?: ListenerType) {
     let text = '';
     const probe = async () => {
       const response = await this.ask<Response>(user, request, listener);

@@ -13,7 +13,7 @@ import {
 } from '../../../../src/protocol/acls.ts';
 import type { MetadataResponse } from '../../../../src/protocol/messages/03-metadata.ts';
 import { seedsOf } from '../../../support/seeds.ts';
-import type { Case } from '../../../support/side-by-side.ts';
+import type { RawRequest } from '../../../support/side-by-side.ts';
 import { ADMIN, ANONYMOUS, allow, creationOf, deny, expectSame, filterOf, type Script, type Sides } from './harness.ts';
 import { askInEnvelope } from './scripts.ts';
 import { commitBody, GUESTS } from './world.ts';
@@ -164,7 +164,7 @@ const randomRules: Script = async (side, note) => {
   for (const groupId of NAMES) await side.askUntil(ADMIN, [8, 9, commitBody(groupId, ['r'], 0)]);
   const topics = NAMES.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }));
   const operations = { includeTopicAuthorizedOperations: true, includeClusterAuthorizedOperations: true };
-  const metadata: Case = [3, 10, { topics, allowAutoTopicCreation: false, ...operations }];
+  const metadata: RawRequest = [3, 10, { topics, allowAutoTopicCreation: false, ...operations }];
   let acls: Partial<Acl>[] = RANDOM_USERS.map((user) => ({ principal: `User:${user}` }));
   for (const seed of seedsOf(1, ROUNDS)) {
     await side.ask(ADMIN, [31, 3, { filters: acls.map(filterOf) }]);

@@ -8,7 +8,7 @@ import type { InitProducerIdResponse } from '../../../../src/protocol/messages/2
 import type { EnvelopeResponse } from '../../../../src/protocol/messages/58-envelope.ts';
 import { Reader } from '../../../../src/protocol/reader.ts';
 import { batchOf } from '../../../support/batches.ts';
-import type { Body, Case } from '../../../support/side-by-side.ts';
+import type { Body, RawRequest } from '../../../support/side-by-side.ts';
 import { wordCount } from '../../../support/streams.ts';
 import { ADMIN, allow, apiOf, deny, expectSame, type Script, type Side, type Sides } from './harness.ts';
 import { ALICE, commitBody, heartbeatBody, joinUntil, partitionsOf, produceBody } from './world.ts';
@@ -17,7 +17,7 @@ const SIZE_BYTES = 4;
 const BOB = 'bob';
 
 /** An envelope with a request that a user has sent from an address. */
-export function envelopeOf(side: Side, user: string, request: Case, address = [127, 0, 0, 1]): Body {
+export function envelopeOf(side: Side, user: string, request: RawRequest, address = [127, 0, 0, 1]): Body {
   const [apiKey, version] = request;
   const frame = Buffer.concat(encodeRequest(apiOf(apiKey).request, version, 1, 'raw', side.bodyOf(request)));
   return {
@@ -28,7 +28,12 @@ export function envelopeOf(side: Side, user: string, request: Case, address = [1
 }
 
 /** The response in the envelope of a broker, or the envelope's response when it is empty. */
-export async function askInEnvelope(side: Side, user: string, request: Case, address?: number[]): Promise<unknown> {
+export async function askInEnvelope(
+  side: Side,
+  user: string,
+  request: RawRequest,
+  address?: number[],
+): Promise<unknown> {
   const [apiKey, version] = request;
   const body = envelopeOf(side, user, request, address);
   const envelope = await side.ask<EnvelopeResponse>('may-CLUSTER_ACTION', [58, 0, body], 'controller');
@@ -44,7 +49,7 @@ async function createFilledTopics(side: Side, names: string[]): Promise<void> {
   await side.askUntil(ADMIN, [0, 12, produceBody(names, batchOf(['a', 'b']))]);
 }
 
-const metadataOf = (names: string[], allowAutoTopicCreation = false): Case => [
+const metadataOf = (names: string[], allowAutoTopicCreation = false): RawRequest => [
   3,
   12,
   { topics: names.map((name) => ({ name })), allowAutoTopicCreation },
@@ -52,7 +57,7 @@ const metadataOf = (names: string[], allowAutoTopicCreation = false): Case => [
 
 const envelopes: Script = async (side, note) => {
   const topics = ['CREATE-wrapped', 'NONE-wrapped'].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }));
-  const requests: Case[] = [
+  const requests: RawRequest[] = [
     [19, 4, { topics, validateOnly: true, timeoutMs: 60_000 }],
     [46, 0, { topics: null }],
     [67, 0, { brokerId: 99 }],
@@ -98,7 +103,7 @@ const producers: Script = async (side, note) => {
     );
 
   const transactionalId = 'WRITE-whole';
-  const init: Case = [22, 5, { transactionalId, transactionTimeoutMs: 900_000 }];
+  const init: RawRequest = [22, 5, { transactionalId, transactionTimeoutMs: 900_000 }];
   const { producerId, producerEpoch } = note('init', await side.ask<InitProducerIdResponse>(ALICE, init), own);
   const producer = { transactionalId, producerId, producerEpoch };
   const records = batchOf(['x'], { producerId, producerEpoch, baseSequence: 0, isTransactional: true });
@@ -115,7 +120,7 @@ const producers: Script = async (side, note) => {
     note(`${user} describes`, described, { own: ['producerId', 'transactionStartTimeMs'], unordered: ['topics'] });
   }
   note('commit', await side.ask(ALICE, [26, 5, { ...producer, committed: true }]), own);
-  const committed: Case = [9, 7, { groupId: 'READ-whole', topics: null, requireStable: true }];
+  const committed: RawRequest = [9, 7, { groupId: 'READ-whole', topics: null, requireStable: true }];
   note('committed', await side.askUntil(ALICE, committed, (text) => text.includes('"committedOffset":1')));
 };
 
@@ -175,7 +180,7 @@ const shareSessions: Script = async (side, note) => {
 };
 
 const regularExpressions: Script = async (side, note) => {
-  const subscribe = (groupId: string, subscribedTopicRegex: string): Case => [
+  const subscribe = (groupId: string, subscribedTopicRegex: string): RawRequest => [
     68,
     1,
     { ...heartbeatBody(groupId, []), subscribedTopicRegex },
@@ -196,7 +201,7 @@ const regularExpressions: Script = async (side, note) => {
 };
 
 const internalTopicsOfStreams: Script = async (side, note) => {
-  const start = (applicationId: string, groupId: string): Case => [
+  const start = (applicationId: string, groupId: string): RawRequest => [
     88,
     1,
     { ...heartbeatBody(groupId, []), topology: wordCount(applicationId, 'READ-topic') },

@@ -9,7 +9,7 @@ import { type Acl, CLUSTER_NAME, OPERATIONS_BY_RESOURCE } from '../../../../src/
 import type { JoinGroupResponse } from '../../../../src/protocol/messages/11-join-group.ts';
 import type { InitProducerIdResponse } from '../../../../src/protocol/messages/22-init-producer-id.ts';
 import { batchOf } from '../../../support/batches.ts';
-import type { Body, Case } from '../../../support/side-by-side.ts';
+import type { Body, RawRequest } from '../../../support/side-by-side.ts';
 import { OWNS_NOTHING, topologyOf } from '../../../support/streams.ts';
 import { ADMIN, ANONYMOUS, allow, deny, filterOf, type Leeway, PASSWORD, PORTS, type Side } from './harness.ts';
 
@@ -128,7 +128,12 @@ export function heartbeatBody(groupId: string, names: readonly string[], memberI
 }
 
 /** Sends heartbeats until the response passes the check, by default until it assigns a partition. */
-export async function joinUntil(side: Side, user: string, [apiKey, version, body]: Case, isDone = /"partitions":\[0/) {
+export async function joinUntil(
+  side: Side,
+  user: string,
+  [apiKey, version, body]: RawRequest,
+  isDone = /"partitions":\[0/,
+) {
   const next: Record<string, unknown> = { ...body };
   return side.askUntil<Body>(user, [apiKey, version, next], (text) => {
     const { errorCode, memberEpoch } = JSON.parse(text);
@@ -165,7 +170,7 @@ async function createGroups(side: Side): Promise<void> {
 async function beginTransactions(side: Side): Promise<void> {
   await side.askUntil(ADMIN, [10, 6, { keyType: 1, coordinatorKeys: ['transaction'] }]);
   for (const transactionalId of TRANSACTIONS) {
-    const init: Case = [22, 5, { transactionalId, transactionTimeoutMs: 900_000 }];
+    const init: RawRequest = [22, 5, { transactionalId, transactionTimeoutMs: 900_000 }];
     const { producerId, producerEpoch } = await side.askUntil<InitProducerIdResponse>(ADMIN, init);
     side.producers.set(transactionalId, { producerId: Number(producerId), producerEpoch });
     const records = batchOf(['open'], { producerId, producerEpoch, baseSequence: 0, isTransactional: true });
@@ -235,9 +240,13 @@ export async function stateOf(side: Side): Promise<Record<string, unknown>> {
     ...groupsNamed('offsets').map((resourceName) => ({ resourceType: GROUP_RESOURCE, resourceName })),
     { resourceType: 4, resourceName: '1' },
   ].map((resource) => ({ ...resource, configurationKeys }));
-  const offsetsAt = (timestamp: number): Case => [2, 7, { replicaId: -1, topics: partitionsOf(TOPICS, { timestamp }) }];
+  const offsetsAt = (timestamp: number): RawRequest => [
+    2,
+    7,
+    { replicaId: -1, topics: partitionsOf(TOPICS, { timestamp }) },
+  ];
   const groups = (names: string[]) => ({ groups: names.map((groupId) => ({ groupId, topics: null })) });
-  const questions: Record<string, Case> = {
+  const questions: Record<string, RawRequest> = {
     topics: [3, 12, { topics: null }],
     'log starts': offsetsAt(-2),
     'log ends': offsetsAt(-1),

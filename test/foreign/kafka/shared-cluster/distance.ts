@@ -1,7 +1,7 @@
 /** The tests of tunnels, and of the requests that commands send. */
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
 import { withAdmin } from '../../../control/seeds/harness.ts';
 import { DelayingProxy, type Traffic } from '../../../support/delaying-proxy.ts';
 import { PATIENCE, type SharedCluster, SOON } from './harness.ts';
@@ -61,7 +61,9 @@ export function testRequestCounts(shared: () => SharedCluster, version: string):
       await kafka.ottla('produce popular', 'a\nb\nc\n');
       await withAdmin({ bootstrapServers: kafka.listeners.inner.advertised }, async (client) => {
         for (const group of GROUPS)
-          allSucceeded(await alterConsumerGroupOffsets(client, group, [{ topic: 'popular', partition: 0, offset: 1 }]));
+          unwrapResults(
+            await alterConsumerGroupOffsets(client, group, [{ topic: 'popular', partition: 0, offset: 1 }]),
+          );
       });
     }, 240_000);
 

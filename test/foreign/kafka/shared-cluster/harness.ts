@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { systemRandom } from '../../../../src/base/random.ts';
-import { makeAuthority, makeCertificate } from '../../../../src/security/certificates/certificates.ts';
+import { createCa, issueCertificate } from '../../../../src/security/certificates/certificates.ts';
 import type { Target } from '../../../operations/named/target.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { freePort, removeFolder, run, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, freePort, removeTempDir, run } from '../../../support/processes.ts';
 import type { ToolResult } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 import {
@@ -53,9 +53,9 @@ async function chooseListeners(): Promise<Listeners> {
 /** The certificate has the advertised names, and not the address 127.0.0.1. */
 function writeCertificate(directory: string): void {
   const common = { nowMs: Date.now(), random: systemRandom };
-  const authority = makeAuthority({ ...common, subject: 'CN=Test CA' });
+  const authority = createCa({ ...common, subject: 'CN=Test CA' });
   const hosts = ['localhost', 'kafka.invalid'];
-  const { key, certificate } = makeCertificate(authority, { ...common, subject: 'CN=broker', hosts });
+  const { key, certificate } = issueCertificate(authority, { ...common, subject: 'CN=broker', hosts });
   writeFileSync(join(directory, 'ca.pem'), authority.certificate);
   writeFileSync(join(directory, 'chain.pem'), certificate);
   writeFileSync(join(directory, 'key.pem'), key);
@@ -93,12 +93,12 @@ function brokerProperties(directory: string, listeners: Listeners): Properties {
 }
 
 export class SharedCluster {
-  readonly directory = temporaryFolder();
+  readonly directory = createTempDir();
   readonly listeners: Listeners;
   readonly #runTool: ReturnType<typeof startTools>;
 
   private constructor(release: Release, listeners: Listeners, defer: Defer) {
-    defer(() => removeFolder(this.directory));
+    defer(() => removeTempDir(this.directory));
     this.listeners = listeners;
     this.#runTool = startTools(release, defer);
   }

@@ -34,7 +34,7 @@ const KRAFT: Release = {
   async start(directory, properties, defer) {
     const controller = `127.0.0.1:${await freePort()}`;
     const node = await KafkaNode.start({
-      folder: directory,
+      directory,
       clusterId: 'AAAAAAAAAAAAAAAAAAABAA',
       format: ['--standalone'],
       properties: {

@@ -2,34 +2,40 @@
 
 import { expect } from 'vitest';
 import type { ShareGroupHeartbeatResponse } from '../../../../src/protocol/messages/76-share-group-heartbeat.ts';
-import type { FolderState } from '../../../support/folder-state.ts';
+import type { DataDirState } from '../../../support/folder-state.ts';
 import { ShareQueue } from '../../../support/share-queue.ts';
-import { answer, type Body, type Case, type Note, untilAnswered } from '../../../support/side-by-side.ts';
+import {
+  type Body,
+  type RawRequest,
+  type ResponseRecorder,
+  sendRawRequest,
+  sendUntilSuccess,
+} from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
 const NAME = 'share-jobs';
 const DELETED = 'share-deleted';
 const [ACCEPT, RELEASE, REJECT] = [1, 2, 3];
 
-const heartbeat = (body: Body): Case => [76, 1, { groupId: NAME, memberId: 'stays', ...body }];
-const offsets = (groupId: string, topics: Body[] | null): Case => [90, 1, { groups: [{ groupId, topics }] }];
+const heartbeat = (body: Body): RawRequest => [76, 1, { groupId: NAME, memberId: 'stays', ...body }];
+const offsets = (groupId: string, topics: Body[] | null): RawRequest => [90, 1, { groups: [{ groupId, topics }] }];
 
-export const shareGroupState: FolderState = async (bootstrap) => {
+export const shareGroupState: DataDirState = async (bootstrap) => {
   const queue = await new ShareQueue(bootstrap, NAME).create(
     { 'share.session.timeout.ms': '60000' },
     { numPartitions: 1 },
   );
-  await untilAnswered(bootstrap, [10, 6, { coordinatorKeys: [NAME] }]);
-  await untilAnswered(bootstrap, [
+  await sendUntilSuccess(bootstrap, [10, 6, { coordinatorKeys: [NAME] }]);
+  await sendUntilSuccess(bootstrap, [
     91,
     0,
     { groupId: DELETED, topics: [{ topicName: NAME, partitions: [{ startOffset: 3 }] }] },
   ]);
   await until('the member has a partition', async () => {
-    const response = await answer(bootstrap, heartbeat({ subscribedTopicNames: [NAME], rackId: 'r' }));
+    const response = await sendRawRequest(bootstrap, heartbeat({ subscribedTopicNames: [NAME], rackId: 'r' }));
     return (response as ShareGroupHeartbeatResponse).assignment?.topicPartitions.length === 1;
   });
-  await untilAnswered(bootstrap, [42, 2, { groupsNames: [DELETED] }]);
+  await sendUntilSuccess(bootstrap, [42, 2, { groupsNames: [DELETED] }]);
   await queue.produce([10]);
   const member = await queue.member('stays');
   await member.acquire();
@@ -37,12 +43,13 @@ export const shareGroupState: FolderState = async (bootstrap) => {
   await member.acknowledge({}, [5, 6, ACCEPT]);
   await member.acknowledge({}, [7, 9, RELEASE]);
   queue.close();
-  return { goOn: (other, note) => goOn(other, queue.topicId, note), hidden: ['leaderEpoch'] };
+  return { resume: (other, note) => goOn(other, queue.topicId, note), ignoredFields: ['leaderEpoch'] };
 };
 
-async function goOn(bootstrap: string, topicId: string, note: Note): Promise<void> {
-  const ask = async (what: string, request: Case) => note(`share groups: ${what}`, await answer(bootstrap, request));
-  for (const groupId of [NAME, DELETED]) await untilAnswered(bootstrap, offsets(groupId, null));
+async function goOn(bootstrap: string, topicId: string, note: ResponseRecorder): Promise<void> {
+  const ask = async (what: string, request: RawRequest) =>
+    note(`share groups: ${what}`, await sendRawRequest(bootstrap, request));
+  for (const groupId of [NAME, DELETED]) await sendUntilSuccess(bootstrap, offsets(groupId, null));
   // An unchanged epoch shows that both brokers compute the same hash of the topic.
   await ask('the member goes on', heartbeat({ subscribedTopicNames: [NAME] }));
   for (const groupId of [NAME, DELETED]) await ask(groupId, [77, 1, { groupIds: [groupId] }]);

@@ -2,8 +2,8 @@
 
 import { expect } from 'vitest';
 import type { StreamsGroupDescribeResponse } from '../../../../src/protocol/messages/89-streams-group-describe.ts';
-import type { FolderState } from '../../../support/folder-state.ts';
-import { answer, untilAnswered } from '../../../support/side-by-side.ts';
+import type { DataDirState } from '../../../support/folder-state.ts';
+import { sendRawRequest, sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { StreamThread, taskNames, wordCount } from '../../../support/streams.ts';
 import { RemoteGroup } from '../../../support/streams-fixtures.ts';
 import { until } from '../../../support/wait.ts';
@@ -21,26 +21,30 @@ function newThreads(): [StreamThread, StreamThread] {
   return [new StreamThread(GROUP, 'a', TOPOLOGY, fields), new StreamThread(GROUP, 'b', TOPOLOGY)];
 }
 
-export const streamsState: FolderState = async (writer) => {
+export const streamsState: DataDirState = async (writer) => {
   const written = await RemoteGroup.find(writer, GROUP);
   await written.createTopics(SOURCE);
   await written.configure();
   const [first, second] = newThreads();
   await until(
     'the first member has all tasks',
-    async () => taskNames((await written.beat(first)).activeTasks).length === 4,
+    async () => taskNames((await written.heartbeat(first)).activeTasks).length === 4,
   );
-  await written.beat(second);
-  await written.beat(first);
+  await written.heartbeat(second);
+  await written.heartbeat(first);
   const deleted = await RemoteGroup.find(writer, DELETED);
-  for (const memberEpoch of [0, -1]) await deleted.beat(new StreamThread(DELETED, 'a', TOPOLOGY), { memberEpoch });
-  await untilAnswered(writer, [42, 2, { groupsNames: [DELETED] }]);
+  for (const memberEpoch of [0, -1]) await deleted.heartbeat(new StreamThread(DELETED, 'a', TOPOLOGY), { memberEpoch });
+  await sendUntilSuccess(writer, [42, 2, { groupsNames: [DELETED] }]);
   return {
-    async goOn(bootstrap, note) {
+    async resume(bootstrap, note) {
       const group = await RemoteGroup.find(bootstrap, GROUP);
       await RemoteGroup.find(bootstrap, DELETED);
       const describe = async (groupId: string) => {
-        const { groups } = (await answer(bootstrap, [89, 1, { groupIds: [groupId] }])) as StreamsGroupDescribeResponse;
+        const { groups } = (await sendRawRequest(bootstrap, [
+          89,
+          1,
+          { groupIds: [groupId] },
+        ])) as StreamsGroupDescribeResponse;
         groups[0]?.members.sort((x, y) => x.memberId.localeCompare(y.memberId));
         return note(`describe ${groupId}`, groups[0]);
       };
@@ -49,7 +53,7 @@ export const streamsState: FolderState = async (writer) => {
       const [a, b] = newThreads();
       Object.assign(a, first);
       Object.assign(b, second);
-      for (const thread of [b, a, b, a]) note('heartbeat', await group.beat(thread));
+      for (const thread of [b, a, b, a]) note('heartbeat', await group.heartbeat(thread));
       // The epoch stays only when both brokers compute the same hash of the topics.
       expect(await describe(GROUP)).toMatchObject({ groupState: 'Stable', groupEpoch: second.memberEpoch });
     },

@@ -11,9 +11,9 @@ import type { PartitionLog } from '../../../../src/log/partition-log.ts';
 import { forEachRecord } from '../../../../src/records/record-cursor.ts';
 import { transactionKey } from '../../../../src/transactions/transaction.ts';
 import { setUp } from '../../../log/harness.ts';
-import type { FolderState } from '../../../support/folder-state.ts';
+import type { DataDirState } from '../../../support/folder-state.ts';
 import { createTopicAndGroup, RawProducer, readCommitted, stableOffset } from '../../../support/raw-transactions.ts';
-import { answer, type Note } from '../../../support/side-by-side.ts';
+import { type ResponseRecorder, sendRawRequest } from '../../../support/side-by-side.ts';
 
 /** `transaction.state.log.num.partitions` of the test. */
 const STATE_PARTITIONS = 3;
@@ -70,12 +70,15 @@ function backToPrepared(dataDir: string, name: string): void {
   });
 }
 
-async function goOn(producer: RawProducer, plan: Plan, note: Note): Promise<void> {
+async function goOn(producer: RawProducer, plan: Plan, note: ResponseRecorder): Promise<void> {
   const { address } = producer;
   const { name, stage, isCommit, version } = plan;
   const visible = async (when: string) => {
     const { values } = note(`${name} ${when}: records`, await readCommitted(address, name));
-    note(`${name} ${when}: producers`, await answer(address, [61, 0, { topics: [{ name, partitionIndexes: [0] }] }]));
+    note(
+      `${name} ${when}: producers`,
+      await sendRawRequest(address, [61, 0, { topics: [{ name, partitionIndexes: [0] }] }]),
+    );
     return [values, await stableOffset(address, name, name)];
   };
   note(`${name}: state`, await producer.settled());
@@ -90,7 +93,7 @@ async function goOn(producer: RawProducer, plan: Plan, note: Note): Promise<void
   note(`${name}: next epoch`, await producer.init());
 }
 
-export const transactionState: FolderState = async (bootstrap) => {
+export const transactionState: DataDirState = async (bootstrap) => {
   const producers = new Map<Plan, RawProducer>();
   for (const plan of PLANS) {
     await createTopicAndGroup(bootstrap, plan.name);
@@ -100,11 +103,11 @@ export const transactionState: FolderState = async (bootstrap) => {
     producers.set(plan, producer);
   }
   return {
-    hidden: ['lastTimestamp'],
+    ignoredFields: ['lastTimestamp'],
     whileStopped(dataDir) {
       for (const { stage, name } of PLANS) if (stage === 'prepared') backToPrepared(dataDir, name);
     },
-    async goOn(address, note) {
+    async resume(address, note) {
       for (const [plan, producer] of producers) await goOn(producer.copy({ address }), plan, note);
     },
   };

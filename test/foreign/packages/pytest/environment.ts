@@ -1,7 +1,7 @@
 /** A new virtual environment with the built wheel, for the tests and the benchmark of bindings/python. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Finished, repository, run } from '../../../support/processes.ts';
+import { type ProcessResult, repository, run } from '../../../support/processes.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 
 /** The Python of .ci/install, which has the packages of .ci/requirements.txt. */
@@ -11,7 +11,7 @@ const OLD_PYTEST = join(repository, 'node_modules/.cache/ottla-old-pytest');
 const LIMIT_MS = 600_000;
 
 /** Runs a program of the environment in a folder. PATH has only the environment's programs, and so no Node. */
-export type RunInEnvironment = (program: string, args: readonly string[], cwd: string) => Promise<Finished>;
+export type RunInEnvironment = (program: string, args: readonly string[], cwd: string) => Promise<ProcessResult>;
 
 async function outputOf(program: string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(program, args, { timeoutMs: LIMIT_MS });

@@ -12,9 +12,9 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from '../../../../src/protocol/messages/44-incremental-alter-configs.ts';
-import { OPEN_ACCESS } from '../../../../src/security/setup/client-settings.ts';
+import { UNSECURED_LISTENER } from '../../../../src/security/setup/client-settings.ts';
 import { ottla } from '../../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -26,13 +26,13 @@ let broker: BrokerServer;
 let connection: KafkaConnection;
 let lines: string[];
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   otherBytes = 0;
   lines = [];
 });
 afterEach(async () => {
   await stop();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function usableBytes(): number {
@@ -129,7 +129,7 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
   const { bootstrapServers } = broker;
   const session = new Session({
     kind: 'broker',
-    forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
+    connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => Object.entries({ 'bootstrap.servers': bootstrapServers, 'default.api.timeout.ms': '1500' }),
     brokers: () => [],
   });

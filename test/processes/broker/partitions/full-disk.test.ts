@@ -9,19 +9,19 @@ import type { BrokerServer } from '../../../../src/broker/broker-server.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../../src/protocol/messages/19-create-topics.ts';
 import { clusters, settle, type TestNode, THREE_COMBINED } from '../../../broker/cluster-harness.ts';
 import { failingDisk } from '../../../support/failing-disk.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
 
 const { plan, connect } = clusters();
 const folders: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 /** A node whose disk can be made full for records, while there is still space for metadata. */
 function nearlyFull(node: TestNode) {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   folders.push(folder);
   const records = failingDisk(join(folder, 't-0'));
   const others = failingDisk(join(folder, '.room'), records.fileSystem);

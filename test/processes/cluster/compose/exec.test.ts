@@ -2,19 +2,19 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { namesZooKeeper } from '../../../../src/tools/ottla/compose/exec-addresses.ts';
+import { usesZooKeeper } from '../../../../src/tools/ottla/compose/exec-addresses.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   HAS_TERMINALS,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 
-const base = temporaryFolder();
+const base = createTempDir();
 const cwd = join(base, "it's here");
 const PROJECT = ['compose', '-f', 'stack.yaml', '-p', 'shop', '--data-dir', 'data'];
 const compose = (line: string, input = '') => ottla('ottla', [...PROJECT, ...line.split(' ')], { cwd, input });
@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await compose('down -v');
-  removeFolder(base);
+  removeTempDir(base);
 });
 
 /** Types lines into a shell, and returns the screen when it has ended. */
@@ -78,7 +78,7 @@ test.skipIf(!HAS_TERMINALS)("the steps of a tutorial work in the shell, which ke
   expect([code, screen]).toEqual([7, expect.stringMatching(/second:0:2.*no container.*Your files stay in/s)]);
   const kept = ['opt', 'opt/kafka', 'opt/kafka/config', 'opt/kafka/config/producer.properties', 'opt/kafka/numbers'];
   expect(readdirSync(root, { recursive: true }).sort()).toEqual(kept);
-  removeFolder(root);
+  removeTempDir(root);
 });
 
 test.skipIf(!HAS_TERMINALS)('without bash it is sh, which starts in --workdir and leaves nothing', async () => {
@@ -117,7 +117,7 @@ test.each([
 });
 
 test("--authorizer-properties names the project's ZooKeeper", () => {
-  expect(namesZooKeeper('kafka-acls', ['--authorizer-properties', 'zookeeper.connect=zookeeper'])).toBe(true);
+  expect(usesZooKeeper('kafka-acls', ['--authorizer-properties', 'zookeeper.connect=zookeeper'])).toBe(true);
 });
 
 test('the schema tools find the registry by its name, as localhost, and without a URL', async () => {

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
 import { readComposeFile } from '../../../../src/cluster/compose/project/file.ts';
 import { command as composeCommand } from '../../../../src/tools/ottla/compose/command.ts';
-import { ottla, removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir } from '../../../support/processes.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 type Files = Record<string, string | Buffer>;
@@ -20,9 +20,9 @@ const USES_A = `${KAFKA}    environment: { KAFKA_A: "\${A-none}" }\n`;
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 function write(files: Files): void {
   for (const [name, content] of Object.entries(files)) {

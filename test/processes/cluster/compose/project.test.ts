@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../../support/processes.ts';
 import { untilSettled } from '../../../support/settled.ts';
 import { until } from '../../../support/wait.ts';
@@ -16,14 +16,14 @@ import { until } from '../../../support/wait.ts';
 let folder: string;
 let port: number;
 beforeEach(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   mkdirSync(join(folder, 'shop'));
   port = await freePort();
 });
 afterEach(async () => {
   for (const project of existsSync(join(folder, 'data')) ? readdirSync(join(folder, 'data')) : [])
     await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(folder, 'data', project)]);
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const composeIn = (project: string, ...args: string[]) =>

@@ -4,18 +4,18 @@ import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, freePort, ottla, removeTempDir } from '../../../support/processes.ts';
 
 let folder: string;
 let port: number;
 let registryPort: number;
 beforeEach(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   [port, registryPort] = [await freePort(), await freePort()];
 });
 afterEach(async () => {
   await compose('down', '-v');
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 const compose = (...args: string[]) =>

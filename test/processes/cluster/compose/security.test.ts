@@ -8,21 +8,24 @@ import { planCompose } from '../../../../src/cluster/compose/planning/plan.ts';
 import { readComposeFile } from '../../../../src/cluster/compose/project/file.ts';
 import { splitWords } from '../../../../src/cluster/compose/shell/shell.ts';
 import { nodeProperties } from '../../../../src/cluster/spec/server-properties.ts';
-import { makeAuthority, makeCertificate } from '../../../../src/security/certificates/certificates.ts';
-import { localExportLine, localSettings } from '../../../../src/tools/connection/security/local-settings.ts';
-import { login, topicsSeen } from '../../../support/logins.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createCa, issueCertificate } from '../../../../src/security/certificates/certificates.ts';
+import {
+  commandConfigExportLine,
+  findLocalClientConfig,
+} from '../../../../src/tools/connection/security/local-settings.ts';
+import { saslProperties, visibleTopics } from '../../../support/logins.ts';
+import { createTempDir, freePort, ottla, removeTempDir } from '../../../support/processes.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
 afterEach(async () => {
   for (const project of existsSync(join(folder, 'data')) ? readdirSync(join(folder, 'data')) : [])
     await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(folder, 'data', project)]);
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function write(files: Readonly<Record<string, string>>): void {
@@ -44,9 +47,9 @@ async function plan(protocol: string, variables: Record<string, string>, more: o
   write({ 'compose.yml': JSON.stringify({ services: { kafka } }) });
   const planned = await planCompose(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), {
     random: seededRandom(1),
-    former: [],
+    existing: [],
     heldPorts: new Set(),
-    isThisMachine: async (host) => host === 'here.example',
+    resolvesToLoopback: async (host) => host === 'here.example',
     fileSystem: nodeFileSystem,
   });
   const spec = planned.clusters[0]?.spec;
@@ -146,13 +149,13 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   timeout: 180_000,
 }, async () => {
   const now = { nowMs: Date.now(), random: systemRandom };
-  const authority = makeAuthority({ ...now, subject: 'CN=shop' });
-  const server = makeCertificate(authority, { ...now, subject: 'CN=kafka', hosts: ['kafka'] });
+  const authority = createCa({ ...now, subject: 'CN=shop' });
+  const server = issueCertificate(authority, { ...now, subject: 'CN=kafka', hosts: ['kafka'] });
   const trusting = { 'security.protocol': 'SASL_SSL', 'ssl.truststore.type': 'PEM' };
   const ofBob = {
     ...trusting,
     'ssl.truststore.location': '/etc/kafka/secrets/ca.pem',
-    ...login('bob', 'b', 'SCRAM-SHA-512'),
+    ...saslProperties('bob', 'b', 'SCRAM-SHA-512'),
   };
   const port = await freePort();
   const broker = (id: number) => ({
@@ -205,9 +208,9 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
     'ssl.truststore.location': join(folder, 'secrets/ca.pem'),
     'ssl.endpoint.identification.algorithm': '',
   };
-  const asAdmin = { ...client, ...login('admin', 'hunter2') };
-  await expect.poll(() => topicsSeen(asAdmin)).toEqual(['_schemas', 'hidden', 'orders']);
-  expect(await topicsSeen({ ...client, ...login('admin', 'wrong') })).toBe('refused');
+  const asAdmin = { ...client, ...saslProperties('admin', 'hunter2') };
+  await expect.poll(() => visibleTopics(asAdmin)).toEqual(['_schemas', 'hidden', 'orders']);
+  expect(await visibleTopics({ ...client, ...saslProperties('admin', 'wrong') })).toBe('refused');
   const list = ['exec', 'kafka1', 'kafka-topics', '--list', '--bootstrap-server'];
   const asBob = [...list, 'kafka1:9092', '--command-config', '/etc/kafka/secrets/bob.properties'];
   await expect.poll(async () => (await compose(...asBob)).stdout).toBe('orders\n');
@@ -245,7 +248,7 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
   const client = (port: number, name: string) => ({
     'bootstrap.servers': `localhost:${port}`,
     'security.protocol': 'SASL_PLAINTEXT',
-    ...login(name, name, 'SCRAM-SHA-512'),
+    ...saslProperties(name, name, 'SCRAM-SHA-512'),
   });
   const addUser = (name: string) =>
     `kafka-configs --alter --user ${name} --add-config SCRAM-SHA-512=[password=${name}]`;
@@ -278,14 +281,14 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
     const page = await fetch(`http://localhost:${port}/_/hello`, { headers: { authorization } });
     expect(await page.text()).toContain(`ottla ui --bootstrap-server localhost:${port} `);
     // The tools give the same advice, and do not offer the file for the published port.
-    const local = localSettings([`localhost:${port}`], process);
+    const local = findLocalClientConfig([`localhost:${port}`], process);
     expect(splitWords(grant).slice(1, 5)).toEqual([
       '--bootstrap-server',
       local?.address,
       '--command-config',
       local?.file,
     ]);
-    expect(localExportLine([`localhost:${port}`], process)).toBeUndefined();
+    expect(commandConfigExportLine([`localhost:${port}`], process)).toBeUndefined();
   });
 
   test('users that have left the file are removed, and all others stay', async () => {
@@ -304,7 +307,7 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
       'ottla compose: users removed, because the file no longer has them: scripted\n',
     );
     expect((await compose('up', '-d')).stderr).toBe('');
-    const seen = ['app', 'scripted', 'admin', 'manual', 'other'].map((name) => topicsSeen(client(port, name)));
+    const seen = ['app', 'scripted', 'admin', 'manual', 'other'].map((name) => visibleTopics(client(port, name)));
     expect(await Promise.all(seen)).toEqual(['refused', 'refused', [], [], []]);
   });
 });
@@ -357,7 +360,7 @@ test('data with logins is not opened by a lost variable, and a restart names a c
     stderr: expect.stringMatching(/was served with authentication.*--no-users/),
   });
   expect((await compose('up', '-d', '--no-users')).code).toBe(0);
-  expect(await topicsSeen({ 'bootstrap.servers': `localhost:${port}` })).toEqual([]);
+  expect(await visibleTopics({ 'bootstrap.servers': `localhost:${port}` })).toEqual([]);
 }, 240_000);
 
 test.each([{ env: 'kafka.env' }, { variables: ['A=1'] }, { settings: './kafka.env' }])(

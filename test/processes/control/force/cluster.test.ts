@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../src/index.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { ottla, repository, serve } from '../../../support/processes.ts';
-import { PATIENT, until } from '../../../support/wait.ts';
+import { LONG_TIMEOUT, until } from '../../../support/wait.ts';
 
 let cluster: RunningCluster;
 let kafka: Kafka;
@@ -82,7 +82,7 @@ test('a consumer joins again after a rebalance, and as a new member after its ex
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => joins.push(payload.memberId));
   await consumer.subscribe({ topic: 'pay' });
   await consumer.run({ eachMessage: async () => {} });
-  await cluster.waitForGroup('billing', PATIENT);
+  await cluster.waitForGroup('billing', LONG_TIMEOUT);
   const [memberId] = await until('the consumer has joined', () => joins.length > 0 && joins.splice(0));
   expect(await post('/groups/billing/rebalance')).toMatchObject({ members: [{ memberId }] });
   expect(await until('it has joined again', () => joins.shift())).toBe(memberId);

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { listOffsetsAt, OffsetSpec } from '../../../../src/client/admin/topics/offsets.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
 import { startCluster } from '../../../../src/index.ts';
 import { markSeeding } from '../../../../src/instances/seeding.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from '../../../control/seeds/harness.ts';
@@ -56,7 +56,7 @@ test('serve writes each record once, although it was killed while it seeded; rea
   const ends = await withAdmin(broker.ready, (client) =>
     listOffsetsAt(client, [{ topic: 'many', partition: 0 }], OffsetSpec.LATEST),
   );
-  expect(allSucceeded(ends).get('many-0')?.offset).toBe(count);
+  expect(unwrapResults(ends).get('many-0')?.offset).toBe(count);
   expect(readFileSync(join(dataDir, 'ottla-seeds.json'), 'utf8')).not.toContain('unfinished');
 
   const server = ['--bootstrap-server', broker.bootstrap];

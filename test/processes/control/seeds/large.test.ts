@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../../src/client/admin/topics/offsets.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
 import { folderWith, seedFile, withAdmin } from '../../../control/seeds/harness.ts';
 import { ottla, serve } from '../../../support/processes.ts';
 
@@ -31,7 +31,7 @@ test('records pass a small heap at the start, by ottla seed and in a reseed; a b
   expect(await command('seed', 'third.yaml')).toMatchObject({ code: 1, stderr });
   const ends = await withAdmin(broker.ready, async (client) => {
     const partitions = (await listTopics(client)).map(({ name: topic }) => ({ topic, partition: 0 }));
-    return allSucceeded(await listOffsetsAt(client, partitions, OffsetSpec.LATEST));
+    return unwrapResults(await listOffsetsAt(client, partitions, OffsetSpec.LATEST));
   });
   expect(Object.fromEntries(Array.from(ends, ([name, { offset }]) => [name, offset]))).toEqual({
     'first-0': 2 * COUNT,

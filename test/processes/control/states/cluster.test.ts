@@ -1,12 +1,12 @@
 /** Goal: `restore` gives back the nodes, the network and the leaders of a cluster, and `clear` lasts through the death of all nodes. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeTopics } from '../../../../src/client/admin/topics/describe-topics.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
 import { type RunningCluster, startCluster } from '../../../../src/index.ts';
 import { call } from '../../../control/harness.ts';
 import { valuesOf, withAdmin } from '../../../control/seeds/harness.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
-import { PATIENT } from '../../../support/wait.ts';
+import { LONG_TIMEOUT } from '../../../support/wait.ts';
 
 let cluster: RunningCluster;
 let whole: string;
@@ -23,7 +23,7 @@ afterAll(() => cluster.close());
 const states = () => cluster.nodes.map(({ state }) => state);
 const placements = () =>
   withAdmin(cluster, async (client) => {
-    const { partitions = [] } = allSucceeded(await describeTopics(client, ['orders'])).get('orders') ?? {};
+    const { partitions = [] } = unwrapResults(await describeTopics(client, ['orders'])).get('orders') ?? {};
     return partitions.map(({ leader, replicas, isr }) => JSON.stringify([leader, replicas, isr.length]));
   });
 
@@ -69,6 +69,6 @@ test('cleared records do not come back after a kill of all nodes', async () => {
   await cluster.clear({ reseed: true });
   await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id)));
   await Promise.all(cluster.nodes.map(({ id }) => cluster.start(id)));
-  expect((await cluster.waitForRecords('prices', 1, PATIENT)).map(({ value }) => value)).toEqual(['cheap']);
-  expect(await cluster.waitForRecords('orders', 0, PATIENT)).toEqual([]);
+  expect((await cluster.waitForRecords('prices', 1, LONG_TIMEOUT)).map(({ value }) => value)).toEqual(['cheap']);
+  expect(await cluster.waitForRecords('orders', 0, LONG_TIMEOUT)).toEqual([]);
 });

@@ -6,12 +6,12 @@ import { type FileSystem, nodeFileSystem } from '../../../../src/base/system/fil
 import { clear } from '../../../../src/control/clear.ts';
 import { localOperations } from '../../../../src/control/remote.ts';
 import { Session } from '../../../../src/control/session.ts';
-import { remember } from '../../../../src/control/states/remember.ts';
+import { takeSnapshot } from '../../../../src/control/states/remember.ts';
 import { restore } from '../../../../src/control/states/restore.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../../src/protocol/messages/19-create-topics.ts';
-import { OPEN_ACCESS } from '../../../../src/security/setup/client-settings.ts';
+import { UNSECURED_LISTENER } from '../../../../src/security/setup/client-settings.ts';
 import { clusters } from '../../../broker/cluster-harness.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { produceBatch, readAll } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -20,7 +20,7 @@ const BIG_BYTES = 500_000;
 
 /** A broker whose disk is full while the topic `big` has its record, and which then cannot create the log of the topic `late`. */
 async function stuckBroker() {
-  const folder = temporaryFolder();
+  const folder = createTempDir();
   const big = join(folder, 'big-0');
   const sizeOf = (name: string): number => statSync(join(big, name), { throwIfNoEntry: false })?.size ?? 0;
   const isFull = (): boolean =>
@@ -35,14 +35,14 @@ async function stuckBroker() {
   const diskSpace = () => ({ totalBytes: 4_000_000, usableBytes: isFull() ? 0 : 3_000_000 });
   const node = { id: 1, roles: 'broker,controller', properties: { 'log.dirs': folder } };
   const broker = await (await plan([{ ...node, environment: { fileSystem, diskSpace } }])).start(1);
-  onTestFinished(() => broker.close().then(() => removeFolder(folder)));
+  onTestFinished(() => broker.close().then(() => removeTempDir(folder)));
   const { bootstrapServers } = broker;
   const session = new Session({
     kind: 'broker',
-    forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
+    connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => [['bootstrap.servers', bootstrapServers]],
     brokers: () => [{ id: 1, operations: localOperations(broker.operations), findings: async () => [] }],
-    folder: () => folder,
+    directory: () => folder,
   });
   const connection = await connect(broker);
   const create = (name: string) =>
@@ -51,7 +51,7 @@ async function stuckBroker() {
       timeoutMs: 30_000,
     });
   await create('big');
-  const state = await remember(session, {});
+  const state = await takeSnapshot(session, {});
   await produceBatch(connection, 'big', 0, ['x'.repeat(BIG_BYTES)]);
   await create('late');
   await until('the broker is stuck', () => !broker.operations.viewState().isReady);
@@ -68,7 +68,7 @@ test('calls that keep the records name the disk, and a restore frees it', { time
   const { session, state, folder, isFull, values } = await stuckBroker();
   const cause = `the disk of broker 1 is full (${folder})`;
   await Promise.all([
-    expect(remember(session, {})).rejects.toThrow(cause),
+    expect(takeSnapshot(session, {})).rejects.toThrow(cause),
     expect(restore(session, state, { keepRecords: true })).rejects.toThrow(cause),
   ]);
   expect(await values()).toHaveLength(1);

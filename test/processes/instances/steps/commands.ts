@@ -2,18 +2,18 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { isIdInUse } from '../../../../src/base/system/processes/process-identity.ts';
-import type { Finished } from '../../../support/processes.ts';
+import { isPidInUse } from '../../../../src/base/system/processes/process-identity.ts';
+import type { ProcessResult } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 import { isLive, type ModelInstance, type Plan } from '../model.ts';
 import type { Run } from '../run.ts';
 import { type Action, type Command, DEFAULT_CLUSTER, type Properties, variablesOf } from '../setups.ts';
 
-export function expectSuccess({ code }: Finished): void {
+export function expectSuccess({ code }: ProcessResult): void {
   expect(code, 'the exit code').toBe(0);
 }
 
-export function expectFailure({ code, stderr }: Finished, message: string | RegExp): void {
+export function expectFailure({ code, stderr }: ProcessResult, message: string | RegExp): void {
   expect(code, 'the exit code').toBe(1);
   expect(stderr).toMatch(message);
 }
@@ -25,13 +25,13 @@ export function writeFiles(plan: Plan, edits: Properties = {}): void {
 }
 
 /** Runs a command line with all options and variables. */
-export function runComplete(run: Run, plan: Plan, release?: string): Promise<Finished> {
+export function runComplete(run: Run, plan: Plan, release?: string): Promise<ProcessResult> {
   const all = plan.setup.complete(plan);
   const commands = release === undefined ? run.chooseValue(all) : (Object.values(all)[0] ?? []);
   return run.machine.run(commands, { cwd: plan.project, env: variablesOf(plan), release });
 }
 
-interface ActionResult extends Finished {
+interface ActionResult extends ProcessResult {
   /** The selected instance, when the command means another one without naming it. */
   readonly bypassed: ModelInstance | undefined;
 }
@@ -56,7 +56,7 @@ export async function runAction(
 
 /** The id of an ended process stays in use until its parent has reaped it. */
 export async function untilEnded(pids: readonly number[]): Promise<void> {
-  await until(`the processes ${pids} are gone`, () => !pids.some(isIdInUse));
+  await until(`the processes ${pids} are gone`, () => !pids.some(isPidInUse));
 }
 
 /** Expects the end of an instance's processes, and applies it to the model. */

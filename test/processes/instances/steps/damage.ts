@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { removeFolder } from '../../../support/processes.ts';
+import { removeTempDir } from '../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
 import { checkAsClient } from '../client-checks.ts';
 import { isLive, isMissing, type ModelInstance } from '../model.ts';
@@ -23,7 +23,7 @@ import { mayLackOptions, restart, start, startWithOptions } from './start.ts';
 import { kill, purge, stop } from './stop.ts';
 
 export const cleanTemporaryDirectories: Step = async ({ machine }) => {
-  for (const shell of [0, 1]) removeFolder(machine.temporaryDirectory(shell));
+  for (const shell of [0, 1]) removeTempDir(machine.temporaryDirectory(shell));
   return true;
 };
 
@@ -44,7 +44,7 @@ export const deleteDirectory: Step = async (run, instance) => {
   if (isMissing(instance) || (wasLive && IS_WINDOWS)) return false;
   // A running node could write into a half-deleted directory.
   renameSync(directory, `${directory}-deleted`);
-  removeFolder(`${directory}-deleted`);
+  removeTempDir(`${directory}-deleted`);
   // This is only the parent of its data directories.
   if (setup === CLASSIC) mkdirSync(directory);
   instance.state = 'deleted';

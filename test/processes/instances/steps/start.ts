@@ -3,14 +3,14 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { RELEASES } from '../../../releases/builds.ts';
-import type { Finished } from '../../../support/processes.ts';
+import type { ProcessResult } from '../../../support/processes.ts';
 import { BOB_PASSWORDS, emptyData, isLive, isMissing, type ModelInstance, type Plan } from '../model.ts';
 import type { Run, Step } from '../run.ts';
 import { CLASSIC, DEFAULT_CLUSTER, type Setup, variablesOf } from '../setups.ts';
 import { expectFailure, expectStopped, expectSuccess, runAction, runComplete, writeFiles } from './commands.ts';
 
 /** Expects an error that names the holder of the port. For the port of a stopped node, its advice must work. */
-async function expectPortError(run: Run, result: Finished, holder: ModelInstance): Promise<void> {
+async function expectPortError(run: Run, result: ProcessResult, holder: ModelInstance): Promise<void> {
   expectFailure(result, holder.name);
   if (holder.state !== 'degraded' || holder.setup.family !== 'cluster') return;
   // A second broker also needs the port of the running node, and either port may be reported.

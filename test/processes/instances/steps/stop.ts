@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { removeFolder } from '../../../support/processes.ts';
+import { removeTempDir } from '../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
 import { isLive, isMissing, type ModelInstance } from '../model.ts';
 import type { Run, Step } from '../run.ts';
@@ -80,7 +80,7 @@ export const purge: Step = async (run, instance) => {
   expect(filesBelow(directory), 'the remaining files').toEqual(hasNotes ? ['notes.txt'] : []);
   if (hasNotes) expect(readFileSync(notes, 'utf8')).toBe('mine');
   model.instances.delete(setup);
-  for (const path of [directory, `${machine.diskOf(setup.label)}-away`]) removeFolder(path);
+  for (const path of [directory, `${machine.diskOf(setup.label)}-away`]) removeTempDir(path);
   if (model.selected === instance) {
     expectSuccess(await machine.call(['profile', 'use', '--none']));
     model.selected = undefined;

@@ -1,6 +1,6 @@
 /** The steps that use an instance, and neither start nor stop it. */
 import { expect } from 'vitest';
-import { login } from '../../../support/logins.ts';
+import { saslProperties } from '../../../support/logins.ts';
 import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, isMissing, type ModelInstance } from '../model.ts';
 import type { Step } from '../run.ts';
 import { expectFailure, expectSuccess } from './commands.ts';
@@ -15,7 +15,7 @@ export const select: Step = async ({ model, machine }, instance) => {
 /** ottla has no client settings for the users of a properties file. */
 function credentialsFor({ setup, security }: ModelInstance): string[] {
   if (setup.family !== 'scripts' || security === 'plaintext') return [];
-  const properties = { 'security.protocol': 'SASL_PLAINTEXT', ...login('admin', ADMIN_PASSWORD) };
+  const properties = { 'security.protocol': 'SASL_PLAINTEXT', ...saslProperties('admin', ADMIN_PASSWORD) };
   return Object.entries(properties).flatMap(([name, value]) => ['-X', `${name}=${value}`]);
 }
 

@@ -3,8 +3,8 @@ import { connect, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { findSocketOwners, ownersByLsof } from '../../../../src/base/system/processes/socket-owners.ts';
 import type { ClientSummary } from '../../../../src/page/api.ts';
-import type { SeenConnection } from '../../../../src/page/clients/api.ts';
-import { findApplications, type KnownMember } from '../../../../src/page/clients/applications.ts';
+import type { ObservedConnection } from '../../../../src/page/clients/api.ts';
+import { findApplications, type MemberInfo } from '../../../../src/page/clients/applications.ts';
 import { listClients } from '../../../../src/page/clients/client-list.ts';
 import { programOf } from '../../../../src/page/clients/names.ts';
 import { isMissing } from '../../../support/processes.ts';
@@ -22,7 +22,7 @@ interface Facts {
 
 const NONE: readonly string[] = [];
 
-function seen(clientId: string, facts: Facts): SeenConnection {
+function seen(clientId: string, facts: Facts): ObservedConnection {
   const { pid, host = '10.0.0.1', software = 'librdkafka', reads, writes, group, isClosed = false } = facts;
   const use = { recordsPerSecond: 0, idleMs: 0 };
   return {
@@ -50,7 +50,7 @@ function seen(clientId: string, facts: Facts): SeenConnection {
 }
 
 /** Each application as `READS > NAME > WRITES`. */
-function boxes(connections: readonly SeenConnection[], members: readonly KnownMember[] = []): string[] {
+function boxes(connections: readonly ObservedConnection[], members: readonly MemberInfo[] = []): string[] {
   const texts = findApplications(connections, members, new Map()).map(({ name, clients }) => {
     const topics = (kind: 'reads' | 'writes') => [
       ...new Set(clients.flatMap((it) => it[kind].map(({ topic }) => topic))),
@@ -60,7 +60,7 @@ function boxes(connections: readonly SeenConnection[], members: readonly KnownMe
   return texts.sort();
 }
 
-test.each<[string, SeenConnection[], string[][]]>([
+test.each<[string, ObservedConnection[], string[][]]>([
   ['a reader with a name', [seen('billing', { pid: 1, reads: 'a' })], [['g']]],
   ['a writer with the same name', [seen('billing', { pid: 1, writes: 'b' })], [['g']]],
   ['a reader without a name', [seen('rdkafka', { pid: 1, reads: 'a' })], [['g']]],
@@ -78,7 +78,7 @@ test.each<[string, SeenConnection[], string[][]]>([
 const software = 'apache-kafka-java';
 const THREAD = 'count-0b9a7c1e-1111-4222-8333-444455556666-StreamThread-1';
 
-test.each<[string, SeenConnection[], string[]]>([
+test.each<[string, ObservedConnection[], string[]]>([
   [
     'default ids in one process',
     [
@@ -123,7 +123,7 @@ test.each<[string, SeenConnection[], string[]]>([
     [seen(`${THREAD}-consumer`, { software, reads: 'a' }), seen(`${THREAD}-producer`, { software, writes: 'b' })],
     ['a > count > b'],
   ],
-  ...[THREAD, 'count-StreamThread-1'].map((thread): [string, SeenConnection[], string[]] => [
+  ...[THREAD, 'count-StreamThread-1'].map((thread): [string, ObservedConnection[], string[]] => [
     `the reader of changelogs beside ${thread}`,
     [
       seen(`${thread}-producer`, { software, writes: 'log' }),
@@ -164,7 +164,13 @@ test('the instances of an application are told apart by their process, else by t
     seen('rdkafka', { ...place, group: 'g' }),
   );
   const applications = findApplications(connections, [], new Map());
-  const list = listClients({ applications, connections, backlogs: undefined, error: undefined, silentBrokers: [] });
+  const list = listClients({
+    applications,
+    connections,
+    lagSnapshot: undefined,
+    error: undefined,
+    unresponsiveBrokers: [],
+  });
   expect(list.applications.map((it) => it.connections.map(({ instance }) => instance))).toEqual([
     ['app1.py, process 1', 'app2.py, process 2', 'at 10.0.0.9'],
   ]);

@@ -3,14 +3,14 @@ import { describeConsumerGroups } from '../../../../src/client/admin/groups/desc
 import { listConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { createTopics } from '../../../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient, partitionName } from '../../../../src/client/index.ts';
-import { allSucceeded } from '../../../../src/client/results.ts';
+import { unwrapResults } from '../../../../src/client/results.ts';
 import type { MetadataResponse } from '../../../../src/protocol/messages/03-metadata.ts';
 import type { JoinGroupResponse } from '../../../../src/protocol/messages/11-join-group.ts';
 import { TestCluster } from '../../../support/clusters.ts';
 import { freePort, ottla } from '../../../support/processes.ts';
 import { connectTo, produceBatch } from '../../../support/raw-client.ts';
 import { untilInSync, untilSettled } from '../../../support/settled.ts';
-import { answer } from '../../../support/side-by-side.ts';
+import { sendRawRequest } from '../../../support/side-by-side.ts';
 import { type Scenario, SURVIVOR, VICTIM, valueAt } from './scenario.ts';
 
 const BATCH_BYTES = 32_000;
@@ -40,7 +40,7 @@ export class LedgerCluster {
   }
 
   async #createTopic(name: string, replicas: Scenario['replicas']): Promise<void> {
-    allSucceeded(await createTopics(this.#client, [{ name, replicaAssignments: new Map(replicas.entries()) }]));
+    unwrapResults(await createTopics(this.#client, [{ name, replicaAssignments: new Map(replicas.entries()) }]));
     await untilSettled(this.nodes.bootstrap);
   }
 
@@ -68,12 +68,12 @@ export class LedgerCluster {
   }
 
   async committedOffsets(name: string, { replicas }: Scenario): Promise<number[]> {
-    const offsets = allSucceeded(await listConsumerGroupOffsets(this.#client, new Map([[name, undefined]]))).get(name);
+    const offsets = unwrapResults(await listConsumerGroupOffsets(this.#client, new Map([[name, undefined]]))).get(name);
     return replicas.map((_, partition) => offsets?.get(partitionName(name, partition))?.committed?.offset ?? 0);
   }
 
   async memberCount(groupId: string): Promise<number> {
-    return allSucceeded(await describeConsumerGroups(this.#client, [groupId])).get(groupId)?.members.length ?? 0;
+    return unwrapResults(await describeConsumerGroups(this.#client, [groupId])).get(groupId)?.members.length ?? 0;
   }
 
   /** Adds a pending member (KIP-394), for which the next rebalance of a classic group waits. Returns a function that removes it. */
@@ -82,14 +82,18 @@ export class LedgerCluster {
     const timeouts = { sessionTimeoutMs: 120_000, rebalanceTimeoutMs: 120_000 };
     const request = { groupId, memberId: '', protocolType: 'consumer', protocols, ...timeouts };
     for (const address of this.nodes.bootstrap.split(',')) {
-      const { memberId } = (await answer(address, [11, 4, request])) as Partial<JoinGroupResponse>;
-      if (memberId) return () => answer(address, [13, 2, { groupId, memberId }]);
+      const { memberId } = (await sendRawRequest(address, [11, 4, request])) as Partial<JoinGroupResponse>;
+      if (memberId) return () => sendRawRequest(address, [13, 2, { groupId, memberId }]);
     }
     throw new Error(`no broker accepted a pending member of ${groupId}`);
   }
 
   async isVictimFenced(): Promise<boolean> {
-    const { brokers } = (await answer(this.#addressOf(SURVIVOR), [3, 4, { topics: [] }])) as Partial<MetadataResponse>;
+    const { brokers } = (await sendRawRequest(this.#addressOf(SURVIVOR), [
+      3,
+      4,
+      { topics: [] },
+    ])) as Partial<MetadataResponse>;
     return brokers?.length === 1;
   }
 

@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { NEVER_MS } from '../../../support/wait.ts';
 import { type ConsumerPlan, type Scenario, valueAt } from './scenario.ts';
 
@@ -44,13 +44,13 @@ function commandLine(scenario: Scenario, { tool, end, count }: ConsumerPlan, tar
 }
 
 function openPipe(): [read: number, write: number] {
-  const directory = temporaryFolder();
+  const directory = createTempDir();
   const path = join(directory, 'stdout');
   try {
     execFileSync('mkfifo', [path]);
     return [openSync(path, constants.O_RDONLY | constants.O_NONBLOCK), openSync(path, constants.O_WRONLY)];
   } finally {
-    removeFolder(directory);
+    removeTempDir(directory);
   }
 }
 

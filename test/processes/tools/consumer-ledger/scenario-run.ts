@@ -186,10 +186,10 @@ export async function runScenarios(
   try {
     await phase((run) => run.beforeOutage());
     if (scenarios.some(({ outage }) => outage !== undefined)) {
-      await cluster.nodes.verb('kill', `${VICTIM}`);
+      await cluster.nodes.runSubcommand('kill', `${VICTIM}`);
       const fenced = waitFor('the dead broker is fenced', () => cluster.isVictimFenced());
       await Promise.all([fenced, phase((run) => run.duringOutage(fenced))]);
-      await cluster.nodes.verb('start', `${VICTIM}`);
+      await cluster.nodes.runSubcommand('start', `${VICTIM}`);
       await phase((run) => run.afterOutage());
       await cluster.restoreLeaders();
     }

@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { HTTP_SIGN } from '../../../../src/base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../../../src/base/own-clients.ts';
 import { ConfigResourceType, describeConfigs } from '../../../../src/client/admin/configs.ts';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
@@ -15,16 +15,16 @@ import type { Diagnosis } from '../../../../src/page/api.ts';
 import { fastForwardClock } from '../../../support/fast-forward-clock.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { type OttlaOptions, ottla } from '../../../support/ottla.ts';
-import { freePort, removeFolder, ottla as spawnOttla, temporaryFolder } from '../../../support/processes.ts';
-import { withOwnInstances } from '../../../support/system.ts';
+import { createTempDir, freePort, removeTempDir, ottla as spawnOttla } from '../../../support/processes.ts';
+import { isolatedInstancesEnv } from '../../../support/system.ts';
 
 let folder: string;
 let env: Record<string, string>;
 beforeAll(() => {
-  folder = temporaryFolder();
-  env = withOwnInstances(folder);
+  folder = createTempDir();
+  env = isolatedInstancesEnv(folder);
 });
-afterAll(() => removeFolder(folder));
+afterAll(() => removeTempDir(folder));
 
 const run = (address: string, argv: readonly string[] = [], options: OttlaOptions = {}) =>
   ottla(['doctor', ...argv], { address, env, columns: 100, ...options });
@@ -74,7 +74,7 @@ describe('a broker that answers', () => {
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', plain.bootstrapServers]]));
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
     const [configs] = await describeConfigs(client, [{ type: ConfigResourceType.BROKER, name: '' }], {
-      names: [HTTP_SIGN],
+      names: [SERVES_HTTP_CONFIG],
     });
     client.close();
     expect(configs).toMatchObject({ error: undefined, entries: [] });

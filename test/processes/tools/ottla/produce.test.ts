@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { attempt } from '../../../../src/base/errors.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { BackgroundProcess, removeFolder, repository, run, temporaryFolder } from '../../../support/processes.ts';
+import { BackgroundProcess, createTempDir, removeTempDir, repository, run } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
 
 describe.skipIf(process.platform === 'win32')('ottla produce', () => {
@@ -12,11 +12,11 @@ describe.skipIf(process.platform === 'win32')('ottla produce', () => {
   let cwd: string;
   beforeAll(async () => {
     broker = await startBroker();
-    cwd = temporaryFolder();
+    cwd = createTempDir();
   });
   afterAll(async () => {
     await broker.close();
-    removeFolder(cwd);
+    removeTempDir(cwd);
   });
 
   const argv = (topic: string) => [

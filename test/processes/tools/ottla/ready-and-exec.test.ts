@@ -8,22 +8,22 @@ import { identifyProcess } from '../../../../src/base/system/processes/process-i
 import { ADDRESS_VARIABLES, addressVariables, REGISTRY_VARIABLES } from '../../../../src/tools/ottla/exec/variables.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   serve,
-  temporaryFolder,
 } from '../../../support/processes.ts';
-import { IS_WINDOWS, withOwnInstances } from '../../../support/system.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
 
 let folder: string;
 let env: NodeJS.ProcessEnv;
 beforeEach(() => {
-  folder = temporaryFolder();
-  env = withOwnInstances(folder);
+  folder = createTempDir();
+  env = isolatedInstancesEnv(folder);
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 /** The files of ottla. Newer versions of Node keep compiled code in the temporary folder, too. */
 const ours = () => readdirSync(folder).filter((name) => name.startsWith('ottla-'));

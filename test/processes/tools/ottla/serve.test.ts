@@ -9,25 +9,25 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../../src/base/system/processes/process-identity.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   serve,
-  temporaryFolder,
 } from '../../../support/processes.ts';
-import { IS_WINDOWS, withOwnInstances, withSlashes, withTemporaryFolder } from '../../../support/system.ts';
+import { IS_WINDOWS, isolatedInstancesEnv, tempDirEnv, withSlashes } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
 
 const folders: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeFolder(folder);
+  for (const folder of folders.splice(0)) removeTempDir(folder);
 });
 
 function folder(): string {
-  const made = temporaryFolder();
+  const made = createTempDir();
   folders.push(made);
   return made;
 }
@@ -76,7 +76,7 @@ describe('a stop', () => {
   test('of an ephemeral broker removes all its files', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'ottla-parent-'));
     folders.push(parent);
-    const broker = await serve(['--topic', 'gone:1'], { env: withTemporaryFolder(parent) });
+    const broker = await serve(['--topic', 'gone:1'], { env: tempDirEnv(parent) });
     // Newer versions of Node keep compiled code there, too, and on Windows each process has a mark.
     const ours = () => readdirSync(parent).filter((name) => /^ottla-(?!process-)/.test(name));
     // The data folder, and the file with which tools find the broker.
@@ -103,7 +103,7 @@ describe('messages for people', () => {
   test.skipIf(IS_WINDOWS)('the printed commands work without changes, and without an address', async () => {
     // With an ottla on the PATH, the commands would begin with its bare name.
     const path = (process.env['PATH'] ?? '').split(delimiter).filter((entry) => !existsSync(join(entry, 'ottla')));
-    const env = withOwnInstances(folder());
+    const env = isolatedInstancesEnv(folder());
     const broker = start(['--port', '0', '--ephemeral'], { ...env, PATH: path.join(delimiter) });
     await until('the commands are there', () => broker.stderr.includes('Ctrl-C stops'));
     const [create = '', produce = ''] = broker.stderr.split('\n').filter((line) => line.startsWith('  '));
@@ -207,7 +207,7 @@ describe('messages for people', () => {
 });
 
 test('kafka-server-stop stops all brokers on this machine and waits; without a broker it fails', async () => {
-  const env = withOwnInstances(folder());
+  const env = isolatedInstancesEnv(folder());
   const data = folder();
   const broker = start(['--port', '0', '--data-dir', data], env);
   await broker.untilPrinted(/ready on/);
@@ -293,7 +293,7 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     expect(await failure(['--config', absent])).toBe(`ottla serve: ${absent} does not exist\n`);
     expect(await failure(['--config', parent])).toBe(`ottla serve: ${parent} is a directory, not a file\n`);
     // Node 22 and newer would create the folder for their own cache.
-    const env = { ...withTemporaryFolder(absent), NODE_DISABLE_COMPILE_CACHE: '1' };
+    const env = { ...tempDirEnv(absent), NODE_DISABLE_COMPILE_CACHE: '1' };
     expect(await failure(['--ephemeral', '--port', '0'], env)).toBe(
       `ottla serve: cannot write to the temporary directory: ${absent} does not exist. Set ${IS_WINDOWS ? 'TEMP' : 'TMPDIR'} to a writable directory.\n`,
     );

@@ -9,7 +9,7 @@ import { commandsOf } from '../../../../src/cluster/compose/shell/shell.ts';
 import { COMMANDS } from '../../../../src/tools/commands.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { withOwnInstances } from '../../../support/system.ts';
+import { isolatedInstancesEnv } from '../../../support/system.ts';
 import { SIDES, type Side, twoBrokers, type Variables } from '../../../support/two-brokers.ts';
 
 const SEED = seedOf(1, 'OTTLA_TARGET_SEED');
@@ -66,7 +66,7 @@ const WAYS: Record<string, Spelling[]> = {
     ...variable('OTTLA_PROFILE', (side) => `local-${side}`),
   ],
   'ottla profile use': [(side) => ({ env: { XDG_CONFIG_HOME: settings.get(side) } })],
-  'the broker that runs here': [(side) => ({ env: withOwnInstances(machines.get(side)?.['TMPDIR'] ?? '') })],
+  'the broker that runs here': [(side) => ({ env: isolatedInstancesEnv(machines.get(side)?.['TMPDIR'] ?? '') })],
 };
 const ON_THE_LINE = ['--bootstrap-server', '-X', '--profile', '--command-config'];
 
@@ -177,7 +177,7 @@ describe(`with the seed ${SEED}`, () => {
       // The options stand before a subcommand of Kafka's tools, except in kafka-cluster.
       const hasOptionsFirst = /^usage: /m.test(HELPS.get(name) ?? '') && name !== 'kafka-cluster';
       const argv = [...before, name, ...(hasOptionsFirst ? [...after, ...line] : [...line, ...after])];
-      const call = { env, isWatched: true, stdin: 'a\n', mayBeEndless: true };
+      const call = { env, isStderrTerminal: true, stdin: 'a\n', mayBeEndless: true };
       const first = await run(argv, call);
       // A consumer's perf test may use up its millisecond before it has connected. Only then is a longer run worth its time.
       const patient = argv.map((word, i) => (argv[i - 1] === '--timeout' ? '5000' : word));

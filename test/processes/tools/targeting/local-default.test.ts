@@ -8,23 +8,23 @@ import { systemClock } from '../../../../src/base/clock.ts';
 import { processScope } from '../../../../src/base/system/files/runtime-directory.ts';
 import { defaultDirectory } from '../../../../src/base/system/files/user-directories.ts';
 import { identifyChild, identifyProcess } from '../../../../src/base/system/processes/process-identity.ts';
-import { openMark } from '../../../../src/base/system/processes/process-mark.ts';
+import { openMarker } from '../../../../src/base/system/processes/process-mark.ts';
 import { registerNode } from '../../../../src/instances/running-nodes.ts';
 import type { TerminalFlags } from '../../../../src/tools/framework/context.ts';
 import { runKafkaTool } from '../../../../src/tools/kafka/runner/run-tool.ts';
 import type { ParsingTool } from '../../../../src/tools/kafka/runner/tool.ts';
 import { findTarget } from '../../../../src/tools/targeting/target.ts';
 import { loadTool } from '../../../support/commands.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
-import { IS_WINDOWS, withOwnInstances } from '../../../support/system.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let env: Record<string, string>;
 beforeEach(() => {
-  env = withOwnInstances(temporaryFolder());
+  env = isolatedInstancesEnv(createTempDir());
 });
-afterEach(() => removeFolder(env['TMPDIR'] ?? ''));
+afterEach(() => removeTempDir(env['TMPDIR'] ?? ''));
 
 const entries = () => join(defaultDirectory('run', env) ?? '', processScope());
 const broker = (bootstrapServers: string, clusterId = 'a', startedAtMs = 1) => ({
@@ -83,7 +83,7 @@ describe('the default address', () => {
 
   test('ignores a killed broker, whose entry the next broker removes', async () => {
     // On Windows a process is proven by the mark that it has inherited.
-    const mark = IS_WINDOWS ? openMark() : undefined;
+    const mark = IS_WINDOWS ? openMarker() : undefined;
     const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], {
       stdio: ['ignore', mark?.descriptor],
     });
@@ -120,7 +120,7 @@ describe('the default address', () => {
   test('a broker runs even if its entry cannot be written', () => {
     writeFileSync(join(env['TMPDIR'] ?? '', 'ottla'), '');
     expect(() => registerNode(env, broker('127.0.0.1:5001'))()).not.toThrow();
-    expect(() => registerNode(withOwnInstances('/proc/none'), broker('127.0.0.1:5001'))()).not.toThrow();
+    expect(() => registerNode(isolatedInstancesEnv('/proc/none'), broker('127.0.0.1:5001'))()).not.toThrow();
   });
 });
 

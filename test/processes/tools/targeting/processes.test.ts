@@ -2,28 +2,28 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
+  createTempDir,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../../support/processes.ts';
-import { IS_WINDOWS, withTemporaryFolder } from '../../../support/system.ts';
+import { IS_WINDOWS, tempDirEnv } from '../../../support/system.ts';
 
 const OTTLA = join(repository, 'bin/ottla');
 let folder: string;
 let env: NodeJS.ProcessEnv;
 let guarded: ServedBroker;
 beforeAll(async () => {
-  folder = temporaryFolder();
-  env = { ...withTemporaryFolder(folder), XDG_CONFIG_HOME: folder, XDG_DATA_HOME: folder };
+  folder = createTempDir();
+  env = { ...tempDirEnv(folder), XDG_CONFIG_HOME: folder, XDG_DATA_HOME: folder };
   guarded = await serve(['--name', 'shop', '--user', 'alice:secret', '--topic', 'guarded'], { env });
 });
 afterAll(async () => {
   await guarded.stop();
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 test('the name of a protected local broker brings its login', async () => {

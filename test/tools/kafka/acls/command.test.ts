@@ -3,16 +3,16 @@
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool } from '../../../../src/tools/kafka/acls/command.ts';
-import { GuardedBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/guarded-broker.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const person = { answer: false };
 answerPrompts(() => person.answer);
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 beforeAll(async () => {
-  broker = await GuardedBroker.start();
+  broker = await SecuredBroker.start();
 });
 afterAll(() => broker.close());
 

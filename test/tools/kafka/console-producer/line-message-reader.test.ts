@@ -117,13 +117,13 @@ test('the cutter finds the key and value that the reader finds, in generated lin
     if (random.int(4) > 0) properties.set('parse.key', 'true');
     if (marker !== separator && random.int(2) > 0) properties.set('null.marker', marker);
     const lineReader = new LineMessageReader(properties);
-    const { cutter } = lineReader;
+    const { splitter } = lineReader;
     const source = Buffer.from(`.${line}${separator}`);
     const part = (start: number, length: number) => (length < 0 ? null : source.subarray(start, start + length));
-    if (cutter?.cut(source, 1, 1 + Buffer.byteLength(line))) {
+    if (splitter?.split(source, 1, 1 + Buffer.byteLength(line))) {
       const found = {
-        key: part(cutter.keyStart, cutter.keyLength),
-        value: part(cutter.valueStart, cutter.valueLength),
+        key: part(splitter.keyStart, splitter.keyLength),
+        value: part(splitter.valueStart, splitter.valueLength),
       };
       expect({ ...found, headers: [] }).toEqual(lineReader.read(line));
     } else expect(() => lineReader.read(line)).toThrow('No key separator');

@@ -1,6 +1,6 @@
 /** Goal: through a pipe, an error is printed with its causes as Kafka's tools print it, but without stack lines. */
 import { expect, test } from 'vitest';
-import { closedError, finalError, namedError, timeoutError } from '../../../../src/network/errors.ts';
+import { asNonRetriable, closedError, namedError, timeoutError } from '../../../../src/network/errors.ts';
 import { tool as groups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
 import { executionException, javaTrace } from '../../../../src/tools/kafka/java/errors.ts';
 import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
@@ -27,7 +27,7 @@ test("each cause has its own line, except Node's own errors", () => {
   expect(javaTrace(executionException(missing))).toBe(
     `java.util.concurrent.ExecutionException: ${text}\nCaused by: ${text}`,
   );
-  expect(javaTrace(finalError(timeoutError('too late', new Error('inner'))))).toBe(
+  expect(javaTrace(asNonRetriable(timeoutError('too late', new Error('inner'))))).toBe(
     'org.apache.kafka.common.errors.TimeoutException: too late',
   );
   expect(javaTrace(closedError())).not.toContain('Caused by');

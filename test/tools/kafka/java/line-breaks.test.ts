@@ -1,6 +1,6 @@
 /** Goal: texts break where Java's line BreakIterator breaks them; the expected values were recorded from Java. */
 import { expect, test } from 'vitest';
-import { breakPieces } from '../../../../src/tools/kafka/java/line-breaks.ts';
+import { splitAtLineBreaks } from '../../../../src/tools/kafka/java/line-breaks.ts';
 
 test.each([
   'host1:|port1,|host2:|port2',
@@ -18,5 +18,5 @@ test.each([
   '[{"topic": |"foo", |"partition": |1}],',
   '1,000.5|x',
 ])('%s', (withBars) => {
-  expect(breakPieces(withBars.replaceAll('|', '')).join('|')).toBe(withBars);
+  expect(splitAtLineBreaks(withBars.replaceAll('|', '')).join('|')).toBe(withBars);
 });

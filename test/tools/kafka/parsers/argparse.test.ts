@@ -1,14 +1,14 @@
 /** Goal: tools that use argparse4j parse command lines and print usage and help as Kafka's do. */
 import { describe, expect, test } from 'vitest';
 import { METADATA_QUORUM_PARSER } from '../../../../src/tools/kafka/metadata-quorum/options.ts';
-import { WordReader } from '../../../../src/tools/kafka/parsers/added-options.ts';
+import { ArgReader } from '../../../../src/tools/kafka/parsers/added-options.ts';
 import { argparseHelp, argparseUsage, wrapJustified } from '../../../../src/tools/kafka/parsers/argparse/help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText } from '../../../../src/tools/kafka/parsers/argparse/parser.ts';
 import type { ArgumentParser } from '../../../../src/tools/kafka/parsers/argparse/types.ts';
 import { STORAGE_PARSER } from '../../../../src/tools/kafka/storage/options.ts';
 
 const parseArguments = (parser: ArgumentParser, argv: readonly string[]) =>
-  new ArgumentScan(parser, new WordReader(argv)).finish();
+  new ArgumentScan(parser, new ArgReader(argv)).finish();
 
 function refusal(parser: typeof STORAGE_PARSER, ...argv: string[]): string {
   try {

@@ -10,7 +10,7 @@ function parseOptions<D extends OptionDeclarations>(declarations: D, argv: reado
   const line = tokenize(declarations, argv);
   const parsed = new ParsedOptions(declarations, line);
   checkOptions(parsed);
-  return Object.assign(parsed, { words: line.words });
+  return Object.assign(parsed, { words: line.args });
 }
 
 const OPTIONS = {

@@ -25,9 +25,9 @@ function toolThat(run: (io: CommandContext) => Promise<number> | number): Tool {
     name: 'kafka-test',
     summary: '',
     examples: {},
-    answersInJson: true,
+    supportsJsonOutput: true,
     options: {},
-    helpSentence: '',
+    helpMessage: '',
     parserErrors: 'message',
   } as const;
   return joptTool(spec, async (_line, io) => run(io));

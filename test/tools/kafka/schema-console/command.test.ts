@@ -21,8 +21,8 @@ beforeEach(async () => {
 });
 
 const ottla = ottlaWith(() => ({
-  cwd: bench.folder,
-  env: { XDG_CONFIG_HOME: bench.folder },
+  cwd: bench.directory,
+  env: { XDG_CONFIG_HOME: bench.directory },
   defaultAddress: bench.broker.bootstrapServers,
 }));
 /** A word that is no option is a property. */
@@ -55,7 +55,7 @@ const SCHEMAS = {
 const ORDER = `value.schema=${SCHEMAS.avro}`;
 
 test.each(Object.entries(SCHEMAS))('%s stops at a line that does not fit, and names it', async (format, schema) => {
-  writeFileSync(join(bench.folder, format), schema);
+  writeFileSync(join(bench.directory, format), schema);
   const words = [
     `value.schema.file=${format}`,
     'value.subject.name.strategy=io.confluent.kafka.serializers.subject.TopicRecordNameStrategy',

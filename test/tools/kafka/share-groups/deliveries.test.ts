@@ -2,16 +2,16 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.ts';
-import { askForDeliveries, explainDeliveries } from '../../../../src/doctor/share-deliveries.ts';
+import { explainDeliveries, fetchDeliveries } from '../../../../src/doctor/share-deliveries.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { registerNode } from '../../../../src/instances/running-nodes.ts';
 import { tool } from '../../../../src/tools/kafka/share-groups/command.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { busyQueue, type ShareQueue } from '../../../support/share-queue.ts';
-import { withOwnInstances } from '../../../support/system.ts';
+import { isolatedInstancesEnv } from '../../../support/system.ts';
 import { type CapturedOptions, runCaptured } from '../../../support/tool-io.ts';
 
-const env = withOwnInstances(temporaryFolder());
+const env = isolatedInstancesEnv(createTempDir());
 let broker: Broker;
 let queue: ShareQueue;
 
@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(async () => {
   queue?.close();
   await broker?.close();
-  removeFolder(env.TMPDIR);
+  removeTempDir(env.TMPDIR);
 });
 
 async function describeJobs(options: CapturedOptions, ...args: string[]): Promise<string> {
@@ -62,7 +62,7 @@ test('a pipe, and a broker that does not serve its page, show only the lag', asy
 });
 
 test('a full window names the record that holds it up', async () => {
-  const found = await askForDeliveries([{ address: broker, route: {}, clock: systemClock }], 'jobs');
+  const found = await fetchDeliveries([{ address: broker, route: {}, clock: systemClock }], 'jobs');
   expect(
     explainDeliveries(
       found.map((partition) => ({ ...partition, isFull: true })),

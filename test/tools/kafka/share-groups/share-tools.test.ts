@@ -72,7 +72,7 @@ describe('groups of several kinds', () => {
 
 describe.concurrent('kafka-console-share-consumer', () => {
   test('a new group says that it skips old records, and its advice works', async () => {
-    const { code, stderr } = await bench.runUntilTold(
+    const { code, stderr } = await bench.runUntilStderr(
       shareConsumer,
       '--topic jobs --group new'.split(' '),
       /latest offset/,
@@ -92,7 +92,7 @@ describe.concurrent('kafka-console-share-consumer', () => {
     const settings = { 'bootstrap.servers': bench.broker.bootstrapServers, 'group.id': 'busy' };
     const other = await ShareConsumer.create(new Map(Object.entries(settings)), ['jobs']);
     await other.poll(30_000, () => {});
-    const { stderr } = await bench.runUntilTold(shareConsumer, '--topic jobs --group busy'.split(' '), /waiting/);
+    const { stderr } = await bench.runUntilStderr(shareConsumer, '--topic jobs --group busy'.split(' '), /waiting/);
     await other.close();
     expect(stderr).toContain('3 records unfinished, but other members hold the locks; a lock lasts 30 s');
   });

@@ -59,8 +59,8 @@ describe('readers', () => {
 
   test('a person who waits is told for which transaction', async () => {
     const [own, kafkas] = await Promise.all([
-      bench.runUntilTold(consume, ['orders'], HELD_BACK),
-      bench.runUntilTold(
+      bench.runUntilStderr(consume, ['orders'], HELD_BACK),
+      bench.runUntilStderr(
         consoleConsumer,
         '--topic orders --partition 0 --isolation-level read_committed'.split(' '),
         HELD_BACK,
@@ -77,7 +77,7 @@ describe('readers', () => {
       '--alter --group workers --add-config share.isolation.level=read_committed,share.auto.offset.reset=earliest',
     );
     const heldBack = 'held back until the open transaction of boss ends';
-    const { stderr } = await bench.runUntilTold(
+    const { stderr } = await bench.runUntilStderr(
       shareConsumer,
       '--topic jobs --group workers'.split(' '),
       /waiting|held back/,

@@ -15,7 +15,7 @@ import {
 } from '../../../../src/client/admin/security/acls.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { readAcls } from '../../../../src/operations/change-acls.ts';
-import { GuardedBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/guarded-broker.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 
 const TARGET: Acl = {
@@ -60,10 +60,10 @@ const HOST = '--allow-host 10.0.0.1';
 const READ = '--operation Read';
 const ORDERS = '--topic orders --resource-pattern-type literal';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 let admin: KafkaClient;
 beforeAll(async () => {
-  broker = await GuardedBroker.start();
+  broker = await SecuredBroker.start();
   admin = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.address('PLAINTEXT')]]));
 });
 beforeEach(() =>

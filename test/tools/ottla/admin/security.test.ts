@@ -1,19 +1,19 @@
 /** Goal: `ottla acls` and `ottla users` change only what the line says, never show a password, and say why they cannot work. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/base/kafka-error.ts';
-import { withPermission } from '../../../../src/operations/outcome.ts';
-import { GuardedBroker, loginSettings } from '../../../support/guarded-broker.ts';
+import { withPermissionHint } from '../../../../src/operations/outcome.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 /** It has no authorizer and no SASL listener. */
 let open: ToolBench;
 beforeAll(async () => {
-  broker = await GuardedBroker.start({
+  broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256',
     'listener.name.login.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
   });
@@ -126,7 +126,7 @@ describe('acls', () => {
 describe('users', () => {
   const canAuthenticate = async (user: string, password: string): Promise<boolean> => {
     const jaas = `${SCRAM_MODULE} required username="${user}" password="${password}";`;
-    const settings = { ...loginSettings(user), 'sasl.mechanism': 'SCRAM-SHA-256', 'sasl.jaas.config': jaas };
+    const settings = { ...saslPlainSettings(user), 'sasl.mechanism': 'SCRAM-SHA-256', 'sasl.jaas.config': jaas };
     return (await ottla(`topics ${through(settings)}`)).code === 0;
   };
 
@@ -203,7 +203,7 @@ test.each([
   ['configs get -t a', 'DescribeConfigs on topic a'],
   ['configs set log.retention.ms=1d --broker default', 'AlterConfigs on the cluster'],
 ])("%s names the missing permission, with the broker's message", async (line, permission) => {
-  const { code, stderr } = await ottla(`${line} ${through(loginSettings('bob'))}`);
+  const { code, stderr } = await ottla(`${line} ${through(saslPlainSettings('bob'))}`);
   expect([code, stderr]).toEqual([
     1,
     expect.stringMatching(new RegExp(`permission ${permission} \\(.*(?:authorization failed|needs DESCRIBE)`)),
@@ -223,7 +223,7 @@ test('a denied change of a topic names the missing permission', async () => {
     ['delete seen', 'Delete on topic seen'],
     ['empty seen', 'Delete on topic seen'],
   ])
-    expect(await ottla(`topics ${line} ${through(loginSettings('carol'))}`)).toMatchObject(
+    expect(await ottla(`topics ${line} ${through(saslPlainSettings('carol'))}`)).toMatchObject(
       failure(`lack the permission ${permission} (`),
     );
 });
@@ -231,14 +231,14 @@ test('a denied change of a topic names the missing permission', async () => {
 test("Kafka's dump of a denied request is left out", () => {
   const message =
     'Request Request(processor=0, session=Session(User:bob,/127.0.0.1), envelope=None) is not authorized.';
-  expect(withPermission(new KafkaError('CLUSTER_AUTHORIZATION_FAILED', message), 'Alter on the cluster').message).toBe(
-    'you lack the permission Alter on the cluster (the request is not authorized)',
-  );
+  expect(
+    withPermissionHint(new KafkaError('CLUSTER_AUTHORIZATION_FAILED', message), 'Alter on the cluster').message,
+  ).toBe('you lack the permission Alter on the cluster (the request is not authorized)');
 });
 
 test('schemas gives one grant, which is enough', async () => {
   const asAlice = (line: string, call?: OttlaOptions) =>
-    ottla(`schemas ${line} ${through(loginSettings('alice'))}`, call);
+    ottla(`schemas ${line} ${through(saslPlainSettings('alice'))}`, call);
   const grants = async (line: string) => (await asAlice(line, { terminal: true })).stderr.match(/--operation .*/g);
   expect((await ottla('topics create _schemas')).code).toBe(0);
   expect(await grants('list')).toEqual(['--operation Read --topic _schemas']);
@@ -249,7 +249,7 @@ test('schemas gives one grant, which is enough', async () => {
 });
 
 test('brokers shows as unknown what the user may not read', async () => {
-  const { code, stdout, stderr } = await ottla(`brokers --json ${through(loginSettings('bob'))}`);
+  const { code, stdout, stderr } = await ottla(`brokers --json ${through(saslPlainSettings('bob'))}`);
   expect([code, JSON.parse(stdout)]).toMatchObject([0, [{ isController: null, leads: null, isPartial: true }]]);
   expect(stderr).toContain('Describe on the cluster');
 });

@@ -1,18 +1,18 @@
 /** Goal: a change of a SCRAM user reaches exactly the named user and mechanisms. The test authenticates to see which passwords work. */
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
-import { GuardedBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/guarded-broker.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
-let broker: GuardedBroker;
+let broker: SecuredBroker;
 const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env: { OTTLA_PASSWORD: 'old' } }));
 
 beforeAll(async () => {
-  broker = await GuardedBroker.start({
+  broker = await SecuredBroker.start({
     'sasl.enabled.mechanisms': MECHANISMS.join(),
     'listener.name.login.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
     'listener.name.login.scram-sha-512.sasl.jaas.config': `${SCRAM_MODULE} required;`,
@@ -67,8 +67,8 @@ test('update adds no mechanism, and create overwrites none', async () => {
 });
 
 test('a start with another password keeps the iterations', async () => {
-  const dataDir = temporaryFolder();
-  onTestFinished(() => removeFolder(dataDir));
+  const dataDir = createTempDir();
+  onTestFinished(() => removeTempDir(dataDir));
   const runOnce = async (password: string, line: string) => {
     await using started = await startBroker({ dataDir, users: { admin: 'secret', bob: password } });
     const args = ['--command-config', broker.settingsFile(started.clientOptions().properties)];

@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { composeFiles } from '../../../../src/tools/ottla/compose/files.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = temporaryFolder();
+  folder = createTempDir();
 });
-afterEach(() => removeFolder(folder));
+afterEach(() => removeTempDir(folder));
 
 /** The file names that are picked, relative to the folder. */
 const found = (given: readonly string[], env: Record<string, string> = {}) =>

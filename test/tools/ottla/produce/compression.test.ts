@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
 import { command as produce } from '../../../../src/tools/ottla/produce/command.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 /** In the order of their numbers in a batch's attributes. */
@@ -12,8 +12,8 @@ const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 const ATTRIBUTES_POSITION = 21;
 
 test('each codec is in the stored batch', async () => {
-  const dataDir = temporaryFolder();
-  onTestFinished(() => removeFolder(dataDir));
+  const dataDir = createTempDir();
+  onTestFinished(() => removeTempDir(dataDir));
   await using broker = await startBroker({ dataDir, topics: CODECS });
   for (const [number, codec] of CODECS.entries()) {
     const line = [codec, '-b', broker.bootstrapServers, '-z', codec, '-X', 'compression.codec=gzip'];

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { tool as consoleProducer } from '../../../../src/tools/kafka/console-producer/command.ts';
 import { command as tool } from '../../../../src/tools/ottla/produce/command.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
 const ORDER = '{\r\n  "id": 1\r\n}\r\n';
@@ -25,13 +25,13 @@ let cwd: string;
 let topics = 0;
 beforeAll(async () => {
   broker = await startBroker();
-  cwd = temporaryFolder();
+  cwd = createTempDir();
   mkdirSync(join(cwd, 'folder'));
   for (const [name, content] of Object.entries(FILES)) writeFileSync(join(cwd, name), content);
 });
 afterAll(async () => {
   await broker.close();
-  removeFolder(cwd);
+  removeTempDir(cwd);
 });
 
 async function produce(argv: string[], stdin: string | Buffer = '') {

@@ -1,6 +1,6 @@
 /** Goal: input as people save it gives the records of the clean file, or a message that names the line and the cause. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Input } from '../../../../src/base/text/lines/input.ts';
+import { RecordInput } from '../../../../src/base/text/lines/input.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { tool as consoleProducer } from '../../../../src/tools/kafka/console-producer/command.ts';
 import { command as consumeTool } from '../../../../src/tools/ottla/consume/command.ts';
@@ -50,7 +50,7 @@ test('the cuts between chunks do not matter', () => {
   const bytes = Buffer.from(`\ufeff[${LINES.join(',\r\n')}, 5 ,"x"]\n${LINES[0]}`, 'utf16le');
   const entries: string[] = [];
   const settings = { encoding: 'auto', entries: 'items', maxBytes: 1000, onNotUtf8: undefined } as const;
-  const input = new Input(settings, (entry, line) => entries.push(`${line} ${entry}`.trim()));
+  const input = new RecordInput(settings, (entry, line) => entries.push(`${line} ${entry}`.trim()));
   for (const byte of bytes) input.push(Buffer.of(byte));
   input.end();
   expect(entries).toEqual([`1 ${LINES[0]}`, `2 ${LINES[1]}`, '2 5', '2 "x"', `3 ${LINES[0]}`]);

@@ -5,7 +5,7 @@ import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/tools/ottla/produce/command.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
-import { GuardedBroker, loginSettings } from '../../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -83,14 +83,14 @@ test.each([[false], [true]])('--tail asks once for each thing; at a terminal: %s
 });
 
 test('batches grow for a user who may not read the config, and shrink to a lower limit', async () => {
-  const broker = await GuardedBroker.start();
+  const broker = await SecuredBroker.start();
   const guarded = await DelayingProxy.start(broker.address());
   onTestFinished(async () => {
     await guarded.close();
     await broker.close();
   });
   await broker.allow('alice', '--operation Write --topic wide --topic narrow');
-  const login = ['-b', guarded.bootstrap, '--command-config', broker.settingsFile(loginSettings('alice'))];
+  const login = ['-b', guarded.bootstrap, '--command-config', broker.settingsFile(saslPlainSettings('alice'))];
   const send = async (topic: string, limitBytes: number, ...options: string[]) => {
     await broker.run(
       topics,

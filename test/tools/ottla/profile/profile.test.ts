@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../../src/testing/start-broker.ts';
 import { command as profile } from '../../../../src/tools/ottla/profile/command.ts';
-import { IS_WINDOWS, withOwnInstances } from '../../../support/system.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { twoBrokers, type Variables } from '../../../support/two-brokers.ts';
 
@@ -232,7 +232,7 @@ describe('a profile that cannot be used leads to no other Kafka', () => {
   test('a name that a local broker has got, too', async () => {
     await runLine('profile add local-right -b RIGHT');
     expect(
-      await runLine('topics --profile local-right', withOwnInstances(machine('right')['TMPDIR'] ?? '')),
+      await runLine('topics --profile local-right', isolatedInstancesEnv(machine('right')['TMPDIR'] ?? '')),
     ).toMatchObject(failure('is both'));
   });
 });

@@ -39,12 +39,12 @@ let topicCount = 0;
 
 function write(files: Record<string, string | Buffer>): void {
   for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(bench.folder, name)), { recursive: true });
-    writeFileSync(join(bench.folder, name), content);
+    mkdirSync(dirname(join(bench.directory, name)), { recursive: true });
+    writeFileSync(join(bench.directory, name), content);
   }
 }
 const run = (tool: Runnable, argv: readonly string[], stdin = '') =>
-  bench.run(tool, argv, { cwd: bench.folder, stdin });
+  bench.run(tool, argv, { cwd: bench.directory, stdin });
 const bytesIn = async (topic: string) =>
   (await bench.broker.records(topic)).map(({ valueBytes }) => valueBytes?.toString('hex'));
 
@@ -219,7 +219,7 @@ describe('before anything connects', () => {
   const refusalOf = async (argv: readonly string[]): Promise<string> => {
     const line = ['t', '-b', 'no address', ...argv];
     const [first, second] = await Promise.all(
-      [consume, produce].map((tool) => runCaptured(tool, line, { cwd: bench.folder })),
+      [consume, produce].map((tool) => runCaptured(tool, line, { cwd: bench.directory })),
     );
     expect([first?.code, second?.code]).toEqual([1, 1]);
     expect(second?.stderr.replace('produce', 'consume')).toBe(first?.stderr);

@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-const ottla = ottlaWith(() => ({ cwd: bench.folder, defaultAddress: bench.broker.bootstrapServers }));
+const ottla = ottlaWith(() => ({ cwd: bench.directory, defaultAddress: bench.broker.bootstrapServers }));
 const schemas = async (line: string, stdin = '', clock = systemClock) =>
   JSON.parse((await ottla(`schemas ${line} --json`, { stdin, clock })).stdout);
 const send = async (method: string, path: string, body?: object) =>
@@ -66,7 +66,7 @@ test.each(['topic', 'http'])('a namesake in another context is not the subject (
 });
 
 test('produce tells a schema file from a subject', async () => {
-  writeFileSync(join(bench.folder, 'int.json'), '"int"');
+  writeFileSync(join(bench.directory, 'int.json'), '"int"');
   // The lookup must not run into its time limit.
   const clock: Clock = {
     ...systemClock,
@@ -95,7 +95,7 @@ test('names and patterns are in the context of the URL', async () => {
 
 test('the registry checks a first version, also with an unregistered import', async () => {
   await send('PUT', '/config/strict', { validateNewSchemas: true });
-  writeFileSync(join(bench.folder, 'Part.avsc'), record('Part'));
+  writeFileSync(join(bench.directory, 'Part.avsc'), record('Part'));
   for (const type of ['int', 'Part']) {
     const schema = record('A', { name: 'a', type: 'int', default: 'x' }, { name: 'b', type });
     expect((await schemas('check strict -', schema)).at(-1)).toMatchObject({ compatible: false });

@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/base/system/listen.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { withoutSecrets } from '../../../../src/tools/framework/process-title.ts';
+import { redactArgs } from '../../../../src/tools/framework/process-title.ts';
 import { command as consume } from '../../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/tools/ottla/produce/command.ts';
 import { command as profile } from '../../../../src/tools/ottla/profile/command.ts';
@@ -166,7 +166,7 @@ describe('a login', () => {
 
   test('of a profile goes only to its own registry', async () => {
     const [own, other] = [await serve(guarded), await serve(guarded)];
-    const env = { XDG_CONFIG_HOME: bench.folder, APPDATA: bench.folder, SECRET: PASSWORD };
+    const env = { XDG_CONFIG_HOME: bench.directory, APPDATA: bench.directory, SECRET: PASSWORD };
     const settings = ['--schema-registry', `http://${own}/sr`, '-X', 'basic.auth.user.info=ann:\u0024{env:SECRET}'];
     const added = await runCaptured(profile, ['add', 'far', '-b', bench.broker.bootstrapServers, ...settings], { env });
     expect([added.code, added.stderr]).toEqual([0, '']);
@@ -205,7 +205,7 @@ describe('a login', () => {
       expect([code, stderr]).toEqual([1, expect.stringContaining('--schema-registry')]);
       expect(stderr).not.toContain('hush');
       if (url.includes('@'))
-        expect(withoutSecrets(['--schema-registry', url, `--schema-registry=${url}`]).join()).not.toContain('hush');
+        expect(redactArgs(['--schema-registry', url, `--schema-registry=${url}`]).join()).not.toContain('hush');
     },
   );
 });

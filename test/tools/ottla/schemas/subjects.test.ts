@@ -20,9 +20,9 @@ beforeAll(async () => {
 afterAll(() => bench.close());
 
 function environment() {
-  const { folder, broker } = bench;
-  const env = { TMPDIR: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-  return { cwd: folder, env: { ...env, OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers } };
+  const { directory, broker } = bench;
+  const env = { TMPDIR: directory, XDG_DATA_HOME: directory, XDG_CONFIG_HOME: directory };
+  return { cwd: directory, env: { ...env, OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers } };
 }
 
 const ottla = ottlaWith(() => ({ ...environment(), calledAs: 'ottla schemas' }));
@@ -32,7 +32,7 @@ const fromRegistry = async (path: string) => (await fetch(bench.broker.url + pat
 
 function write(files: Record<string, string | Buffer | object>): void {
   for (const [name, content] of Object.entries(files)) {
-    const path = join(bench.folder, name);
+    const path = join(bench.directory, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, typeof content === 'string' || Buffer.isBuffer(content) ? content : JSON.stringify(content));
   }

@@ -10,7 +10,7 @@ import { watchFaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts'
 import { nodeOptions } from '../../../../src/tools/ottla/serve/node-options.ts';
 import { parseVoters } from '../../../../src/tools/ottla/start-options/start-options.ts';
 import { ManualClock } from '../../../support/clock.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -59,13 +59,13 @@ describe('the fault file', () => {
   let file: { stop(): void } | undefined;
   const applied: (readonly number[])[] = [];
   beforeEach(() => {
-    folder = temporaryFolder();
+    folder = createTempDir();
     path = join(folder, 'faults.json');
     applied.length = 0;
   });
   afterEach(() => {
     file?.stop();
-    removeFolder(folder);
+    removeTempDir(folder);
   });
   const watch = () => {
     file = watchFaultFile(path, systemClock, (nodeIds) => applied.push(nodeIds));

@@ -11,7 +11,7 @@ import type { TopicsEvent } from '../../../../src/page/api.ts';
 import { EventReader } from '../../../page/event-reader.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
-import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
 import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -75,11 +75,11 @@ describe('a guest', () => {
 
   test("fetches nothing to explain a group below the table of Kafka's tool, and offers commands with its settings", async () => {
     const io = new TypingIo();
-    const folder = temporaryFolder();
+    const folder = createTempDir();
     const file = join(folder, 'login.properties');
     writeFileSync(file, 'client.id=guest');
     const describing = () => ottla(`consumer-groups --describe --group late --command-config ${file}`, { io });
-    expect(await fetchesOf(describing).finally(() => removeFolder(folder))).toBe(0);
+    expect(await fetchesOf(describing).finally(() => removeTempDir(folder))).toBe(0);
     expect(io.stdout.text).toMatch(/ottla consume .*--command-config/);
   });
 

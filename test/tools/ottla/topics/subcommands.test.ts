@@ -1,6 +1,6 @@
 /** Goal: the subcommands of `ottla topics` do what they say, change nothing after a mistake, and leave older command lines their meaning. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { replicasFor } from '../../../../src/operations/replicas.ts';
+import { assignReplicas } from '../../../../src/operations/replicas.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
@@ -209,16 +209,16 @@ describe('a topic that is named like a subcommand', () => {
 
 test('a new replication factor keeps leaders and copies in sync, and spreads new copies', () => {
   const single = [1, 1, 1, 1].map((id) => ({ leader: id, replicas: [id], isr: [id] }));
-  expect(replicasFor(single, 2, [1, 2, 3]).map(String)).toEqual(['1,2', '1,3', '1,2', '1,3']);
+  expect(assignReplicas(single, 2, [1, 2, 3]).map(String)).toEqual(['1,2', '1,3', '1,2', '1,3']);
   const added = Array(6).fill({ leader: -1, replicas: [], isr: [] });
   expect(
-    replicasFor(added, 3, [1, 2, 3])
+    assignReplicas(added, 3, [1, 2, 3])
       .map(([first]) => first)
       .sort(),
   ).toEqual([1, 1, 2, 2, 3, 3]);
-  expect(replicasFor([{ leader: 1, replicas: [1, 3, 2], isr: [1, 2, 3] }], 2, [1, 2])).toEqual([[1, 2]]);
+  expect(assignReplicas([{ leader: 1, replicas: [1, 3, 2], isr: [1, 2, 3] }], 2, [1, 2])).toEqual([[1, 2]]);
   const triple = { leader: 3, replicas: [1, 2, 3], isr: [2, 3] };
-  expect([1, 2, 3].flatMap((factor) => replicasFor([triple], factor, [1, 2, 3]).map(String))).toEqual([
+  expect([1, 2, 3].flatMap((factor) => assignReplicas([triple], factor, [1, 2, 3]).map(String))).toEqual([
     '3',
     '2,3',
     '1,2,3',

@@ -5,7 +5,7 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { readGroup } from '../../../../src/control/groups/status.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { DelayingProxy, KAFKA_2_8 } from '../../../support/delaying-proxy.ts';
-import { GuardedBroker, loginSettings } from '../../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
 import { ottla, ottlaWith } from '../../../support/ottla.ts';
 
 async function commit(address: string, groupId: string, topic: string): Promise<void> {
@@ -14,12 +14,15 @@ async function commit(address: string, groupId: string, topic: string): Promise<
 }
 
 describe('with missing permissions', () => {
-  let broker: GuardedBroker;
+  let broker: SecuredBroker;
   const as = (user: string, line: string) =>
-    ottla(line, { address: broker.address(), args: ['--command-config', broker.settingsFile(loginSettings(user))] });
+    ottla(line, {
+      address: broker.address(),
+      args: ['--command-config', broker.settingsFile(saslPlainSettings(user))],
+    });
   const json = async (user: string, line: string) => JSON.parse((await as(user, `${line} --json`)).stdout);
   beforeAll(async () => {
-    broker = await GuardedBroker.start();
+    broker = await SecuredBroker.start();
     await as('admin', 'topics create orders -c retention.ms=1h');
     await commit(broker.address('PLAINTEXT'), 'billing', 'orders');
     for (const user of ['alice', 'bob']) await broker.allow(user, '--operation Read --topic orders');

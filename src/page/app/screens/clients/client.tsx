@@ -1,17 +1,17 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
-import { Copy, Links, Lost, Missing } from '../../parts/basics.tsx';
+import { ConnectionLostBanner, CopyButton, Links, NotFound } from '../../parts/basics.tsx';
 import { Json } from '../../parts/payload.tsx';
 import { Filter, filterText } from '../../parts/query-controls.tsx';
 import { Stat, Stats } from '../../parts/stats.tsx';
-import { query, to } from '../../route.ts';
-import { useLive } from '../../server.ts';
-import { exactTime } from '../../times.ts';
+import { pathTo, query } from '../../route.ts';
+import { useEventStream } from '../../server.ts';
+import { formatExactTime } from '../../times.ts';
 
-const MAX_KEPT = 1000;
+const MAX_BUFFERED = 1000;
 const MAX_SHOWN = 200;
 
 interface Events {
@@ -36,53 +36,57 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
   const requests = useSignal<readonly WireRequest[]>([]);
   const skipped = useSignal(0);
   /** The requests shown while paused; undefined = live. */
-  const held = useSignal<readonly WireRequest[] | undefined>(undefined);
-  const hold = (): void => {
-    held.value ??= requests.value;
+  const pausedRequests = useSignal<readonly WireRequest[] | undefined>(undefined);
+  const pause = (): void => {
+    pausedRequests.value ??= requests.value;
   };
-  const path = `/_${to('clients', connectionId)}`;
+  const path = `/_${pathTo('clients', connectionId)}`;
   const nodeId = query.value.get('node') ?? '';
   const node = /^\d{1,10}$/.test(nodeId) ? `?node=${nodeId}` : '';
-  const connection = useLive<Events>(isClosed.value ? null : `${path}/live${node}`, {
+  const connection = useEventStream<Events>(isClosed.value ? null : `${path}/live${node}`, {
     client: (event) => {
       isClosed.value = event === null;
       client.value = event ?? client.value;
     },
     requests: (event) => {
       // After a reconnect, the server may have restarted its numbering.
-      const known = event.isFirst ? [] : requests.value;
-      requests.value = [...known, ...event.requests].slice(-MAX_KEPT);
+      const previous = event.isFirst ? [] : requests.value;
+      requests.value = [...previous, ...event.requests].slice(-MAX_BUFFERED);
       skipped.value = event.isFirst ? event.skipped : skipped.value + event.skipped;
     },
   });
-  const known = client.value;
-  if (known === undefined && isClosed.value) {
+  const summary = client.value;
+  if (summary === undefined && isClosed.value) {
     return (
-      <Missing title="Connection closed" reason="A client that reconnects gets a new connection." screen="clients" />
+      <NotFound title="Connection closed" reason="A client that reconnects gets a new connection." screen="clients" />
     );
   }
   const text = filterText();
-  const source = held.value ?? requests.value;
-  const found = source.filter((request) => fits(request, text)).reverse();
+  const source = pausedRequests.value ?? requests.value;
+  const found = source.filter((request) => matchesFilter(request, text)).reverse();
   const emptyText = source.length === 0 ? 'Waiting for requests…' : 'No matching requests.';
   const newCount = requests.value.length - source.length;
   return (
     <>
-      <Lost connection={connection.value} />
+      <ConnectionLostBanner connection={connection.value} />
       <div class="tools">
-        <h1>{known === undefined ? 'Client' : clientName(known)}</h1>
+        <h1>{summary === undefined ? 'Client' : clientName(summary)}</h1>
         {isClosed.value && <span class="problem">The connection is closed.</span>}
       </div>
-      {known !== undefined && <Facts client={known} />}
+      {summary !== undefined && <ClientDetails client={summary} />}
       <div class="tools">
         <Filter label="Filter by API or text; -fetch excludes" />
         <button
           type="button"
           onClick={() => {
-            held.value = held.value === undefined ? requests.value : undefined;
+            pausedRequests.value = pausedRequests.value === undefined ? requests.value : undefined;
           }}
         >
-          {held.value === undefined ? 'Pause' : newCount > 0 ? `Resume (${count(newCount)} new)` : 'Resume'}
+          {pausedRequests.value === undefined
+            ? 'Pause'
+            : newCount > 0
+              ? `Resume (${formatCount(newCount)} new)`
+              : 'Resume'}
         </button>
         {!isClosed.value && (
           <a class="button" href={`${path}/export${node}`} download>
@@ -90,8 +94,8 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
           </a>
         )}
       </div>
-      {skipped.value > 0 && <p class="faint">{counted(skipped.value, 'request')} not decoded (rate too high).</p>}
-      <RequestList requests={found} empty={emptyText} onOpen={hold} />
+      {skipped.value > 0 && <p class="faint">{pluralize(skipped.value, 'request')} not decoded (rate too high).</p>}
+      <RequestList requests={found} empty={emptyText} onOpen={pause} />
     </>
   );
 }
@@ -116,7 +120,7 @@ function RequestList(props: {
 }
 
 /** True when a request has all words, and none of those with a minus. */
-function fits(request: WireRequest, text: string): boolean {
+function matchesFilter(request: WireRequest, text: string): boolean {
   const words = text.split(/\s+/).filter((word) => word !== '' && word !== '-');
   if (words.length === 0) return true;
   const name = request.name.toLowerCase();
@@ -124,7 +128,7 @@ function fits(request: WireRequest, text: string): boolean {
   return words.every((word) => (word.startsWith('-') ? !name.includes(word.slice(1)) : all.includes(word)));
 }
 
-function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
+function ClientDetails({ client }: { readonly client: ClientSummary }): JSX.Element {
   const { address, nodeId, listener, user, connectedMs, writes, reads, groups } = client;
   const library = libraryText(client);
   const links = (label: string, screen: string, names: readonly string[]): JSX.Element | null =>
@@ -141,7 +145,7 @@ function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
         <Stat label="Broker">{nodeId}</Stat>
         <Stat label="Listener">{listener}</Stat>
         {user !== null && <Stat label="User">{user}</Stat>}
-        <Stat label="Connected">{exactTime(connectedMs).slice(0, -4)}</Stat>
+        <Stat label="Connected">{formatExactTime(connectedMs).slice(0, -4)}</Stat>
         {links('Produces to', 'topics', writes)}
         {links('Consumes', 'topics', reads)}
         {links('Groups', 'groups', groups)}
@@ -161,7 +165,7 @@ function Request({ request, onOpen }: { readonly request: WireRequest; readonly 
       }}
     >
       <summary>
-        <time>{exactTime(timeMs).slice(11)}</time>
+        <time>{formatExactTime(timeMs).slice(11)}</time>
         <span>{name}</span>
         <span class="number">{tookMs} ms</span>
         <span class="problem">{errors.join(', ')}</span>
@@ -187,7 +191,7 @@ function Message({
   return (
     <div>
       <p class="faint">
-        {title} <Copy text={text} />
+        {title} <CopyButton text={text} />
       </p>
       <pre>{typeof content === 'string' ? text : <Json text={text} />}</pre>
     </div>

@@ -1,51 +1,55 @@
 import './clients.css';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { count, counted, plural } from '../../../../base/text/counts.ts';
-import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
+import { formatCount, plural, pluralize } from '../../../../base/text/counts.ts';
+import type { ClientSummary, ClientsEvent, ServerInfo } from '../../../api.ts';
 import type { ApplicationSummary } from '../../../clients/api.ts';
 import { moveFocus, useKeys } from '../../keys.ts';
-import { Ago, Command, Links, Loading, Lost } from '../../parts/basics.tsx';
+import { ConnectionLostBanner, CopyableCommand, Links, Loading, TimeAgo } from '../../parts/basics.tsx';
 import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, Switch } from '../../parts/query-controls.tsx';
-import { parts, query, setQuery, to } from '../../route.ts';
-import { useLatest } from '../../server.ts';
+import { pathSegments, pathTo, query, setQuery } from '../../route.ts';
+import { useLatestEvent } from '../../server.ts';
 import { Client, clientName, libraryText } from './client.tsx';
 
 /** The applications of the cluster, or the requests of one connection. */
-export function Clients({ hello }: { readonly hello: Hello }): JSX.Element {
-  const [, connectionId = ''] = parts.value;
-  return connectionId === '' ? <ClientList hello={hello} /> : <Client key={connectionId} connectionId={connectionId} />;
+export function Clients({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const [, connectionId = ''] = pathSegments.value;
+  return connectionId === '' ? (
+    <ClientList serverInfo={serverInfo} />
+  ) : (
+    <Client key={connectionId} connectionId={connectionId} />
+  );
 }
 
-function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
-  const { latest, connection } = useLatest<ClientsEvent>('/_/clients/live', 'clients');
+function ClientList({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const { latest, connection } = useLatestEvent<ClientsEvent>('/_/clients/live', 'clients');
   const text = filterText();
-  const withAll = query.value.has('all');
-  const { clients = [], applications = [], more = 0, silentBrokers = [] } = latest ?? {};
+  const includeInternal = query.value.has('all');
+  const { clients = [], applications = [], more = 0, silentBrokers: unresponsiveBrokers = [] } = latest ?? {};
   const byId = new Map(clients.map((client) => [`${client.nodeId} ${client.connectionId}`, client]));
   const found = applications
     .map((application) => ({
       application,
-      own: application.connections.flatMap(({ nodeId, connectionId, instance }) => {
+      connections: application.connections.flatMap(({ nodeId, connectionId, instance }) => {
         const client = byId.get(`${nodeId} ${connectionId}`);
         return client === undefined ? [] : { ...client, instance };
       }),
     }))
-    .filter(({ application }) => withAll || application.kind === 'client')
-    .filter(({ application: { name, programs }, own }) =>
-      JSON.stringify([name, programs, own]).toLowerCase().includes(text),
+    .filter(({ application }) => includeInternal || application.kind === 'client')
+    .filter(({ application: { name, programs }, connections }) =>
+      JSON.stringify([name, programs, connections]).toLowerCase().includes(text),
     );
   useKeys([
-    { keys: 'j', does: 'Next row', run: () => moveFocus('.applications .list-row', 1) },
-    { keys: 'k', does: 'Previous row', run: () => moveFocus('.applications .list-row', -1) },
+    { keys: 'j', description: 'Next row', run: () => moveFocus('.applications .list-row', 1) },
+    { keys: 'k', description: 'Previous row', run: () => moveFocus('.applications .list-row', -1) },
   ]);
   useEffect(() => {
     document.querySelector('.applications [open]')?.scrollIntoView({ block: 'nearest' });
   }, [latest === undefined]);
   return (
     <>
-      <Lost connection={connection} />
+      <ConnectionLostBanner connection={connection} />
       <div class="tools">
         <Filter label="Filter by client, library, topic or group" />
         <Switch name="all" label="Internal clients" />
@@ -60,35 +64,40 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
           <span class="number">Errors</span>
           <span class="wide">Connected</span>
         </div>
-        {found.map(({ application, own }) => (
-          <Application key={application.id} application={application} clients={own} hello={hello} />
+        {found.map(({ application, connections }) => (
+          <Application key={application.id} application={application} clients={connections} serverInfo={serverInfo} />
         ))}
-        {latest === undefined ? <Loading /> : found.length === 0 && <NoClients hello={hello} isEmpty={text === ''} />}
+        {latest === undefined ? (
+          <Loading />
+        ) : (
+          found.length === 0 && <NoClients serverInfo={serverInfo} isEmpty={text === ''} />
+        )}
       </section>
-      {silentBrokers.length > 0 && (
+      {unresponsiveBrokers.length > 0 && (
         <p class="faint">
-          The clients of {plural(silentBrokers.length, 'broker')} {silentBrokers.join(', ')} are missing: unreachable.
+          The clients of {plural(unresponsiveBrokers.length, 'broker')} {unresponsiveBrokers.join(', ')} are missing:
+          unreachable.
         </p>
       )}
-      {more > 0 && <p class="faint">Not listed: {counted(more, 'more connection')}.</p>}
+      {more > 0 && <p class="faint">Not listed: {pluralize(more, 'more connection')}.</p>}
     </>
   );
 }
 
 function namesIn(
   clients: readonly ClientSummary[],
-  of: (client: ClientSummary) => string | readonly string[],
+  select: (client: ClientSummary) => string | readonly string[],
 ): string[] {
-  return [...new Set(clients.flatMap(of))].filter((name) => name !== '').sort();
+  return [...new Set(clients.flatMap(select))].filter((name) => name !== '').sort();
 }
 
 /** The row of an application. The URL says which one is expanded. */
 function Application(props: {
   readonly application: ApplicationSummary;
   readonly clients: readonly (ClientSummary & { readonly instance: string })[];
-  readonly hello: Hello;
+  readonly serverInfo: ServerInfo;
 }): JSX.Element {
-  const { application, clients, hello } = props;
+  const { application, clients, serverInfo } = props;
   const { id, name, kind } = application;
   const instances = [...new Set(clients.map(({ instance }) => instance))].sort();
   const isOpen = query.value.get('open') === id;
@@ -106,8 +115,8 @@ function Application(props: {
           <span class="faint rest">
             {' '}
             {users.length > 0 && `as ${users.join(', ')}, `}
-            {kind === 'client' && instances.length > 1 && `${count(instances.length)} instances, `}
-            {counted(clients.length, 'connection')}
+            {kind === 'client' && instances.length > 1 && `${formatCount(instances.length)} instances, `}
+            {pluralize(clients.length, 'connection')}
           </span>
         </span>
         <Cells clients={clients} />
@@ -119,7 +128,7 @@ function Application(props: {
             {clients
               .filter((client) => client.instance === instance)
               .map((client) => (
-                <Connection key={`${client.nodeId} ${client.connectionId}`} client={client} hello={hello} />
+                <Connection key={`${client.nodeId} ${client.connectionId}`} client={client} serverInfo={serverInfo} />
               ))}
           </div>
         ))}
@@ -142,10 +151,19 @@ function Application(props: {
   );
 }
 
-function Connection({ client, hello }: { readonly client: ClientSummary; readonly hello: Hello }): JSX.Element {
+function Connection({
+  client,
+  serverInfo,
+}: {
+  readonly client: ClientSummary;
+  readonly serverInfo: ServerInfo;
+}): JSX.Element {
   const { nodeId, connectionId, address } = client;
   return (
-    <a class="list-row" href={to('clients', connectionId) + (nodeId === hello.nodeId ? '' : `?node=${nodeId}`)}>
+    <a
+      class="list-row"
+      href={pathTo('clients', connectionId) + (nodeId === serverInfo.nodeId ? '' : `?node=${nodeId}`)}
+    >
       <span class="with-name" title={`${clientName(client)} at ${address}`}>
         <span class="faint">broker {nodeId}: </span>
         <Name text={clientName(client)} />
@@ -176,27 +194,35 @@ function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX
       <span class="wide">
         <Name text={namesIn(clients, ({ groups }) => groups).join(', ')} />
       </span>
-      <span class="number wide">{count(sum('requestCount'))}</span>
+      <span class="number wide">{formatCount(sum('requestCount'))}</span>
       <span
         class={sum('errorCount') === 0 ? 'number faint' : 'number problem'}
         title={namesIn(clients, ({ lastError }) => lastError ?? '').join('\n')}
       >
-        {count(sum('errorCount'))}
+        {formatCount(sum('errorCount'))}
       </span>
       <span class="faint wide">
-        <Ago ms={Math.min(...clients.map(({ connectedMs }) => connectedMs))} />
+        <TimeAgo ms={Math.min(...clients.map(({ connectedMs }) => connectedMs))} />
       </span>
     </>
   );
 }
 
-function NoClients({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
+function NoClients({
+  serverInfo,
+  isEmpty,
+}: {
+  readonly serverInfo: ServerInfo;
+  readonly isEmpty: boolean;
+}): JSX.Element {
   if (!isEmpty) return <p class="empty">No matching clients.</p>;
   return (
     <div class="empty">
       <h1>No clients connected</h1>
-      <p>Clients that connect to {hello.bootstrapServers} appear here with their requests and responses. Try it:</p>
-      <Command text={hello.firstCommands[2] ?? ''} />
+      <p>
+        Clients that connect to {serverInfo.bootstrapServers} appear here with their requests and responses. Try it:
+      </p>
+      <CopyableCommand text={serverInfo.firstCommands[2] ?? ''} />
     </div>
   );
 }

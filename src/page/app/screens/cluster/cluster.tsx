@@ -1,50 +1,52 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count, counted } from '../../../../base/text/counts.ts';
-import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, Hello } from '../../../api.ts';
-import { Command } from '../../parts/basics.tsx';
+import { formatCount, pluralize } from '../../../../base/text/counts.ts';
+import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, ServerInfo } from '../../../api.ts';
+import { CopyableCommand } from '../../parts/basics.tsx';
 import { Stat, Stats } from '../../parts/stats.tsx';
 import { REPLICA_COLUMNS, ReplicaCells, TablePanel } from '../../parts/table.tsx';
 import { query, setQuery } from '../../route.ts';
-import { useAnswer, useLive } from '../../server.ts';
-import { exactTime, time } from '../../times.ts';
-import { Nodes, OtherPages } from './nodes.tsx';
+import { useEventStream, useFetch } from '../../server.ts';
+import { formatExactTime, formatTime } from '../../times.ts';
+import { Nodes, NodeUnreachableBanner } from './nodes.tsx';
 import { Replicas } from './replicas.tsx';
 
 const MAX_EVENTS = 500;
 
 /** The nodes, partition leaders and metadata changes: live, or as of the metadata offset in the URL. */
-export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
-  const present = useSignal<ClusterView | undefined>(undefined);
+export function Cluster({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const current = useSignal<ClusterView | undefined>(undefined);
   const history = useSignal<ClusterHistory | undefined>(undefined);
-  const connection = useLive<{ cluster: ClusterView; history: ClusterHistory }>('/_/cluster/live', {
+  const connection = useEventStream<{ cluster: ClusterView; history: ClusterHistory }>('/_/cluster/live', {
     cluster: (view) => {
-      present.value = view;
+      current.value = view;
     },
-    history: (news) => {
-      const known = news.isFirst ? [] : (history.value?.events ?? []);
-      history.value = { ...news, events: [...known, ...news.events].slice(-MAX_EVENTS) };
+    history: (update) => {
+      const previous = update.isFirst ? [] : (history.value?.events ?? []);
+      history.value = { ...update, events: [...previous, ...update.events].slice(-MAX_EVENTS) };
     },
   });
   const at = query.value.get('at');
   // Debounced, so that only the slider's final position is fetched.
-  const past = useAnswer<ClusterView>(at === null ? null : `/_/cluster/at?offset=${encodeURIComponent(at)}`, {
-    afterMs: 80,
-    keepsLast: true,
+  const past = useFetch<ClusterView>(at === null ? null : `/_/cluster/at?offset=${encodeURIComponent(at)}`, {
+    debounceMs: 80,
+    keepPrevious: true,
   });
-  const view = at === null ? present.value : past.value;
+  const view = at === null ? current.value : past.value;
   const events = history.value?.events ?? [];
   return (
     <>
-      {connection.value === 'lost' && <OtherPages hello={hello} nodes={present.value?.nodes ?? []} />}
-      {view !== undefined && <Summary view={view} hello={hello} />}
-      {events.length > 0 && <Moment events={events} at={at} />}
-      {past.problem !== undefined && <p class="problem">{past.problem}</p>}
+      {connection.value === 'lost' && (
+        <NodeUnreachableBanner serverInfo={serverInfo} nodes={current.value?.nodes ?? []} />
+      )}
+      {view !== undefined && <Summary view={view} serverInfo={serverInfo} />}
+      {events.length > 0 && <HistorySlider events={events} at={at} />}
+      {past.errorMessage !== undefined && <p class="problem">{past.errorMessage}</p>}
       {view !== undefined && <Replicas view={view} />}
       <div class="sides">
         <div>
-          {view !== undefined && <Nodes view={view} hello={hello} isPast={at !== null} />}
-          {view !== undefined && view.nodes.length === 1 && <OneNode hello={hello} />}
+          {view !== undefined && <Nodes view={view} serverInfo={serverInfo} isHistorical={at !== null} />}
+          {view !== undefined && view.nodes.length === 1 && <SingleNodeHint serverInfo={serverInfo} />}
           {view !== undefined && view.partitions.length > 0 && <Partitions view={view} />}
         </div>
         {history.value !== undefined && <Changes history={history.value} at={at} />}
@@ -54,18 +56,20 @@ export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 /** True when a node cannot reach a majority, so that its metadata is stale. */
-function cutOffFromMost(process: ClusterNode['process'], nodeCount: number): boolean {
+function isIsolatedFromMajority(process: ClusterNode['process'], nodeCount: number): boolean {
   return process !== null && process.cutOffFrom.length >= nodeCount / 2;
 }
 
-function Summary({ view, hello }: { readonly view: ClusterView; readonly hello: Hello }): JSX.Element {
+function Summary({ view, serverInfo }: { readonly view: ClusterView; readonly serverInfo: ServerInfo }): JSX.Element {
   const { nodes, topicCount, partitionCount, underReplicated, offline, activeController } = view;
-  const isCutOff = nodes.some(({ id, process }) => id === hello.nodeId && cutOffFromMost(process, nodes.length));
+  const isIsolated = nodes.some(
+    ({ id, process }) => id === serverInfo.nodeId && isIsolatedFromMajority(process, nodes.length),
+  );
   const role = nodes.some(({ id, isBroker }) => id === activeController && isBroker) ? 'Broker' : 'Controller';
-  const absent = nodes.filter(({ process }) => process !== null && process.state !== 'running');
+  const downNodes = nodes.filter(({ process }) => process !== null && process.state !== 'running');
   const problems = [
-    ...absent.map(({ id, process }) => `node ${id} ${process?.state}`),
-    isCutOff ? `node ${hello.nodeId} isolated: this view is stale` : '',
+    ...downNodes.map(({ id, process }) => `node ${id} ${process?.state}`),
+    isIsolated ? `node ${serverInfo.nodeId} isolated: this view is stale` : '',
     offline > 0 ? 'offline partitions' : underReplicated > 0 ? 'under-replicated' : '',
     activeController < 0 ? 'no active controller: this view may be stale' : '',
   ].filter((problem) => problem !== '');
@@ -75,15 +79,15 @@ function Summary({ view, hello }: { readonly view: ClusterView; readonly hello: 
         <Stat label="Status" isProblem={problems.length > 0}>
           <span role="status">{problems.join(', ') || 'healthy'}</span>
         </Stat>
-        <Stat label="Nodes">{count(nodes.length)}</Stat>
+        <Stat label="Nodes">{formatCount(nodes.length)}</Stat>
         <Stat label="Active controller">{activeController < 0 ? 'none' : `${role} ${activeController}`}</Stat>
-        <Stat label="Topics">{count(topicCount)}</Stat>
-        <Stat label="Partitions">{count(partitionCount)}</Stat>
+        <Stat label="Topics">{formatCount(topicCount)}</Stat>
+        <Stat label="Partitions">{formatCount(partitionCount)}</Stat>
         <Stat label="Under-replicated" isProblem={underReplicated > 0}>
-          {count(underReplicated)}
+          {formatCount(underReplicated)}
         </Stat>
         <Stat label="Offline" isProblem={offline > 0}>
-          {count(offline)}
+          {formatCount(offline)}
         </Stat>
       </Stats>
     </section>
@@ -91,12 +95,22 @@ function Summary({ view, hello }: { readonly view: ClusterView; readonly hello: 
 }
 
 /** Selects an earlier metadata offset. Each change is one step. */
-function Moment({ events, at }: { readonly events: readonly ClusterEvent[]; readonly at: string | null }): JSX.Element {
+function HistorySlider({
+  events,
+  at,
+}: {
+  readonly events: readonly ClusterEvent[];
+  readonly at: string | null;
+}): JSX.Element {
   const offsets = [...new Set(events.map(({ offset }) => offset))];
   const before = at === null ? offsets.length : offsets.filter((offset) => offset <= Number(at)).length - 1;
-  const moment = at === null ? undefined : events.filter(({ offset }) => offset <= Number(at)).at(-1);
+  const selectedEvent = at === null ? undefined : events.filter(({ offset }) => offset <= Number(at)).at(-1);
   const text =
-    moment === undefined ? (at === null ? 'now' : `metadata offset ${at}`) : `${time(moment.timeMs)}: ${moment.text}`;
+    selectedEvent === undefined
+      ? at === null
+        ? 'now'
+        : `metadata offset ${at}`
+      : `${formatTime(selectedEvent.timeMs)}: ${selectedEvent.text}`;
   return (
     <div class="moment panel">
       <label for="moment">History</label>
@@ -140,7 +154,7 @@ function Partitions({ view }: { readonly view: ClusterView }): JSX.Element {
     >
       {partitions.length < partitionCount && (
         <p class="faint">
-          {partitions.length} of {counted(partitionCount, 'partition')}, unhealthy ones first.
+          {partitions.length} of {pluralize(partitionCount, 'partition')}, unhealthy ones first.
         </p>
       )}
     </TablePanel>
@@ -157,24 +171,24 @@ function Changes({ history, at }: { readonly history: ClusterHistory; readonly a
         {[...events].reverse().map(({ offset, timeMs, text }) => (
           <li key={`${offset} ${text}`}>
             <a href={`/cluster?at=${offset}`} aria-current={at === String(offset) ? 'true' : undefined}>
-              <time class="faint" title={exactTime(timeMs)}>
-                {time(timeMs)}
+              <time class="faint" title={formatExactTime(timeMs)}>
+                {formatTime(timeMs)}
               </time>
               {text}
             </a>
           </li>
         ))}
       </ul>
-      {sinceMs !== null && <p class="faint">Changes before {exactTime(sinceMs)} are not listed.</p>}
+      {sinceMs !== null && <p class="faint">Changes before {formatExactTime(sinceMs)} are not listed.</p>}
     </section>
   );
 }
 
-function OneNode({ hello }: { readonly hello: Hello }): JSX.Element {
+function SingleNodeHint({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   return (
     <section class="panel form">
       <p>To try failover, start a cluster of three nodes. Its web UI can kill, pause and isolate them.</p>
-      <Command text={`${hello.command} cluster start --port 0`} />
+      <CopyableCommand text={`${serverInfo.command} cluster start --port 0`} />
     </section>
   );
 }

@@ -36,14 +36,14 @@ export function majorityWarning(
 ): string | undefined {
   const undoButton = UNDO_BUTTONS[action];
   const controllers = nodes.filter(({ isController }) => isController);
-  const needed = Math.floor(controllers.length / 2) + 1;
-  const present = controllers.filter(({ process }) => {
+  const majority = Math.floor(controllers.length / 2) + 1;
+  const available = controllers.filter(({ process }) => {
     if (process === null) return true;
-    const reached = controllers.filter((other) => !process.cutOffFrom.includes(other.id));
-    return process.state === 'running' && reached.length >= needed;
+    const reachable = controllers.filter((other) => !process.cutOffFrom.includes(other.id));
+    return process.state === 'running' && reachable.length >= majority;
   });
-  if (undoButton === undefined || present.length !== needed || present.every((node) => node.id !== id))
+  if (undoButton === undefined || available.length !== majority || available.every((node) => node.id !== id))
     return undefined;
-  const loss = `The quorum is lost: ${needed - 1} of ${controllers.length} voters left, ${needed} required.`;
+  const loss = `The quorum is lost: ${majority - 1} of ${controllers.length} voters left, ${majority} required.`;
   return `${loss} Topics, leaders and configs cannot change, and the web UI may be stale. To recover, press ${undoButton}, or run ottla cluster start.`;
 }

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
-import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../../api.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
+import type { ClusterNode, ClusterView, NodeCommand, ServerInfo } from '../../../api.ts';
 import { Action } from '../../parts/action.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useAction } from '../../parts/hooks.ts';
@@ -32,7 +32,7 @@ const EXPLANATIONS: Readonly<Record<NodeAction, string>> = {
 };
 
 /** The actions after which the node's web UI stops responding. */
-const ENDS_PAGE: ReadonlySet<NodeAction> = new Set(['kill', 'stop', 'pause']);
+const STOPS_WEB_UI: ReadonlySet<NodeAction> = new Set(['kill', 'stop', 'pause']);
 
 const send = (id: number, action: NodeAction) => request<void>('POST', `/_/cluster/nodes/${id}`, { action });
 
@@ -40,8 +40,8 @@ function stateOf({ state, isBroker, process }: ClusterNode): string {
   if (process !== null && process.state !== 'running') return process.state;
   const isKnown = isBroker || process !== null;
   const text = state === 'fenced' ? 'fenced' : isKnown ? 'running' : '';
-  const cut = process?.cutOffFrom ?? [];
-  return cut.length === 0 ? text : `${text}, isolated from ${cut.join(', ')}`;
+  const isolatedFrom = process?.cutOffFrom ?? [];
+  return isolatedFrom.length === 0 ? text : `${text}, isolated from ${isolatedFrom.join(', ')}`;
 }
 
 function actionsFor({ process }: ClusterNode): NodeAction[] {
@@ -54,21 +54,21 @@ function actionsFor({ process }: ClusterNode): NodeAction[] {
 /** The nodes with their roles and states. Buttons control those that `ottla cluster` started. */
 export function Nodes(props: {
   readonly view: ClusterView;
-  readonly hello: Hello;
-  readonly isPast: boolean;
+  readonly serverInfo: ServerInfo;
+  readonly isHistorical: boolean;
 }): JSX.Element {
-  const { view, hello, isPast } = props;
-  const { run, problem, isBusy } = useAction();
+  const { view, serverInfo, isHistorical } = props;
+  const { run, errorMessage, isBusy } = useAction();
   const lastAction = useSignal('');
-  const asked = useSignal<PendingAction | undefined>(undefined);
-  const press = (id: number, action: NodeAction): void => {
+  const pendingAction = useSignal<PendingAction | undefined>(undefined);
+  const handleAction = (id: number, action: NodeAction): void => {
     lastAction.value = `${LABELS[action]} node ${id}`;
-    const endsPage = id === hello.nodeId && ENDS_PAGE.has(action);
+    const stopsWebUi = id === serverInfo.nodeId && STOPS_WEB_UI.has(action);
     const warning = majorityWarning(view.nodes, id, action);
-    if (endsPage || warning !== undefined) asked.value = { id, action, endsPage, warning };
+    if (stopsWebUi || warning !== undefined) pendingAction.value = { id, action, stopsWebUi, warning };
     else void run(() => send(id, action));
   };
-  const hasActions = !isPast && view.nodes.some(({ process }) => process !== null);
+  const hasActions = !isHistorical && view.nodes.some(({ process }) => process !== null);
   return (
     <section class="panel" aria-label="Nodes">
       <h2>Nodes</h2>
@@ -94,9 +94,9 @@ export function Nodes(props: {
                 {node.rack !== null && `, ${node.rack}`}
               </td>
               <td class={stateOf(node) === 'running' ? '' : 'problem'}>{stateOf(node)}</td>
-              <td class="number">{node.isBroker ? count(node.partitionsLed) : ''}</td>
-              <td class="number wide">{node.isBroker ? count(node.partitionsFollowed) : ''}</td>
-              <td class="number wide">{node.isBroker ? count(node.partitionsOutOfSync) : ''}</td>
+              <td class="number">{node.isBroker ? formatCount(node.partitionsLed) : ''}</td>
+              <td class="number wide">{node.isBroker ? formatCount(node.partitionsFollowed) : ''}</td>
+              <td class="number wide">{node.isBroker ? formatCount(node.partitionsOutOfSync) : ''}</td>
             </tr>
             {hasActions && (
               <tr>
@@ -111,10 +111,10 @@ export function Nodes(props: {
                         disabledReason={
                           isBusy ? `In progress: ${lastAction.value}` : disabledReason(view.nodes, node.id, action)
                         }
-                        onClick={() => press(node.id, action)}
+                        onClick={() => handleAction(node.id, action)}
                       />
                     ))}
-                    {node.id === hello.nodeId ? (
+                    {node.id === serverInfo.nodeId ? (
                       <span class="faint">serves this UI</span>
                     ) : (
                       node.page !== null &&
@@ -130,14 +130,14 @@ export function Nodes(props: {
       <p class="faint" role="status">
         {isBusy && lastAction.value}
       </p>
-      {problem !== '' && <p class="problem">{problem}</p>}
-      {asked.value !== undefined && (
+      {errorMessage !== '' && <p class="problem">{errorMessage}</p>}
+      {pendingAction.value !== undefined && (
         <Confirmation
-          {...asked.value}
+          {...pendingAction.value}
           nodes={view.nodes}
-          hello={hello}
+          serverInfo={serverInfo}
           onClose={() => {
-            asked.value = undefined;
+            pendingAction.value = undefined;
           }}
         />
       )}
@@ -155,7 +155,7 @@ interface PendingAction {
   readonly id: number;
   readonly action: NodeAction;
   /** True when the action stops the node that serves this web UI. */
-  readonly endsPage: boolean;
+  readonly stopsWebUi: boolean;
   /** The warning about losing the controller quorum. */
   readonly warning: string | undefined;
 }
@@ -164,11 +164,11 @@ interface PendingAction {
 function Confirmation(
   props: PendingAction & {
     readonly nodes: readonly ClusterNode[];
-    readonly hello: Hello;
+    readonly serverInfo: ServerInfo;
     readonly onClose: () => void;
   },
 ): JSX.Element {
-  const { id, action, endsPage, warning, nodes, hello, onClose } = props;
+  const { id, action, stopsWebUi, warning, nodes, serverInfo, onClose } = props;
   return (
     <FormDialog
       title={`${LABELS[action]} node ${id}`}
@@ -178,25 +178,31 @@ function Confirmation(
       onSubmit={() => send(id, action)}
     >
       {warning !== undefined && <p>{warning}</p>}
-      {endsPage && (
+      {stopsWebUi && (
         <>
           <p>Node {id} serves this web UI. Continue on another node:</p>
-          <PageLinks nodes={nodes} hello={hello} />
+          <WebUiLinks nodes={nodes} serverInfo={serverInfo} />
         </>
       )}
     </FormDialog>
   );
 }
 
-function PageLinks({ nodes, hello }: { readonly nodes: readonly ClusterNode[]; readonly hello: Hello }): JSX.Element {
+function WebUiLinks({
+  nodes,
+  serverInfo,
+}: {
+  readonly nodes: readonly ClusterNode[];
+  readonly serverInfo: ServerInfo;
+}): JSX.Element {
   const others = nodes.filter(
-    ({ id, page, process }) => id !== hello.nodeId && page !== null && process?.state === 'running',
+    ({ id, page: webUiUrl, process }) => id !== serverInfo.nodeId && webUiUrl !== null && process?.state === 'running',
   );
   if (others.length === 0) return <p>No other node with a web UI is running.</p>;
   return (
     <p class="tools">
-      {others.map(({ id, page }) => (
-        <a key={id} class="button" href={`${page}/cluster`}>
+      {others.map(({ id, page: webUiUrl }) => (
+        <a key={id} class="button" href={`${webUiUrl}/cluster`}>
           Open node {id}
         </a>
       ))}
@@ -205,17 +211,17 @@ function PageLinks({ nodes, hello }: { readonly nodes: readonly ClusterNode[]; r
 }
 
 /** Links to the web UIs of the other nodes while this one's node is unreachable. */
-export function OtherPages({
+export function NodeUnreachableBanner({
   nodes,
-  hello,
+  serverInfo,
 }: {
   readonly nodes: readonly ClusterNode[];
-  readonly hello: Hello;
+  readonly serverInfo: ServerInfo;
 }): JSX.Element {
   return (
     <section class="lost" role="status">
       <p>The broker is unreachable. Reconnecting…</p>
-      {hello.hasFaults && <PageLinks nodes={nodes} hello={hello} />}
+      {serverInfo.hasFaults && <WebUiLinks nodes={nodes} serverInfo={serverInfo} />}
     </section>
   );
 }

@@ -1,36 +1,40 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { getOrInsert } from '../../../../base/get-or-insert.ts';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { formatCount, pluralize } from '../../../../base/text/counts.ts';
 import type { ClusterView } from '../../../api.ts';
-import { to } from '../../route.ts';
+import { pathTo } from '../../route.ts';
 import './replicas.css';
 
 type Partition = ClusterView['partitions'][number];
 
 /** Unhealthy partitions come first, so they are within this limit. */
-const MAX_OF_TOPIC = 32;
+const MAX_PARTITIONS_PER_TOPIC = 32;
 
 const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
 
 /** The partitions whose leader has changed since they were first rendered. */
-function useMoved(partitions: readonly Partition[]): ReadonlySet<Partition> {
-  const first = useRef(new Map<string, number>());
+function useLeaderChanges(partitions: readonly Partition[]): ReadonlySet<Partition> {
+  const initialLeaders = useRef(new Map<string, number>());
   const hasMoved = (entry: Partition): boolean =>
-    getOrInsert(first.current, nameOf(entry), () => entry.leader) !== entry.leader;
+    getOrInsert(initialLeaders.current, nameOf(entry), () => entry.leader) !== entry.leader;
   return new Set(partitions.filter(hasMoved));
 }
 
 /** The brokers side by side, with their replicas of each topic. */
 export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element {
-  const moved = useMoved(view.partitions);
+  const moved = useLeaderChanges(view.partitions);
   const topics = new Map<string, Partition[]>();
   for (const entry of view.partitions)
     if (!entry.topic.startsWith('__')) getOrInsert(topics, entry.topic, () => []).push(entry);
   const names = [...topics.keys()].sort();
-  const shownCount = [...topics.values()].reduce((sum, { length }) => sum + Math.min(length, MAX_OF_TOPIC), 0);
-  const isCut =
-    view.partitions.length < view.partitionCount || [...topics.values()].some(({ length }) => length > MAX_OF_TOPIC);
+  const shownCount = [...topics.values()].reduce(
+    (sum, { length }) => sum + Math.min(length, MAX_PARTITIONS_PER_TOPIC),
+    0,
+  );
+  const isTruncated =
+    view.partitions.length < view.partitionCount ||
+    [...topics.values()].some(({ length }) => length > MAX_PARTITIONS_PER_TOPIC);
   const chip = (entry: Partition, id: number): JSX.Element => {
     const role = entry.leader === id ? 'leader' : entry.isr.includes(id) ? 'follower' : 'out of sync';
     const isNew = role === 'leader' && moved.has(entry);
@@ -62,21 +66,21 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
                   Broker {id} <span class="problem">{problem}</span>
                 </h2>
                 <p class="faint">
-                  {counted(partitionsLed, 'leader')}, {counted(partitionsFollowed, 'follower')}
-                  {partitionsOutOfSync > 0 && ` (${count(partitionsOutOfSync)} out of sync)`}
+                  {pluralize(partitionsLed, 'leader')}, {pluralize(partitionsFollowed, 'follower')}
+                  {partitionsOutOfSync > 0 && ` (${formatCount(partitionsOutOfSync)} out of sync)`}
                 </p>
-                {names.map((topic, at) => {
+                {names.map((topic, index) => {
                   const all = topics.get(topic) ?? [];
-                  const own = all
-                    .slice(0, MAX_OF_TOPIC)
+                  const hosted = all
+                    .slice(0, MAX_PARTITIONS_PER_TOPIC)
                     .filter(({ replicas }) => replicas.includes(id))
                     .sort((a, b) => a.partition - b.partition);
                   return (
-                    own.length > 0 && (
-                      <p key={topic} class="chips" style={{ gridRow: String(at + 3) }}>
-                        <a href={to('topics', topic)}>{topic}</a>
-                        {own.map((entry) => chip(entry, id))}
-                        {all.length > MAX_OF_TOPIC && <span class="faint">and more</span>}
+                    hosted.length > 0 && (
+                      <p key={topic} class="chips" style={{ gridRow: String(index + 3) }}>
+                        <a href={pathTo('topics', topic)}>{topic}</a>
+                        {hosted.map((entry) => chip(entry, id))}
+                        {all.length > MAX_PARTITIONS_PER_TOPIC && <span class="faint">and more</span>}
                       </p>
                     )
                   );
@@ -94,7 +98,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
           <span class="replica follower">follower</span>
           <span class="replica out-of-sync">out of sync</span>
           {shownCount < view.partitionCount &&
-            `Not shown: ${counted(view.partitionCount - shownCount, 'partition')}${isCut ? '' : ' of internal topics'}.`}
+            `Not shown: ${pluralize(view.partitionCount - shownCount, 'partition')}${isTruncated ? '' : ' of internal topics'}.`}
         </p>
       )}
     </section>

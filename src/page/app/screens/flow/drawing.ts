@@ -2,14 +2,14 @@
  * Builds the flow graph: applies the search, collapses similar boxes, and splits the result into connected subgraphs.
  */
 import { getOrInsert } from '../../../../base/get-or-insert.ts';
-import { counted } from '../../../../base/text/counts.ts';
+import { pluralize } from '../../../../base/text/counts.ts';
 import type { FlowApplication, FlowEdge, FlowEvent, FlowTopic } from '../../../flow/api.ts';
 
 /** This many topics or applications with the same neighbours become one box. */
-const MIN_FOLDED = 4;
+const MIN_COLLAPSED = 4;
 
 /** A graph node: a topic, an application, or several of one kind collapsed together. */
-export interface Box {
+export interface FlowBox {
   readonly id: string;
   readonly topics: readonly FlowTopic[];
   readonly applications: readonly FlowApplication[];
@@ -17,28 +17,28 @@ export interface Box {
 }
 
 /** The edges from one box to another. */
-export interface Arrow {
+export interface FlowArrow {
   readonly id: string;
   readonly from: string;
   readonly to: string;
   readonly edges: readonly FlowEdge[];
 }
 
-export interface Part {
-  readonly boxes: readonly Box[];
-  readonly arrows: readonly Arrow[];
+export interface Subgraph {
+  readonly boxes: readonly FlowBox[];
+  readonly arrows: readonly FlowArrow[];
 }
 
-export interface View {
+export interface GraphOptions {
   /** The search text in lower case. */
   readonly text: string;
   readonly withInternal: boolean;
   /** The ids of the collapsed boxes that the user has expanded. */
-  readonly opened: readonly string[];
+  readonly expandedIds: readonly string[];
 }
 
-export interface Drawing {
-  readonly parts: readonly Part[];
+export interface FlowGraph {
+  readonly subgraphs: readonly Subgraph[];
   /** The topics without producers or consumers. */
   readonly unused: readonly FlowTopic[];
 }
@@ -49,14 +49,14 @@ export const isUnhealthy = ({ stuck, faults }: FlowEdge): boolean => stuck !== n
 export function severityCounts(stuck: readonly FlowEdge[]): string {
   return (['problem', 'warning'] as const)
     .flatMap((severity) => {
-      const found = stuck.filter(({ verdict }) => (verdict?.severity ?? 'warning') === severity);
+      const found = stuck.filter(({ verdict: status }) => (status?.severity ?? 'warning') === severity);
       const { size } = new Set(found.map(({ group, application }) => group ?? application));
-      return size === 0 ? [] : counted(size, severity);
+      return size === 0 ? [] : pluralize(size, severity);
     })
     .join(', ');
 }
 
-export function hasProblem({ topics, applications }: Box): boolean {
+export function hasProblem({ topics, applications }: FlowBox): boolean {
   return (
     topics.some(({ offline }) => offline > 0) || [...topics, ...applications].some(({ faults }) => faults.length > 0)
   );
@@ -76,7 +76,7 @@ function boxIdsOf({ applications, edges }: FlowEvent): Map<string, string> {
   );
 }
 
-function arrowOf(edge: FlowEdge, boxIds: ReadonlyMap<string, string>): Arrow {
+function arrowOf(edge: FlowEdge, boxIds: ReadonlyMap<string, string>): FlowArrow {
   const topic = `topic:${edge.topic}`;
   const application = boxIds.get(edge.application) ?? edge.application;
   const [from, to] = edge.kind === 'write' ? [application, topic] : [topic, application];
@@ -85,23 +85,23 @@ function arrowOf(edge: FlowEdge, boxIds: ReadonlyMap<string, string>): Arrow {
 
 type Neighbours = ReadonlyMap<string, readonly string[]>;
 
-function neighboursBy(arrows: readonly Arrow[], ...ways: readonly ('down' | 'up')[]): Neighbours {
+function neighboursBy(arrows: readonly FlowArrow[], ...directions: readonly ('down' | 'up')[]): Neighbours {
   const found = new Map<string, string[]>();
   for (const { from, to } of arrows) {
-    if (ways.includes('down')) getOrInsert(found, from, () => []).push(to);
-    if (ways.includes('up')) getOrInsert(found, to, () => []).push(from);
+    if (directions.includes('down')) getOrInsert(found, from, () => []).push(to);
+    if (directions.includes('up')) getOrInsert(found, to, () => []).push(from);
   }
   return found;
 }
 
 /** The reachable ids in breadth-first order. */
-function reach(starts: readonly string[], neighbours: Neighbours): Set<string> {
+function reachableFrom(starts: readonly string[], neighbours: Neighbours): Set<string> {
   const reached = new Set(starts);
   for (const id of reached) for (const next of neighbours.get(id) ?? []) reached.add(next);
   return reached;
 }
 
-function only(ids: ReadonlySet<string>, { boxes, arrows }: Part): Part {
+function restrictTo(ids: ReadonlySet<string>, { boxes, arrows }: Subgraph): Subgraph {
   return {
     boxes: boxes.filter(({ id }) => ids.has(id)),
     arrows: arrows.filter(({ from, to }) => ids.has(from) && ids.has(to)),
@@ -109,7 +109,7 @@ function only(ids: ReadonlySet<string>, { boxes, arrows }: Part): Part {
 }
 
 /** The flags that decide how a box is styled. */
-function stateOf({ topics, applications }: Box): boolean[] {
+function stateOf({ topics, applications }: FlowBox): boolean[] {
   return [
     applications.some(({ instanceCount }) => instanceCount > 0),
     topics.some(({ offline }) => offline > 0),
@@ -118,52 +118,59 @@ function stateOf({ topics, applications }: Box): boolean[] {
 }
 
 /** Collapses the boxes of one kind that have the same neighbours and the same state. */
-function fold({ boxes, arrows }: Part, kind: 'topics' | 'applications', opened: readonly string[]): Part {
-  const marks = new Map<string, Set<string>>();
+function collapse(
+  { boxes, arrows }: Subgraph,
+  kind: 'topics' | 'applications',
+  expandedIds: readonly string[],
+): Subgraph {
+  const signatures = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
-    const reasons = [...new Set(edges.map(({ stuck, verdict }) => stuck ?? verdict?.kind === 'falling-behind'))].sort();
+    const reasons = [
+      ...new Set(edges.map(({ stuck, verdict: status }) => stuck ?? status?.kind === 'falling-behind')),
+    ].sort();
     const state = JSON.stringify([reasons, edges.some(({ faults }) => faults.length > 0)]);
-    getOrInsert(marks, from, () => new Set()).add(`to ${to} ${state}`);
-    getOrInsert(marks, to, () => new Set()).add(`from ${from} ${state}`);
+    getOrInsert(signatures, from, () => new Set()).add(`to ${to} ${state}`);
+    getOrInsert(signatures, to, () => new Set()).add(`from ${from} ${state}`);
   }
-  const alike = new Map<string, Box[]>();
+  const bySignature = new Map<string, FlowBox[]>();
   for (const box of boxes) {
-    const key = JSON.stringify([box.isMatch, stateOf(box), [...(marks.get(box.id) ?? [])].sort()]);
-    getOrInsert(alike, box[kind].length > 0 ? key : box.id, () => []).push(box);
+    const key = JSON.stringify([box.isMatch, stateOf(box), [...(signatures.get(box.id) ?? [])].sort()]);
+    getOrInsert(bySignature, box[kind].length > 0 ? key : box.id, () => []).push(box);
   }
   const newIds = new Map<string, string>();
-  const folded = [...alike.values()].flatMap((same): Box[] => {
-    const [first] = same;
+  const collapsed = [...bySignature.values()].flatMap((similar): FlowBox[] => {
+    const [first] = similar;
     const id = `fold:${first?.id}`;
-    if (first === undefined || same.length < MIN_FOLDED || opened.includes(id)) return same;
-    for (const box of same) newIds.set(box.id, id);
-    const topics = same.flatMap((box) => box.topics);
-    return [{ id, topics, applications: same.flatMap((box) => box.applications), isMatch: first.isMatch }];
+    if (first === undefined || similar.length < MIN_COLLAPSED || expandedIds.includes(id)) return similar;
+    for (const box of similar) newIds.set(box.id, id);
+    const topics = similar.flatMap((box) => box.topics);
+    return [{ id, topics, applications: similar.flatMap((box) => box.applications), isMatch: first.isMatch }];
   });
-  const joined = new Map<string, Arrow & { readonly edges: FlowEdge[] }>();
+  const joined = new Map<string, FlowArrow & { readonly edges: FlowEdge[] }>();
   for (const arrow of arrows) {
     const [from = '', to = ''] = [arrow.from, arrow.to].map((id) => newIds.get(id) ?? id);
     const id = JSON.stringify([from, to]);
     getOrInsert(joined, id, () => ({ id, from, to, edges: [] })).edges.push(...arrow.edges);
   }
-  return { boxes: folded.sort((a, b) => (a.id < b.id ? -1 : 1)), arrows: [...joined.values()] };
+  return { boxes: collapsed.sort((a, b) => (a.id < b.id ? -1 : 1)), arrows: [...joined.values()] };
 }
 
-function divide({ boxes, arrows }: Part): Part[] {
+function splitConnected({ boxes, arrows }: Subgraph): Subgraph[] {
   const neighbours = neighboursBy(arrows, 'down', 'up');
-  const partOf = new Map<string, { readonly boxes: Box[]; readonly arrows: Arrow[] }>();
+  const subgraphByBox = new Map<string, { readonly boxes: FlowBox[]; readonly arrows: FlowArrow[] }>();
   for (const box of boxes) {
-    const part = partOf.get(box.id) ?? { boxes: [], arrows: [] };
-    if (part.boxes.length === 0) for (const id of reach([box.id], neighbours)) partOf.set(id, part);
-    part.boxes.push(box);
+    const subgraph = subgraphByBox.get(box.id) ?? { boxes: [], arrows: [] };
+    if (subgraph.boxes.length === 0)
+      for (const id of reachableFrom([box.id], neighbours)) subgraphByBox.set(id, subgraph);
+    subgraph.boxes.push(box);
   }
-  for (const arrow of arrows) partOf.get(arrow.from)?.arrows.push(arrow);
-  return [...new Set(partOf.values())].sort((a, b) => b.boxes.length - a.boxes.length);
+  for (const arrow of arrows) subgraphByBox.get(arrow.from)?.arrows.push(arrow);
+  return [...new Set(subgraphByBox.values())].sort((a, b) => b.boxes.length - a.boxes.length);
 }
 
-export function drawingOf(flow: FlowEvent, { text, withInternal, opened }: View): Drawing {
+export function buildFlowGraph(flow: FlowEvent, { text, withInternal, expandedIds }: GraphOptions): FlowGraph {
   const { topics, applications, edges } = flow;
-  const fits = (...names: readonly string[]): boolean =>
+  const matchesSearch = (...names: readonly string[]): boolean =>
     text !== '' && names.some((name) => name.toLowerCase().includes(text));
   const unhealthy = new Set(edges.filter(isUnhealthy).map(({ topic }) => topic));
   const visible = topics.filter(({ name, isInternal }) => withInternal || !isInternal || unhealthy.has(name));
@@ -171,43 +178,53 @@ export function drawingOf(flow: FlowEvent, { text, withInternal, opened }: View)
   const boxIds = boxIdsOf(flow);
   const arrows = edges.filter(({ topic }) => names.has(topic)).map((edge) => arrowOf(edge, boxIds));
   const used = new Set(arrows.flatMap(({ from, to }) => [from, to]));
-  const boxes: Box[] = [
+  const boxes: FlowBox[] = [
     ...visible.map((topic) => ({
       id: `topic:${topic.name}`,
       topics: [topic],
       applications: [],
-      isMatch: fits(topic.name),
+      isMatch: matchesSearch(topic.name),
     })),
     ...applications.map((application) => {
       const { id, name, groups, clientIds, programs } = application;
-      return { id, topics: [], applications: [application], isMatch: fits(name, ...groups, ...clientIds, ...programs) };
+      return {
+        id,
+        topics: [],
+        applications: [application],
+        isMatch: matchesSearch(name, ...groups, ...clientIds, ...programs),
+      };
     }),
   ];
-  let whole = only(used, { boxes, arrows });
+  let graph = restrictTo(used, { boxes, arrows });
   if (text !== '') {
-    const matches = whole.boxes.filter(({ isMatch }) => isMatch).map(({ id }) => id);
-    const [down = [], up = []] = (['down', 'up'] as const).map((way) => reach(matches, neighboursBy(arrows, way)));
-    whole = only(new Set([...down, ...up]), whole);
+    const matches = graph.boxes.filter(({ isMatch }) => isMatch).map(({ id }) => id);
+    const [down = [], up = []] = (['down', 'up'] as const).map((direction) =>
+      reachableFrom(matches, neighboursBy(arrows, direction)),
+    );
+    graph = restrictTo(new Set([...down, ...up]), graph);
   }
   return {
-    parts: divide(fold(fold(whole, 'topics', opened), 'applications', opened)),
-    unused: visible.filter(({ name }) => !used.has(`topic:${name}`) && (text === '' || fits(name))),
+    subgraphs: splitConnected(collapse(collapse(graph, 'topics', expandedIds), 'applications', expandedIds)),
+    unused: visible.filter(({ name }) => !used.has(`topic:${name}`) && (text === '' || matchesSearch(name))),
   };
 }
 
 /** Trims a large subgraph to the boxes nearest to search matches and problems. */
-export function nearest(part: Part, boxCount: number): Part {
-  if (part.boxes.length <= boxCount) return part;
+export function trimSubgraph(subgraph: Subgraph, boxCount: number): Subgraph {
+  if (subgraph.boxes.length <= boxCount) return subgraph;
   const starts = [
-    ...part.boxes.filter(({ isMatch }) => isMatch).map(({ id }) => id),
-    ...part.arrows.filter(({ edges }) => edges.some(isUnhealthy)).flatMap(({ from, to }) => [from, to]),
-    ...part.boxes.filter(hasProblem).map(({ id }) => id),
+    ...subgraph.boxes.filter(({ isMatch }) => isMatch).map(({ id }) => id),
+    ...subgraph.arrows.filter(({ edges }) => edges.some(isUnhealthy)).flatMap(({ from, to }) => [from, to]),
+    ...subgraph.boxes.filter(hasProblem).map(({ id }) => id),
   ];
-  const neighbours = neighboursBy(part.arrows, 'down', 'up');
-  const reached = reach(starts.length > 0 ? starts : [part.boxes[0]?.id ?? ''], neighbours);
+  const neighbours = neighboursBy(subgraph.arrows, 'down', 'up');
+  const reached = reachableFrom(starts.length > 0 ? starts : [subgraph.boxes[0]?.id ?? ''], neighbours);
   const near = new Set([...reached].slice(0, boxCount));
   // Keep hubs, or their neighbours would seem to have no producer or consumer.
   const isHub = (id: string): boolean =>
-    (neighbours.get(id) ?? []).filter((other) => near.has(other)).length >= MIN_FOLDED;
-  return only(new Set([...near, ...[...reached].slice(boxCount).filter(isHub).slice(0, MIN_FOLDED)]), part);
+    (neighbours.get(id) ?? []).filter((other) => near.has(other)).length >= MIN_COLLAPSED;
+  return restrictTo(
+    new Set([...near, ...[...reached].slice(boxCount).filter(isHub).slice(0, MIN_COLLAPSED)]),
+    subgraph,
+  );
 }

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
-import { about, count } from '../../../../base/text/counts.ts';
+import { approxPrefix, formatCount } from '../../../../base/text/counts.ts';
 import type { FlowEdge, FlowEvent } from '../../../flow/api.ts';
 import { TablePanel } from '../../parts/table.tsx';
-import { to } from '../../route.ts';
+import { pathTo } from '../../route.ts';
 import { isUnhealthy } from './drawing.ts';
 import { applicationHref, edgesHref, problemOf } from './labels.ts';
 
-const FIRST_ROWS = 200;
+const INITIAL_ROWS = 200;
 
 /** The flow graph as a table: one row for each edge, those with problems first. */
 export function EdgeTable({
@@ -27,16 +27,16 @@ export function EdgeTable({
       <tr key={JSON.stringify([edge.application, kind, topic, group])}>
         <td>{href === undefined ? application?.name : <a href={href}>{application?.name}</a>}</td>
         <td>
-          {kind === 'write' ? 'produces to' : 'consumes'} <a href={to('topics', topic)}>{topic}</a>
+          {kind === 'write' ? 'produces to' : 'consumes'} <a href={pathTo('topics', topic)}>{topic}</a>
           {problem.length > 0 && (
             <a class="flow-reason problem" href={edgesHref([edge])}>
               {problem.join(', ')}
             </a>
           )}
         </td>
-        <td class="wide">{group !== null && <a href={to('groups', group)}>{group}</a>}</td>
-        <td class="number">{edge.isRateUnknown ? '…' : `${count(recordsPerSecond)}/s`}</td>
-        <td class="number">{lag !== null && about(edge.isLagEstimate) + count(lag)}</td>
+        <td class="wide">{group !== null && <a href={pathTo('groups', group)}>{group}</a>}</td>
+        <td class="number">{edge.isRateUnknown ? '…' : `${formatCount(recordsPerSecond)}/s`}</td>
+        <td class="number">{lag !== null && approxPrefix(edge.isLagEstimate) + formatCount(lag)}</td>
       </tr>
     );
   };
@@ -46,7 +46,7 @@ export function EdgeTable({
       label="The flow as a table"
       columns={['Application', 'Topic', ['Group', 'wide'], ['Rate', 'number'], ['Lag', 'number']]}
       items={[...edges].sort((a, b) => Number(isUnhealthy(b)) - Number(isUnhealthy(a)))}
-      first={[FIRST_ROWS, 'rows']}
+      initialRows={[INITIAL_ROWS, 'rows']}
       row={row}
     />
   );

@@ -3,8 +3,8 @@
  * nothing.
  */
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from '@dagrejs/dagre';
-import type { Box, Part } from './drawing.ts';
-import { isFolded, titleOf } from './labels.ts';
+import type { FlowBox, Subgraph } from './drawing.ts';
+import { isCollapsed, titleOf } from './labels.ts';
 
 /** The same as in flow.css. */
 const BOX_HEIGHT = 46;
@@ -23,7 +23,7 @@ export interface Layout {
   readonly height: number;
   readonly scale: number;
   /** True when the flow runs from top to bottom. */
-  readonly isDown: boolean;
+  readonly isVertical: boolean;
   /** The centre and the width of each box. */
   readonly boxes: ReadonlyMap<string, Point & { readonly width: number }>;
   /** The centre of each arrow's label, and its line. */
@@ -46,24 +46,29 @@ function curve(points: readonly Point[], direction: Direction): string {
 }
 
 /** The point on the side of a box that faces another point. A back edge is offset from the middle. */
-function sideOf({ x = 0, y = 0, width }: NodeLabel, other: Point, direction: Direction, isBack: boolean): Point {
+function anchorPoint(
+  { x = 0, y = 0, width }: NodeLabel,
+  other: Point,
+  direction: Direction,
+  isBackEdge: boolean,
+): Point {
   if (direction === 'LR') {
-    return { x: x + (Math.sign(other.x - x) * width) / 2, y: y + (isBack ? Math.sign(other.y - y) * 12 : 0) };
+    return { x: x + (Math.sign(other.x - x) * width) / 2, y: y + (isBackEdge ? Math.sign(other.y - y) * 12 : 0) };
   }
-  return { x: x + (isBack ? Math.sign(other.x - x) * 24 : 0), y: y + (Math.sign(other.y - y) * BOX_HEIGHT) / 2 };
+  return { x: x + (isBackEdge ? Math.sign(other.x - x) * 24 : 0), y: y + (Math.sign(other.y - y) * BOX_HEIGHT) / 2 };
 }
 
-const pen = document.createElement('canvas').getContext('2d');
+const canvasContext = document.createElement('canvas').getContext('2d');
 
-function widthOf(box: Box): number {
-  if (pen === null) return MAX_BOX_WIDTH;
-  pen.font = TITLE_FONT;
+function widthOf(box: FlowBox): number {
+  if (canvasContext === null) return MAX_BOX_WIDTH;
+  canvasContext.font = TITLE_FONT;
   // A collapsed box has a plus before its title, and a name below it.
-  const width = Math.ceil(pen.measureText(titleOf(box)).width) + (isFolded(box) ? 76 : 28);
+  const width = Math.ceil(canvasContext.measureText(titleOf(box)).width) + (isCollapsed(box) ? 76 : 28);
   return Math.min(MAX_BOX_WIDTH, Math.max(MIN_BOX_WIDTH, width));
 }
 
-function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Omit<Layout, 'scale'> {
+function runDagre({ boxes, arrows }: Subgraph, direction: Direction, ranksep = GAP): Omit<Layout, 'scale'> {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>();
   graph.setGraph({ rankdir: direction, nodesep: 14, edgesep: 8, ranksep, marginx: 4, marginy: 4 });
   // User-chosen names are unsafe as keys for dagre, which keeps nodes in plain objects.
@@ -77,16 +82,16 @@ function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Om
   const lines = arrows.map(({ id, from, to }) => {
     const { x = 0, y = 0, points = [] } = graph.edge(keyOf(from), keyOf(to));
     const [start, end] = [graph.node(keyOf(from)), graph.node(keyOf(to))];
-    const along = direction === 'LR' ? 'x' : 'y';
-    const isBack = (end[along] ?? 0) < (start[along] ?? 0);
+    const axis = direction === 'LR' ? 'x' : 'y';
+    const isBackEdge = (end[axis] ?? 0) < (start[axis] ?? 0);
     // The line runs straight below its label.
-    const half = ((direction === 'LR' ? LABEL.width : LABEL.height) / 2 - 6) * (isBack ? -1 : 1);
+    const half = ((direction === 'LR' ? LABEL.width : LABEL.height) / 2 - 6) * (isBackEdge ? -1 : 1);
     const inner = points
       .slice(1, -1)
-      .flatMap((point) => [-half, half].map((by) => ({ ...point, [along]: point[along] + by })));
-    const first = sideOf(start, inner[0] ?? { x, y }, direction, isBack);
-    const last = sideOf(end, inner.at(-1) ?? { x, y }, direction, isBack);
-    const beforeTip = { ...last, [along]: last[along] - (isBack ? -8 : 8) };
+      .flatMap((point) => [-half, half].map((by) => ({ ...point, [axis]: point[axis] + by })));
+    const first = anchorPoint(start, inner[0] ?? { x, y }, direction, isBackEdge);
+    const last = anchorPoint(end, inner.at(-1) ?? { x, y }, direction, isBackEdge);
+    const beforeTip = { ...last, [axis]: last[axis] - (isBackEdge ? -8 : 8) };
     return [id, { x, y, path: `${curve([first, ...inner, beforeTip], direction)}L${last.x},${last.y}` }] as const;
   });
   const placed = boxes.map(({ id }) => {
@@ -94,26 +99,28 @@ function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Om
     return [id, { x, y, width }] as const;
   });
   const { width = 0, height = 0 } = graph.graph();
-  return { width, height, isDown: direction === 'TB', boxes: new Map(placed), arrows: new Map(lines) };
+  return { width, height, isVertical: direction === 'TB', boxes: new Map(placed), arrows: new Map(lines) };
 }
 
 /** A memoization key that changes exactly when a subgraph needs a new layout. */
-export function shapeOf({ boxes, arrows }: Part): string {
+export function layoutKey({ boxes, arrows }: Subgraph): string {
   return JSON.stringify([boxes.map((box) => [box.id, titleOf(box)]), arrows.map(({ id }) => id).sort()]);
 }
 
 /** Lays out from left to right. A tall subgraph gets wider gaps if there is space, because steep lines overlap. */
-function placeAcross(part: Part, roomWidth: number): Omit<Layout, 'scale'> {
-  const usual = place(part, 'LR');
-  if (usual.width * MIN_SCALE > roomWidth) return place(part, 'LR', TIGHT_GAP);
-  const columnCount = new Set([...usual.boxes.values()].map(({ x }) => x)).size;
-  const gap = Math.floor(Math.min(usual.height / 2 - 2 * BOX_HEIGHT, GAP + (roomWidth - usual.width) / columnCount));
-  return gap > GAP ? place(part, 'LR', gap) : usual;
+function layOutHorizontally(subgraph: Subgraph, availableWidth: number): Omit<Layout, 'scale'> {
+  const initial = runDagre(subgraph, 'LR');
+  if (initial.width * MIN_SCALE > availableWidth) return runDagre(subgraph, 'LR', TIGHT_GAP);
+  const columnCount = new Set([...initial.boxes.values()].map(({ x }) => x)).size;
+  const gap = Math.floor(
+    Math.min(initial.height / 2 - 2 * BOX_HEIGHT, GAP + (availableWidth - initial.width) / columnCount),
+  );
+  return gap > GAP ? runDagre(subgraph, 'LR', gap) : initial;
 }
 
-export function layOut(part: Part, roomWidth: number): Layout {
-  const across = placeAcross(part, roomWidth);
-  const down = across.width * MIN_SCALE > roomWidth ? place(part, 'TB') : across;
-  const best = down.width < across.width ? down : across;
-  return { ...best, scale: Math.max(MIN_SCALE, Math.min(1, roomWidth / best.width)) };
+export function layOut(subgraph: Subgraph, availableWidth: number): Layout {
+  const horizontal = layOutHorizontally(subgraph, availableWidth);
+  const vertical = horizontal.width * MIN_SCALE > availableWidth ? runDagre(subgraph, 'TB') : horizontal;
+  const best = vertical.width < horizontal.width ? vertical : horizontal;
+  return { ...best, scale: Math.max(MIN_SCALE, Math.min(1, availableWidth / best.width)) };
 }

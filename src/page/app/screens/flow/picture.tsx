@@ -1,42 +1,42 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { count } from '../../../../base/text/counts.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
 import { Name } from '../../parts/name.tsx';
-import { go, to } from '../../route.ts';
-import { type Arrow, type Box, hasProblem, nearest, type Part } from './drawing.ts';
+import { navigate, pathTo } from '../../route.ts';
+import { type FlowArrow, type FlowBox, hasProblem, type Subgraph, trimSubgraph } from './drawing.ts';
 import {
   applicationHref,
   edgesHref,
-  isFolded,
+  isCollapsed,
   labelOf,
-  noteOf,
   problemOf,
   rateOf,
   recordsHref,
+  subtitleOf,
   titleOf,
 } from './labels.ts';
-import { type Layout, layOut, shapeOf } from './layout.ts';
+import { type Layout, layOut, layoutKey } from './layout.ts';
 
 /** A larger subgraph shows only this many boxes at first. */
-const FIRST_BOXES = 40;
-const LOOKS = ['idle', 'busy', 'fault', 'stuck'] as const;
+const INITIAL_BOXES = 40;
+const ARROW_STYLES = ['idle', 'busy', 'fault', 'stuck'] as const;
 
-function lookOf({ edges }: Arrow): (typeof LOOKS)[number] {
-  if (edges.some(({ stuck, holdsReaders }) => stuck !== null || holdsReaders)) return 'stuck';
+function styleOf({ edges }: FlowArrow): (typeof ARROW_STYLES)[number] {
+  if (edges.some(({ stuck, holdsReaders: blocksConsumers }) => stuck !== null || blocksConsumers)) return 'stuck';
   if (edges.some(({ faults }) => faults.length > 0)) return 'fault';
   return rateOf(edges) > 0 ? 'busy' : 'idle';
 }
 
 /** The SVG marker definitions that all arrows share. */
-export function ArrowTips(): JSX.Element {
+export function Arrowheads(): JSX.Element {
   return (
     <svg class="unseen" aria-hidden="true">
-      {LOOKS.map((look) => (
+      {ARROW_STYLES.map((style) => (
         <marker
-          key={look}
-          id={`tip-${look}`}
-          class={`flow-tip ${look}`}
+          key={style}
+          id={`tip-${style}`}
+          class={`flow-tip ${style}`}
           markerUnits="userSpaceOnUse"
           markerWidth="9"
           markerHeight="9"
@@ -51,91 +51,95 @@ export function ArrowTips(): JSX.Element {
   );
 }
 
-function unfold(id: string): void {
+function expand(id: string): void {
   const next = new URL(location.href);
   next.searchParams.append('open', id);
-  go(next.href, true);
+  navigate(next.href, true);
   // The button is gone, so the focus goes to the first of its boxes.
   const selector = `[data-box="${CSS.escape(id.slice('fold:'.length))}"]`;
   requestAnimationFrame(() => document.querySelector<HTMLElement>(selector)?.focus());
 }
 
 function BoxView(props: {
-  readonly box: Box;
-  readonly arrows: readonly Arrow[];
+  readonly box: FlowBox;
+  readonly arrows: readonly FlowArrow[];
   readonly layout: Layout;
-  readonly onPoint: (id: string | undefined) => void;
+  readonly onHover: (id: string | undefined) => void;
 }): JSX.Element {
-  const { box, arrows, layout, onPoint } = props;
+  const { box, arrows, layout, onHover } = props;
   const { x = 0, y = 0, width = 0 } = layout.boxes.get(box.id) ?? {};
   const [topic] = box.topics;
   const [application] = box.applications;
   const title = titleOf(box);
-  const note = noteOf(
+  const subtitle = subtitleOf(
     box,
     arrows.some((arrow) => arrow.to === box.id),
   );
-  const looks = [
+  const classes = [
     topic === undefined ? 'application' : 'topic',
-    isFolded(box) && 'folded',
+    isCollapsed(box) && 'folded',
     box.isMatch && 'match',
     hasProblem(box) && 'problem',
     application !== undefined && box.applications.every(({ instanceCount }) => instanceCount === 0) && 'ended',
   ];
   const common = {
-    class: `flow-box ${looks.filter(Boolean).join(' ')}`,
+    class: `flow-box ${classes.filter(Boolean).join(' ')}`,
     style: { left: `${x - width / 2}px`, top: `${y}px`, width: `${width}px` },
-    title: [title, note, ...(isFolded(box) ? [] : (application?.clientIds ?? []))].join('\n'),
+    title: [title, subtitle, ...(isCollapsed(box) ? [] : (application?.clientIds ?? []))].join('\n'),
     'data-box': box.id,
-    onMouseEnter: () => onPoint(box.id),
-    onMouseLeave: () => onPoint(undefined),
-    onFocus: () => onPoint(box.id),
-    onBlur: () => onPoint(undefined),
+    onMouseEnter: () => onHover(box.id),
+    onMouseLeave: () => onHover(undefined),
+    onFocus: () => onHover(box.id),
+    onBlur: () => onHover(undefined),
   };
   const lines = (
     <>
       <strong>
-        <Name text={isFolded(box) ? `+ ${title}` : title} />
+        <Name text={isCollapsed(box) ? `+ ${title}` : title} />
       </strong>{' '}
       <span>
-        <Name text={note} />
+        <Name text={subtitle} />
       </span>
     </>
   );
-  if (isFolded(box)) {
+  if (isCollapsed(box)) {
     return (
-      <button type="button" {...common} aria-label={`Expand ${title}: ${note}`} onClick={() => unfold(box.id)}>
+      <button type="button" {...common} aria-label={`Expand ${title}: ${subtitle}`} onClick={() => expand(box.id)}>
         {lines}
       </button>
     );
   }
   // A disconnected producer links to its records.
-  const written = recordsHref(arrows.find(({ from }) => from === box.id)?.edges[0]?.topic ?? '');
-  const href = application === undefined ? to('topics', title) : (applicationHref(application) ?? written);
+  const producedHref = recordsHref(arrows.find(({ from }) => from === box.id)?.edges[0]?.topic ?? '');
+  const href = application === undefined ? pathTo('topics', title) : (applicationHref(application) ?? producedHref);
   return (
-    <a {...common} href={href} aria-label={`${topic === undefined ? 'Application' : 'Topic'} ${title}, ${note}`}>
+    <a {...common} href={href} aria-label={`${topic === undefined ? 'Application' : 'Topic'} ${title}, ${subtitle}`}>
       {lines}
     </a>
   );
 }
 
-function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly layout: Layout }): JSX.Element {
-  const { arrow, part, layout } = props;
+function Label(props: {
+  readonly arrow: FlowArrow;
+  readonly subgraph: Subgraph;
+  readonly layout: Layout;
+}): JSX.Element {
+  const { arrow, subgraph, layout } = props;
   const { x = 0, y = 0 } = layout.arrows.get(arrow.id) ?? {};
-  const [from, target] = [arrow.from, arrow.to].map((id) => part.boxes.filter((box) => box.id === id).map(titleOf));
+  const [from, target] = [arrow.from, arrow.to].map((id) => subgraph.boxes.filter((box) => box.id === id).map(titleOf));
   const lines = labelOf(arrow.edges);
   const reason = arrow.edges.map(problemOf).find((text) => text !== undefined);
   const action = arrow.edges[0]?.kind === 'write' ? `${from} produces to ${target}` : `${target} consumes ${from}`;
   const lagCount = arrow.edges.filter(({ lag }) => lag !== null).length;
-  const sum = lagCount > 1 ? ` (the sum of ${count(lagCount)} lags)` : '';
-  const sentence = `${action}: ${lines.join(', ')}${sum}${reason ? `; ${reason}` : ''}`;
+  const sum = lagCount > 1 ? ` (the sum of ${formatCount(lagCount)} lags)` : '';
+  const description = `${action}: ${lines.join(', ')}${sum}${reason ? `; ${reason}` : ''}`;
   return (
     <a
-      class={`flow-label ${lookOf(arrow)}`}
+      class={`flow-label ${styleOf(arrow)}`}
       style={{ left: `${x}px`, top: `${y}px` }}
       href={edgesHref(arrow.edges)}
-      title={arrow.edges.length === 1 ? (arrow.edges[0]?.verdict?.sentence ?? sentence) : sentence}
-      aria-label={sentence}
+      title={arrow.edges.length === 1 ? (arrow.edges[0]?.verdict?.sentence ?? description) : description}
+      aria-label={description}
     >
       {lines.map((line) => (
         <span key={line}>{line} </span>
@@ -145,44 +149,53 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
 }
 
 /** One connected subgraph. Its boxes and labels are links, whose tab order follows the flow. */
-export function Picture({ part: whole, roomWidth }: { readonly part: Part; readonly roomWidth: number }): JSX.Element {
-  const isWhole = useSignal(false);
-  const pointed = useSignal<string | undefined>(undefined);
-  const part = isWhole.value ? whole : nearest(whole, FIRST_BOXES);
-  const layout = useMemo(() => layOut(part, roomWidth), [shapeOf(part), roomWidth]);
-  const { width, height, scale, isDown } = layout;
-  const point = (id: string | undefined): void => {
-    pointed.value = id;
+export function SubgraphView({
+  subgraph: fullSubgraph,
+  availableWidth,
+}: {
+  readonly subgraph: Subgraph;
+  readonly availableWidth: number;
+}): JSX.Element {
+  const isExpanded = useSignal(false);
+  const hoveredId = useSignal<string | undefined>(undefined);
+  const subgraph = isExpanded.value ? fullSubgraph : trimSubgraph(fullSubgraph, INITIAL_BOXES);
+  const layout = useMemo(() => layOut(subgraph, availableWidth), [layoutKey(subgraph), availableWidth]);
+  const { width, height, scale, isVertical } = layout;
+  const setHovered = (id: string | undefined): void => {
+    hoveredId.value = id;
   };
   const items = [
-    ...part.boxes.map((box) => ({
-      at: layout.boxes.get(box.id),
-      view: <BoxView key={box.id} box={box} arrows={part.arrows} layout={layout} onPoint={point} />,
+    ...subgraph.boxes.map((box) => ({
+      position: layout.boxes.get(box.id),
+      view: <BoxView key={box.id} box={box} arrows={subgraph.arrows} layout={layout} onHover={setHovered} />,
     })),
-    ...part.arrows.map((arrow) => ({
-      at: layout.arrows.get(arrow.id),
-      view: <Label key={arrow.id} arrow={arrow} part={part} layout={layout} />,
+    ...subgraph.arrows.map((arrow) => ({
+      position: layout.arrows.get(arrow.id),
+      view: <Label key={arrow.id} arrow={arrow} subgraph={subgraph} layout={layout} />,
     })),
   ];
-  const rankOf = ({ at: { x, y } = { x: 0, y: 0 } }: { at: { x: number; y: number } | undefined }): number =>
-    isDown ? y * width + x : x * height + y;
+  const rankOf = ({
+    position: { x, y } = { x: 0, y: 0 },
+  }: {
+    position: { x: number; y: number } | undefined;
+  }): number => (isVertical ? y * width + x : x * height + y);
   items.sort((a, b) => rankOf(a) - rankOf(b));
   const showAll = (): void => {
-    isWhole.value = true;
+    isExpanded.value = true;
   };
   return (
     <div class="flow-part">
       <div class="flow-frame" style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
         <div class="flow-sheet" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
           <svg width={width} height={height} aria-hidden="true">
-            {part.arrows.map((arrow) => {
-              const isPointed = pointed.value === arrow.from || pointed.value === arrow.to;
+            {subgraph.arrows.map((arrow) => {
+              const isHovered = hoveredId.value === arrow.from || hoveredId.value === arrow.to;
               return (
                 <path
                   key={arrow.id}
-                  class={`flow-line ${lookOf(arrow)}${isPointed ? ' pointed' : ''}`}
+                  class={`flow-line ${styleOf(arrow)}${isHovered ? ' pointed' : ''}`}
                   d={layout.arrows.get(arrow.id)?.path}
-                  marker-end={`url(#tip-${lookOf(arrow)})`}
+                  marker-end={`url(#tip-${styleOf(arrow)})`}
                 />
               );
             })}
@@ -190,9 +203,9 @@ export function Picture({ part: whole, roomWidth }: { readonly part: Part; reado
           {items.map(({ view }) => view)}
         </div>
       </div>
-      {part !== whole && (
+      {subgraph !== fullSubgraph && (
         <button type="button" class="quiet" onClick={showAll}>
-          Show all {count(whole.boxes.length)} topics and applications
+          Show all {formatCount(fullSubgraph.boxes.length)} topics and applications
         </button>
       )}
     </div>

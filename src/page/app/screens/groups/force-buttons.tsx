@@ -5,15 +5,15 @@ import { Action } from '../../parts/action.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { NameOptions } from '../../parts/name.tsx';
-import { to } from '../../route.ts';
-import { noControlReason, request } from '../../server.ts';
+import { pathTo } from '../../route.ts';
+import { request, testApiDisabledReason } from '../../server.ts';
 
 /** The buttons that force a rebalance or a session expiry, to test how consumers recover. */
 export function ForceButtons({ group }: { readonly group: GroupDetail }): JSX.Element {
   const { groupId, members } = group;
   const dialog = useDialog<'rebalance' | 'expire'>();
-  const path = `/ottla/v1${to('groups', groupId)}`;
-  const reason = members.length === 0 ? 'The group has no active members.' : noControlReason.value;
+  const path = `/ottla/v1${pathTo('groups', groupId)}`;
+  const reason = members.length === 0 ? 'The group has no active members.' : testApiDisabledReason.value;
   return (
     <>
       <Action label="Rebalance" disabledReason={reason} onClick={dialog.opener('rebalance')} />

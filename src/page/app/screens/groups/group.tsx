@@ -1,70 +1,87 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { about, count, counted } from '../../../../base/text/counts.ts';
+import { approxPrefix, formatCount, pluralize } from '../../../../base/text/counts.ts';
 import { durationText } from '../../../../base/text/durations.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
-import { stateWord } from '../../../../inspect/state-words.ts';
+import { groupStateLabel } from '../../../../inspect/state-words.ts';
 import type {
   GroupDetail,
   GroupEvent,
   GroupMember,
   GroupPartition,
   GroupSummary,
-  Hello,
   Permission,
+  ServerInfo,
   TimelineEvent,
 } from '../../../api.ts';
 import { ChartsPanel, LogBars } from '../../charts/panels.ts';
 import { Action } from '../../parts/action.tsx';
-import { Ago, BrokerLink, Command, Findings, Links, Lost, Missing } from '../../parts/basics.tsx';
+import {
+  BrokerLink,
+  ConnectionLostBanner,
+  CopyableCommand,
+  Findings,
+  Links,
+  NotFound,
+  TimeAgo,
+} from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { Stat, Stats } from '../../parts/stats.tsx';
 import { TablePanel } from '../../parts/table.tsx';
-import { go, to } from '../../route.ts';
-import { deniedReason, readOnlyReason, request, useLive } from '../../server.ts';
+import { navigate, pathTo } from '../../route.ts';
+import { deniedReason, readOnlyReason, request, useEventStream } from '../../server.ts';
 import { ForceButtons } from './force-buttons.tsx';
 import { ResetDialog } from './reset-dialog.tsx';
 import { SharePartitions } from './share-partitions.tsx';
 import { Timeline } from './timeline.tsx';
 
-const FIRST_PARTITIONS = 50;
+const INITIAL_PARTITIONS = 50;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
 
-function isOther({ type }: GroupSummary): boolean {
+function isShareOrStreams({ type }: GroupSummary): boolean {
   return type === 'Share' || type === 'Streams';
 }
 
-export function statusOf({ verdict, state }: GroupSummary): { readonly text: string; readonly isProblem: boolean } {
-  return { text: verdict?.label ?? stateWord(state), isProblem: verdict !== null && verdict.severity !== 'note' };
+export function statusOf({ verdict: status, state }: GroupSummary): {
+  readonly text: string;
+  readonly isProblem: boolean;
+} {
+  return { text: status?.label ?? groupStateLabel(state), isProblem: status !== null && status.severity !== 'note' };
 }
 
 /** The formatted lag; undefined for a group that consumes nothing. */
 export function lagText({ lag, isLagPartial, isLagEstimate }: GroupSummary): string | undefined {
   if (lag === null) return isLagPartial ? 'unknown' : undefined;
-  return `${isLagPartial ? '≥ ' : ''}${about(isLagEstimate)}${count(lag)}`;
+  return `${isLagPartial ? '≥ ' : ''}${approxPrefix(isLagEstimate)}${formatCount(lag)}`;
 }
 
 /** One group: its status and findings, its partitions and members, and its timeline. */
-export function Group({ groupId, hello }: { readonly groupId: string; readonly hello: Hello }): JSX.Element {
+export function Group({
+  groupId,
+  serverInfo,
+}: {
+  readonly groupId: string;
+  readonly serverInfo: ServerInfo;
+}): JSX.Element {
   const group = useSignal<GroupDetail | null | undefined>(undefined);
   const events = useSignal<readonly GroupEvent[]>([]);
-  const connection = useLive<{ group: GroupDetail | null; timeline: TimelineEvent }>(
-    `/_${to('groups', groupId)}/live`,
+  const connection = useEventStream<{ group: GroupDetail | null; timeline: TimelineEvent }>(
+    `/_${pathTo('groups', groupId)}/live`,
     {
       group: (detail) => {
         group.value = detail;
       },
-      timeline: (news) => {
-        events.value = (news.isFirst ? news.events : [...events.value, ...news.events]).slice(-MAX_EVENTS);
+      timeline: (update) => {
+        events.value = (update.isFirst ? update.events : [...events.value, ...update.events]).slice(-MAX_EVENTS);
       },
     },
   );
   const detail = group.value;
   if (detail === null && events.value.length === 0) {
     return (
-      <Missing
+      <NotFound
         title={`Group ${groupId} not found`}
         reason="It was deleted, or has not been used yet."
         screen="groups"
@@ -72,29 +89,29 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
     );
   }
   const findings = detail?.findings ?? [];
-  const isElsewhere = detail != null && hello.isInside && !detail.hasTimeline && detail.coordinator >= 0;
+  const hasRemoteCoordinator = detail != null && serverInfo.isInside && !detail.hasTimeline && detail.coordinator >= 0;
   return (
     <>
-      <Lost connection={connection.value} />
+      <ConnectionLostBanner connection={connection.value} />
       <div class="tools">
         <h1>{groupId}</h1>
         <span class="space" />
-        {hello.isInside && detail != null && <ForceButtons group={detail} />}
+        {serverInfo.isInside && detail != null && <ForceButtons group={detail} />}
         {detail != null && <Actions group={detail} />}
       </div>
       {detail === null && <p class="panel">This group was deleted.</p>}
       {detail != null && (
         <section class="panel summary" aria-label="Summary">
-          <Figures group={detail} />
+          <GroupStats group={detail} />
           {detail.notReadyReason !== null && findings.length === 0 && <p class="problem">{detail.notReadyReason}</p>}
           {detail.verdict?.kind === 'unknown' && findings.length === 0 && (
             <p class="faint">{detail.verdict.sentence}</p>
           )}
           {findings.length > 0 && <Findings findings={findings} />}
-          {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
+          {isShareOrStreams(detail) && detail.memberCount === null && <DescribeCommandHint group={detail} />}
         </section>
       )}
-      {detail != null && <ChartsPanel path={`/_/curves${to('groups', groupId)}`} presentLag={detail.lag} />}
+      {detail != null && <ChartsPanel path={`/_/curves${pathTo('groups', groupId)}`} currentLag={detail.lag} />}
       {detail?.logs.map(({ topic, ...positions }) => (
         <LogBars
           key={topic}
@@ -112,9 +129,9 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       {detail != null &&
         detail.partitions.length > 0 &&
         (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}
-      {detail != null && detail.members.length > 0 && <Members group={detail} isInside={hello.isInside} />}
-      {hello.isInside && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
-      {isElsewhere && (
+      {detail != null && detail.members.length > 0 && <Members group={detail} isEmbedded={serverInfo.isInside} />}
+      {serverInfo.isInside && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
+      {hasRemoteCoordinator && (
         <p class="faint">
           For the events of this group, see the web UI of <BrokerLink nodeId={detail.coordinator} />, its coordinator.
         </p>
@@ -124,16 +141,16 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
 }
 
 /** Share and streams groups have tools of their own. */
-function OtherTool({ group }: { readonly group: GroupDetail }): JSX.Element {
+function DescribeCommandHint({ group }: { readonly group: GroupDetail }): JSX.Element {
   return (
     <>
       <p>The group could not be described. This command shows the error:</p>
-      <Command text={group.describeCommand} />
+      <CopyableCommand text={group.describeCommand} />
     </>
   );
 }
 
-function Figures({ group }: { readonly group: GroupDetail }): JSX.Element {
+function GroupStats({ group }: { readonly group: GroupDetail }): JSX.Element {
   const { type, memberCount, recordsPerSecond, assignor, coordinator } = group;
   const status = statusOf(group);
   const lag = lagText(group);
@@ -143,10 +160,10 @@ function Figures({ group }: { readonly group: GroupDetail }): JSX.Element {
       <Stat label="Status" isProblem={status.isProblem}>
         {status.text}
       </Stat>
-      {memberCount !== null && <Stat label="Members">{count(memberCount)}</Stat>}
+      {memberCount !== null && <Stat label="Members">{formatCount(memberCount)}</Stat>}
       {lag !== undefined && <Stat label="Lag">{lag}</Stat>}
       {lagMs >= 1000 && <Stat label="Time lag">{durationText(lagMs, 'short')}</Stat>}
-      {lag !== undefined && <Stat label="Rate">{group.isRateKnown ? `${count(recordsPerSecond)}/s` : '…'}</Stat>}
+      {lag !== undefined && <Stat label="Rate">{group.isRateKnown ? `${formatCount(recordsPerSecond)}/s` : '…'}</Stat>}
       <Stat label="Type">{type}</Stat>
       {assignor !== '' && <Stat label="Assignor">{assignor}</Stat>}
       {coordinator >= 0 && <Stat label="Coordinator">Broker {coordinator}</Stat>}
@@ -160,11 +177,17 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
   const reasonFor = (permission: Permission): string | undefined =>
     readOnlyReason.value ??
     deniedReason(group, permission) ??
-    (length > 0 ? `The group has ${counted(length, 'active member')}. Stop all consumers first.` : undefined);
-  const otherTool = isOther(group) ? `Use kafka-${group.type.toLowerCase()}-groups --reset-offsets.` : undefined;
+    (length > 0 ? `The group has ${pluralize(length, 'active member')}. Stop all consumers first.` : undefined);
+  const unsupportedReason = isShareOrStreams(group)
+    ? `Use kafka-${group.type.toLowerCase()}-groups --reset-offsets.`
+    : undefined;
   return (
     <>
-      <Action label="Reset offsets" disabledReason={reasonFor('Read') ?? otherTool} onClick={dialog.opener('move')} />
+      <Action
+        label="Reset offsets"
+        disabledReason={reasonFor('Read') ?? unsupportedReason}
+        onClick={dialog.opener('move')}
+      />
       <Action label="Delete" class="danger" disabledReason={reasonFor('Delete')} onClick={dialog.opener('delete')} />
       {dialog.name === 'move' && <ResetDialog group={group} onClose={dialog.close} />}
       {dialog.name === 'delete' && (
@@ -174,8 +197,8 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
           isDangerous
           onClose={dialog.close}
           onSubmit={async () => {
-            await request('DELETE', `/_${to('groups', group.groupId)}`);
-            go('/groups');
+            await request('DELETE', `/_${pathTo('groups', group.groupId)}`);
+            navigate('/groups');
           }}
         >
           <p>This deletes the group's committed offsets. No records are deleted.</p>
@@ -202,7 +225,7 @@ function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {
         hasTimes && ['Last commit', 'wide'],
       ]}
       items={partitions}
-      first={[FIRST_PARTITIONS, 'partitions']}
+      initialRows={[INITIAL_PARTITIONS, 'partitions']}
       row={(partition) => (
         <PartitionRow
           key={`${partition.topic} ${partition.partition}`}
@@ -216,7 +239,7 @@ function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {
   );
 }
 
-function Members({ group, isInside }: { readonly group: GroupDetail; readonly isInside: boolean }): JSX.Element {
+function Members({ group, isEmbedded }: { readonly group: GroupDetail; readonly isEmbedded: boolean }): JSX.Element {
   const { members } = group;
   const hasInstances = members.some(({ instanceId }) => instanceId !== null);
   return (
@@ -227,7 +250,7 @@ function Members({ group, isInside }: { readonly group: GroupDetail; readonly is
       row={(member) => (
         <tr key={member.memberId}>
           <td title={member.memberId}>
-            {isInside ? (
+            {isEmbedded ? (
               <a href={`/clients?q=${encodeURIComponent(member.clientId)}`} title="Show connections and requests">
                 {memberName(member, members)}
               </a>
@@ -237,11 +260,13 @@ function Members({ group, isInside }: { readonly group: GroupDetail; readonly is
           </td>
           {hasInstances && <td class="wide">{member.instanceId}</td>}
           <td>{member.host}</td>
-          <td class="number">{count(member.partitionCount)}</td>
+          <td class="number">{formatCount(member.partitionCount)}</td>
         </tr>
       )}
     >
-      {members.length > MAX_MEMBERS && <p class="faint">and {counted(members.length - MAX_MEMBERS, 'more member')}</p>}
+      {members.length > MAX_MEMBERS && (
+        <p class="faint">and {pluralize(members.length - MAX_MEMBERS, 'more member')}</p>
+      )}
     </TablePanel>
   );
 }
@@ -258,26 +283,26 @@ function PartitionRow(props: {
   return (
     <tr>
       <td>
-        <a href={to('topics', topic)}>{topic}</a>-{partition}
+        <a href={pathTo('topics', topic)}>{topic}</a>-{partition}
       </td>
       <td class="number">
         {committedOffset === null ? (
           <span class="faint">none</span>
         ) : isAtEnd ? (
-          count(committedOffset)
+          formatCount(committedOffset)
         ) : (
-          <a href={to('topics', topic, partition, committedOffset)} title="Show the next record to consume">
-            {count(committedOffset)}
+          <a href={pathTo('topics', topic, partition, committedOffset)} title="Show the next record to consume">
+            {formatCount(committedOffset)}
           </a>
         )}
       </td>
-      <td class="number wide">{endOffset === null ? 'unknown' : count(endOffset)}</td>
-      <td class="number">{lag === null ? '' : count(lag)}</td>
+      <td class="number wide">{endOffset === null ? 'unknown' : formatCount(endOffset)}</td>
+      <td class="number">{lag === null ? '' : formatCount(lag)}</td>
       <td title={member && `${member.memberId} at ${member.host}`}>
         {member === undefined ? <span class="faint">unassigned</span> : memberName(member, members)}
       </td>
-      {hasTimes && <td class="wide">{lastFetchMs !== null && <Ago ms={lastFetchMs} />}</td>}
-      {hasTimes && <td class="wide">{lastCommitMs !== null && <Ago ms={lastCommitMs} />}</td>}
+      {hasTimes && <td class="wide">{lastFetchMs !== null && <TimeAgo ms={lastFetchMs} />}</td>}
+      {hasTimes && <td class="wide">{lastCommitMs !== null && <TimeAgo ms={lastCommitMs} />}</td>}
     </tr>
   );
 }

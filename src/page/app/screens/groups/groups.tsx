@@ -1,23 +1,27 @@
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
 import { durationText } from '../../../../base/text/durations.ts';
-import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
-import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
+import type { GroupSummary, GroupsEvent, ServerInfo } from '../../../api.ts';
+import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, SortBy } from '../../parts/query-controls.tsx';
-import { parts, query, to } from '../../route.ts';
-import { readOnlyReason, useLatest } from '../../server.ts';
+import { pathSegments, pathTo, query } from '../../route.ts';
+import { readOnlyReason, useLatestEvent } from '../../server.ts';
 import { Group, lagText, statusOf } from './group.tsx';
 
 /** All groups, or one of them. */
-export function Groups({ hello }: { readonly hello: Hello }): JSX.Element {
-  const [, groupId = ''] = parts.value;
-  return groupId === '' ? <GroupList hello={hello} /> : <Group key={groupId} groupId={groupId} hello={hello} />;
+export function Groups({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const [, groupId = ''] = pathSegments.value;
+  return groupId === '' ? (
+    <GroupList serverInfo={serverInfo} />
+  ) : (
+    <Group key={groupId} groupId={groupId} serverInfo={serverInfo} />
+  );
 }
 
-function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
-  const { latest, connection } = useLatest<GroupsEvent>('/_/groups/live', 'groups');
+function GroupList({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const { latest, connection } = useLatestEvent<GroupsEvent>('/_/groups/live', 'groups');
   const text = filterText();
   const found = (latest?.groups ?? []).filter(({ groupId, topics }) =>
     [groupId, ...topics].some((name) => name.toLowerCase().includes(text)),
@@ -25,7 +29,7 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
   if (query.value.get('sort') === 'behind') found.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1));
   return (
     <>
-      <Lost connection={connection} />
+      <ConnectionLostBanner connection={connection} />
       <div class="tools">
         <Filter label="Filter by group or topic" />
       </div>
@@ -33,7 +37,7 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
         label="Groups"
         items={found}
         keyOf={({ groupId }) => groupId}
-        hrefOf={({ groupId }) => to('groups', groupId)}
+        hrefOf={({ groupId }) => pathTo('groups', groupId)}
         columns="var(--group-columns)"
         head={
           <>
@@ -48,29 +52,29 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
           </>
         }
         row={groupCells}
-        empty={latest === undefined ? <Loading /> : <NoGroups hello={hello} isEmpty={text === ''} />}
+        empty={latest === undefined ? <Loading /> : <NoGroups serverInfo={serverInfo} isEmpty={text === ''} />}
       />
     </>
   );
 }
 
 function groupCells(group: GroupSummary): JSX.Element {
-  const { verdict } = group;
+  const { verdict: groupStatus } = group;
   const status = statusOf(group);
-  const lagMs = verdict?.lagMs ?? 0;
+  const lagMs = groupStatus?.lagMs ?? 0;
   return (
     <>
       <span title={group.groupId}>
         <Name text={group.groupId} />
       </span>
-      <span class={status.isProblem ? 'problem' : 'faint'} title={verdict?.sentence}>
+      <span class={status.isProblem ? 'problem' : 'faint'} title={groupStatus?.sentence}>
         {status.text}
       </span>
       <span class="faint wide">{group.type}</span>
-      <span class="number wide">{group.memberCount === null ? '' : count(group.memberCount)}</span>
+      <span class="number wide">{group.memberCount === null ? '' : formatCount(group.memberCount)}</span>
       <span class="number">{lagText(group)}</span>
       <span class="number wide">{lagMs < 1000 ? '' : durationText(lagMs, 'short')}</span>
-      <span class="number wide">{group.recordsPerSecond > 0 && `${count(group.recordsPerSecond)}/s`}</span>
+      <span class="number wide">{group.recordsPerSecond > 0 && `${formatCount(group.recordsPerSecond)}/s`}</span>
       <span class="faint wide" title={group.topics.join(', ')}>
         <Name text={group.topics.join(', ')} />
       </span>
@@ -78,16 +82,22 @@ function groupCells(group: GroupSummary): JSX.Element {
   );
 }
 
-function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
+function NoGroups({
+  serverInfo,
+  isEmpty,
+}: {
+  readonly serverInfo: ServerInfo;
+  readonly isEmpty: boolean;
+}): JSX.Element {
   if (!isEmpty) return <p class="empty">No matching groups.</p>;
-  if (hello.isLimited) return <NoneVisible what="groups" />;
+  if (serverInfo.isLimited) return <NoneVisible resourceType="groups" />;
   if (readOnlyReason.value !== undefined) return <p class="empty">No groups.</p>;
   return (
     <div class="empty">
       <h1>No groups yet</h1>
       <p>Start a consumer in a group:</p>
-      <Command
-        text={`${hello.command} console-consumer ${hello.connectOptions} --topic first-topic --from-beginning --group first-group`}
+      <CopyableCommand
+        text={`${serverInfo.command} console-consumer ${serverInfo.connectOptions} --topic first-topic --from-beginning --group first-group`}
       />
     </div>
   );

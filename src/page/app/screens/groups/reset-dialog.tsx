@@ -1,16 +1,16 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { about, count, counted } from '../../../../base/text/counts.ts';
+import { approxPrefix, formatCount, pluralize } from '../../../../base/text/counts.ts';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { into } from '../../parts/hooks.ts';
+import { bindInput } from '../../parts/hooks.ts';
 import { Payload } from '../../parts/payload.tsx';
 import { TableHead } from '../../parts/table.tsx';
-import { to } from '../../route.ts';
-import { request, useAnswer } from '../../server.ts';
+import { pathTo } from '../../route.ts';
+import { request, useFetch } from '../../server.ts';
 
-const TYPING_MS = 250;
-const FIRST_CHANGES = 20;
+const PREVIEW_DEBOUNCE_MS = 250;
+const MAX_PREVIEW_ROWS = 20;
 
 type Kind = OffsetReset['to']['kind'];
 
@@ -23,7 +23,7 @@ const KINDS: readonly (readonly [Kind, string])[] = [
 ];
 
 /** The reset target from the form fields; undefined while a value is missing. */
-function placeOf(kind: Kind, value: string): OffsetReset['to'] | undefined {
+function resetTargetOf(kind: Kind, value: string): OffsetReset['to'] | undefined {
   if (kind === 'earliest' || kind === 'latest') return { kind };
   const number = kind === 'time' ? new Date(value).getTime() : Number(value);
   if (value === '' || !Number.isSafeInteger(number)) return undefined;
@@ -43,17 +43,17 @@ export function ResetDialog({
   const partition = useSignal('');
   const kind = useSignal<Kind>('earliest');
   const value = useSignal('');
-  const path = `/_${to('groups', group.groupId)}/offsets`;
-  const place = placeOf(kind.value, value.value);
-  const reset = place && {
+  const path = `/_${pathTo('groups', group.groupId)}/offsets`;
+  const target = resetTargetOf(kind.value, value.value);
+  const reset = target && {
     topic: topic.value || null,
     partition: partition.value === '' ? null : Number(partition.value),
-    to: place,
+    to: target,
   };
   // A failed preview is retried, because the members may have stopped.
-  const { value: changes, problem } = useAnswer(reset === undefined ? null : JSON.stringify(reset), {
+  const { value: changes, errorMessage } = useFetch(reset === undefined ? null : JSON.stringify(reset), {
     load: () => request<OffsetChange[]>('POST', `${path}/preview`, reset),
-    afterMs: TYPING_MS,
+    debounceMs: PREVIEW_DEBOUNCE_MS,
   });
   const submit = async (): Promise<void> => {
     if (reset === undefined) throw new Error('Enter the position to reset to.');
@@ -76,7 +76,7 @@ export function ResetDialog({
             placeholder={group.topics.length > 0 ? 'all topics of the group' : 'topic name'}
             value={topic.value}
             spellcheck={false}
-            onInput={into(topic)}
+            onInput={bindInput(topic)}
           />
           <datalist id="group-topics">
             {group.topics.map((name) => (
@@ -86,7 +86,7 @@ export function ResetDialog({
         </label>
         <label>
           Partition
-          <input type="number" min="0" placeholder="all" value={partition.value} onInput={into(partition)} />
+          <input type="number" min="0" placeholder="all" value={partition.value} onInput={bindInput(partition)} />
         </label>
       </div>
       <label>
@@ -112,29 +112,29 @@ export function ResetDialog({
             type={kind.value === 'time' ? 'datetime-local' : 'number'}
             step="1"
             value={value.value}
-            onInput={into(value)}
+            onInput={bindInput(value)}
           />
         </label>
       )}
-      {problem !== undefined && <p class="problem">{problem}</p>}
+      {errorMessage !== undefined && <p class="problem">{errorMessage}</p>}
       {changes !== undefined && <Preview changes={changes} />}
     </FormDialog>
   );
 }
 
 /** The number of records that the changes skip (sign 1) or replay (sign -1). */
-function passed(changes: readonly OffsetChange[], sign: 1 | -1): number {
+function countRecordsMoved(changes: readonly OffsetChange[], sign: 1 | -1): number {
   const moved = changes.filter(({ from, to: offset }) => sign * (offset - (from ?? offset)) > 0);
   return moved.reduce((sum, { recordCount = 0 }) => sum + recordCount, 0);
 }
 
 function Preview({ changes }: { readonly changes: readonly OffsetChange[] }): JSX.Element {
-  const [again, skipped] = [passed(changes, -1), passed(changes, 1)];
-  const roughly = about(changes.some(({ isEstimate }) => isEstimate));
+  const [replayed, skipped] = [countRecordsMoved(changes, -1), countRecordsMoved(changes, 1)];
+  const estimateMark = approxPrefix(changes.some(({ isEstimate }) => isEstimate));
   return (
     <>
-      {again > 0 && <p>{roughly + counted(again, 'record')} will be consumed again.</p>}
-      {skipped > 0 && <p>{roughly + counted(skipped, 'record')} will be skipped.</p>}
+      {replayed > 0 && <p>{estimateMark + pluralize(replayed, 'record')} will be consumed again.</p>}
+      {skipped > 0 && <p>{estimateMark + pluralize(skipped, 'record')} will be skipped.</p>}
       <ChangeTable changes={changes} />
     </>
   );
@@ -145,13 +145,13 @@ function ChangeTable({ changes }: { readonly changes: readonly OffsetChange[] })
     <table class="table preview">
       <TableHead columns={['Partition', ['Current', 'number'], ['New', 'number'], 'Next record']} />
       <tbody>
-        {changes.slice(0, FIRST_CHANGES).map(({ topic, partition, from, to: offset, nextRecord }) => (
+        {changes.slice(0, MAX_PREVIEW_ROWS).map(({ topic, partition, from, to: offset, nextRecord }) => (
           <tr key={`${topic} ${partition}`}>
             <td>
               {topic}-{partition}
             </td>
-            <td class="number">{from === null ? '' : count(from)}</td>
-            <td class="number">{count(offset)}</td>
+            <td class="number">{from === null ? '' : formatCount(from)}</td>
+            <td class="number">{formatCount(offset)}</td>
             <td>
               {nextRecord === null ? (
                 <span class="faint">none (log end)</span>
@@ -162,8 +162,8 @@ function ChangeTable({ changes }: { readonly changes: readonly OffsetChange[] })
           </tr>
         ))}
       </tbody>
-      {changes.length > FIRST_CHANGES && (
-        <caption>and {counted(changes.length - FIRST_CHANGES, 'more partition')}</caption>
+      {changes.length > MAX_PREVIEW_ROWS && (
+        <caption>and {pluralize(changes.length - MAX_PREVIEW_ROWS, 'more partition')}</caption>
       )}
     </table>
   );

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
 import type { ExplainedDeliveries, GroupDetail } from '../../../api.ts';
 import { TablePanel } from '../../parts/table.tsx';
-import { to } from '../../route.ts';
+import { pathTo } from '../../route.ts';
 
-const FIRST_ROWS = 50;
+const INITIAL_ROWS = 50;
 
 function NumberCell({ value }: { readonly value: number | null | undefined }): JSX.Element {
-  return <td class="number">{value == null ? '' : count(value)}</td>;
+  return <td class="number">{value == null ? '' : formatCount(value)}</td>;
 }
 
 /** The progress of a share group in its partitions, and the records that it has in flight. */
@@ -27,14 +27,14 @@ export function SharePartitions({ group }: { readonly group: GroupDetail }): JSX
           hasLocks && ['Available', 'number'],
         ]}
         items={group.partitions}
-        first={[FIRST_ROWS, 'partitions']}
+        initialRows={[INITIAL_ROWS, 'partitions']}
         row={({ topic, partition, committedOffset, lag }) => {
           const name = `${topic} ${partition}`;
           const live = byName.get(name);
           return (
             <tr key={name}>
               <td>
-                <a href={to('topics', topic)}>{topic}</a>-{partition}
+                <a href={pathTo('topics', topic)}>{topic}</a>-{partition}
               </td>
               <NumberCell value={live?.startOffset ?? committedOffset} />
               <NumberCell value={live === undefined ? lag : live.lockedCount + live.waitingCount} />
@@ -47,7 +47,7 @@ export function SharePartitions({ group }: { readonly group: GroupDetail }): JSX
         {deliveries === null && (
           <p class="faint">Acquired records are shown only in the built-in web UI of an ottla broker.</p>
         )}
-        {deliveries?.notes.slice(0, FIRST_ROWS).map((note) => (
+        {deliveries?.notes.slice(0, INITIAL_ROWS).map((note) => (
           <p key={note}>{note}</p>
         ))}
       </TablePanel>
@@ -62,14 +62,14 @@ function InFlight({ rows }: Pick<ExplainedDeliveries, 'rows'>): JSX.Element {
       title="In-flight records"
       columns={['Partition', 'Offsets', 'Deliveries', 'State']}
       items={rows}
-      first={[FIRST_ROWS, 'ranges']}
+      initialRows={[INITIAL_ROWS, 'ranges']}
       row={({ topic, partition, firstOffset, offsets, delivered, state }) => (
         <tr key={`${topic} ${partition} ${firstOffset}`}>
           <td>
             {topic}-{partition}
           </td>
           <td>
-            <a href={to('topics', topic, partition, firstOffset)}>{offsets}</a>
+            <a href={pathTo('topics', topic, partition, firstOffset)}>{offsets}</a>
           </td>
           <td>{delivered}</td>
           <td>{state}</td>

@@ -1,20 +1,20 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { counted } from '../../../../base/text/counts.ts';
+import { pluralize } from '../../../../base/text/counts.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
 import type { GroupEvent } from '../../../api.ts';
 import { Name } from '../../parts/name.tsx';
-import { useFirst } from '../../parts/table.tsx';
-import { exactTime, time } from '../../times.ts';
+import { useShowAll } from '../../parts/table.tsx';
+import { formatExactTime, formatTime } from '../../times.ts';
 
 /** Events less than this far apart form one burst, such as a rebalance. Each burst is a column. */
-const MOMENT_MS = 1000;
-const MAX_MOMENTS = 40;
+const BURST_GAP_MS = 1000;
+const MAX_BURSTS = 40;
 const MAX_LANES = 30;
-const FIRST_EVENTS = 30;
+const INITIAL_EVENTS = 30;
 
-interface Moment {
+interface EventBurst {
   readonly timeMs: number;
   readonly events: GroupEvent[];
 }
@@ -27,16 +27,16 @@ interface Lane {
   lastNumber: number;
 }
 
-function momentsOf(events: readonly GroupEvent[]): Moment[] {
-  const moments: Moment[] = [];
+function groupIntoBursts(events: readonly GroupEvent[]): EventBurst[] {
+  const bursts: EventBurst[] = [];
   let lastMs = Number.NEGATIVE_INFINITY;
   for (const event of events) {
-    const moment = moments.at(-1);
-    if (moment !== undefined && event.timeMs - lastMs < MOMENT_MS) moment.events.push(event);
-    else moments.push({ timeMs: event.timeMs, events: [event] });
+    const burst = bursts.at(-1);
+    if (burst !== undefined && event.timeMs - lastMs < BURST_GAP_MS) burst.events.push(event);
+    else bursts.push({ timeMs: event.timeMs, events: [event] });
     lastMs = event.timeMs;
   }
-  return moments.slice(-MAX_MOMENTS);
+  return bursts.slice(-MAX_BURSTS);
 }
 
 function lanesOf(events: readonly GroupEvent[]): Lane[] {
@@ -65,7 +65,7 @@ function shortText({ kind, partitions }: GroupEvent): string {
     case 'expired':
       return 'expired';
     case 'assigned':
-      return counted(
+      return pluralize(
         partitions.reduce((sum, topic) => sum + topic.partitions.length, 0),
         'partition',
       );
@@ -80,11 +80,11 @@ function shortText({ kind, partitions }: GroupEvent): string {
 
 /** The events of a group, as a table with a lane for each member and as a list. */
 export function Timeline({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
-  const box = useRef<HTMLElement>(null);
-  const chosen = useSignal<number | undefined>(undefined);
+  const container = useRef<HTMLElement>(null);
+  const selectedTimeMs = useSignal<number | undefined>(undefined);
   const newest = events.at(-1)?.number;
   useLayoutEffect(() => {
-    box.current?.scrollTo({ left: box.current.scrollWidth });
+    container.current?.scrollTo({ left: container.current.scrollWidth });
   }, [newest]);
   if (events.length === 0) {
     return (
@@ -94,31 +94,31 @@ export function Timeline({ events }: { readonly events: readonly GroupEvent[] })
       </section>
     );
   }
-  const moments = momentsOf(events);
+  const bursts = groupIntoBursts(events);
   const lanes = lanesOf(events);
-  const moment = moments.find(({ timeMs }) => timeMs === chosen.value);
+  const burst = bursts.find(({ timeMs }) => timeMs === selectedTimeMs.value);
   return (
     <section class="panel">
       <h2>Events</h2>
-      <section class="timeline" ref={box} aria-label="Timeline of the members">
+      <section class="timeline" ref={container} aria-label="Timeline of the members">
         <table>
           <thead>
             <tr>
               <th>Group</th>
-              {moments.map(({ timeMs, events: ownEvents }) => (
+              {bursts.map(({ timeMs, events: burstEvents }) => (
                 <th key={timeMs}>
                   <button
                     type="button"
                     class="plain"
-                    aria-pressed={chosen.value === timeMs}
+                    aria-pressed={selectedTimeMs.value === timeMs}
                     title="Show only these events in the list"
                     onClick={() => {
-                      chosen.value = chosen.value === timeMs ? undefined : timeMs;
+                      selectedTimeMs.value = selectedTimeMs.value === timeMs ? undefined : timeMs;
                     }}
                   >
-                    {time(timeMs)}
+                    {formatTime(timeMs)}
                   </button>
-                  <Marks events={ownEvents.filter(({ memberId }) => memberId === null)} />
+                  <EventBadges events={burstEvents.filter(({ memberId }) => memberId === null)} />
                 </th>
               ))}
             </tr>
@@ -129,15 +129,15 @@ export function Timeline({ events }: { readonly events: readonly GroupEvent[] })
                 <th title={lane.memberId}>
                   <Name text={memberName(lane, lanes)} />
                 </th>
-                {moments.map((each) => (
-                  <LaneCell key={each.timeMs} lane={lane} moment={each} />
+                {bursts.map((each) => (
+                  <LaneCell key={each.timeMs} lane={lane} burst={each} />
                 ))}
               </tr>
             ))}
           </tbody>
         </table>
       </section>
-      <EventList key={chosen.value} events={moment?.events ?? events} lanes={lanes} />
+      <EventList key={selectedTimeMs.value} events={burst?.events ?? events} lanes={lanes} />
     </section>
   );
 }
@@ -150,39 +150,39 @@ function EventList({
   readonly lanes: readonly Lane[];
 }): JSX.Element {
   const newestFirst = [...events].reverse();
-  const { shown, more } = useFirst(newestFirst, FIRST_EVENTS, 'events');
+  const { visibleItems, showAllButton } = useShowAll(newestFirst, INITIAL_EVENTS, 'events');
   return (
     <>
       <ol class="events" aria-label="Events, newest first">
-        {shown.map((event) => (
+        {visibleItems.map((event) => (
           <li key={event.number}>
-            <time title={exactTime(event.timeMs)}>{time(event.timeMs)}</time>
-            <span class={event.kind === 'expired' ? 'problem' : ''}>{sentence(event, lanes)}</span>
+            <time title={formatExactTime(event.timeMs)}>{formatTime(event.timeMs)}</time>
+            <span class={event.kind === 'expired' ? 'problem' : ''}>{describeEvent(event, lanes)}</span>
           </li>
         ))}
       </ol>
-      {more}
+      {showAllButton}
     </>
   );
 }
 
-function LaneCell({ lane, moment }: { readonly lane: Lane; readonly moment: Moment }): JSX.Element {
-  const first = moment.events[0]?.number ?? 0;
-  const last = moment.events.at(-1)?.number ?? 0;
+function LaneCell({ lane, burst }: { readonly lane: Lane; readonly burst: EventBurst }): JSX.Element {
+  const first = burst.events[0]?.number ?? 0;
+  const last = burst.events.at(-1)?.number ?? 0;
   const isMember = lane.firstNumber <= last && lane.lastNumber >= first;
   return (
     <td class={isMember ? 'member' : ''}>
-      <Marks events={moment.events.filter(({ memberId }) => memberId === lane.memberId)} />
+      <EventBadges events={burst.events.filter(({ memberId }) => memberId === lane.memberId)} />
     </td>
   );
 }
 
-function Marks({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
-  const marks = new Map(events.map((event) => [shortText(event), event]));
-  marks.delete('');
+function EventBadges({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
+  const badges = new Map(events.map((event) => [shortText(event), event]));
+  badges.delete('');
   return (
     <>
-      {[...marks].map(([text, event]) => (
+      {[...badges].map(([text, event]) => (
         <span
           key={text}
           class={event.kind === 'left' || event.kind === 'expired' ? `mark ${event.kind}` : 'mark'}
@@ -195,11 +195,11 @@ function Marks({ events }: { readonly events: readonly GroupEvent[] }): JSX.Elem
   );
 }
 
-function sentence(event: GroupEvent, lanes: readonly Lane[]): string {
+function describeEvent(event: GroupEvent, lanes: readonly Lane[]): string {
   const { memberId, text, partitions } = event;
-  const who = memberId === null ? 'The group' : memberName({ memberId, clientId: event.clientId }, lanes);
-  const which = partitions.map((each) => `${each.topic} ${each.partitions.join(', ')}`).join('; ');
-  let plain = text.replace('; client reason: not provided', '').replace('; client reason: ', ': ');
-  for (const lane of lanes) plain = plain.replaceAll(lane.memberId, memberName(lane, lanes));
-  return `${who} ${plain}${which === '' ? '' : `: ${which}`}`;
+  const subject = memberId === null ? 'The group' : memberName({ memberId, clientId: event.clientId }, lanes);
+  const assignment = partitions.map((each) => `${each.topic} ${each.partitions.join(', ')}`).join('; ');
+  let description = text.replace('; client reason: not provided', '').replace('; client reason: ', ': ');
+  for (const lane of lanes) description = description.replaceAll(lane.memberId, memberName(lane, lanes));
+  return `${subject} ${description}${assignment === '' ? '' : `: ${assignment}`}`;
 }

@@ -1,22 +1,22 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
 import { type JsonMember, jsonMembers } from '../../../../base/text/json-members.ts';
 import { unquoted } from '../../../../base/text/json-reader.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Content } from '../../../api.ts';
 import { FormatBadge, Json, Payload } from '../../parts/payload.tsx';
-import { query, setQuery, to } from '../../route.ts';
+import { pathTo, query, setQuery } from '../../route.ts';
 
 /** Members that are shown at first, and with each click on "more". */
-const MEMBERS = 100;
+const MEMBERS_PER_PAGE = 100;
 /** The members of a value up to this length are expanded initially. */
-const SHORT_TEXT = 1500;
+const AUTO_EXPAND_LENGTH = 1500;
 /** The characters that a collapsed value shows. */
 const PREVIEW_LENGTH = 80;
 /** A hostile value has thousands of levels. */
 const MAX_LEVELS = 8;
-const BYTES_A_LINE = 16;
+const BYTES_PER_LINE = 16;
 const PLAIN_FORMATS: Readonly<Record<string, string>> = { json: 'JSON', text: 'Text' };
 const VIEW_LABELS: Readonly<Record<string, string>> = { tree: 'Tree', text: 'Raw', bytes: 'Hex' };
 
@@ -29,8 +29,8 @@ interface TreeProps {
 
 /** A collapsible JSON value. Numbers keep their precision, because the text is never parsed. */
 function Tree({ name, text, levels }: TreeProps): JSX.Element {
-  const limit = useSignal(MEMBERS);
-  const isUnfolded = useSignal(levels > 0);
+  const limit = useSignal(MEMBERS_PER_PAGE);
+  const isExpanded = useSignal(levels > 0);
   const label = name === undefined ? null : <span class="json-name">{name}</span>;
   if (!/^\s*[{[]/.test(text)) {
     const isString = text.startsWith('"');
@@ -43,7 +43,7 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
   // A collapsed value is not scanned.
   const members: JsonMember[] = [];
   let hasMore = false;
-  if (isUnfolded.value) {
+  if (isExpanded.value) {
     for (const member of jsonMembers(text)) {
       hasMore = members.length === limit.value;
       if (hasMore) break;
@@ -54,10 +54,10 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
   const isArray = text.trimStart().startsWith('[');
   return (
     <details
-      open={isUnfolded.value}
+      open={isExpanded.value}
       onToggle={(event) => {
         event.stopPropagation();
-        isUnfolded.value = event.currentTarget.open;
+        isExpanded.value = event.currentTarget.open;
       }}
     >
       <summary>
@@ -69,7 +69,7 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
             key={member.name}
             name={member.name}
             text={member.text}
-            levels={text.length < SHORT_TEXT ? levels - 1 : 0}
+            levels={text.length < AUTO_EXPAND_LENGTH ? levels - 1 : 0}
           />
         ))}
         {hasMore && (
@@ -77,10 +77,10 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
             type="button"
             class="quiet"
             onClick={() => {
-              limit.value += MEMBERS;
+              limit.value += MEMBERS_PER_PAGE;
             }}
           >
-            {count(MEMBERS)} more
+            {formatCount(MEMBERS_PER_PAGE)} more
           </button>
         )}
       </div>
@@ -96,11 +96,11 @@ function hexOf(binary: string): string {
 function hexLines(base64: string): string {
   const binary = atob(base64);
   const lines: string[] = [];
-  for (let at = 0; at < binary.length; at += BYTES_A_LINE) {
-    const part = [...binary.slice(at, at + BYTES_A_LINE)];
+  for (let offset = 0; offset < binary.length; offset += BYTES_PER_LINE) {
+    const part = [...binary.slice(offset, offset + BYTES_PER_LINE)];
     const hex = hexOf(part.join(''));
     const text = part.map((char) => (char >= ' ' && char <= '~' ? char : '·')).join('');
-    lines.push(`${at.toString(16).padStart(4, '0')}  ${hex.padEnd(BYTES_A_LINE * 3)} ${text}`);
+    lines.push(`${offset.toString(16).padStart(4, '0')}  ${hex.padEnd(BYTES_PER_LINE * 3)} ${text}`);
   }
   return lines.join('\n');
 }
@@ -113,10 +113,10 @@ function viewsOf({ text, format }: Content): readonly string[] {
 
 /** The value of a record as a tree, as text, or as bytes. */
 export function ContentView({ content }: { readonly content: Content }): JSX.Element {
-  const { text, base64, format, sizeBytes, isCut, schema, problem, message } = content;
+  const { text, base64, format, sizeBytes, isCut: isTruncated, schema, problem, message } = content;
   const views = viewsOf(content);
-  const asked = query.value.get('view') ?? '';
-  const view = views.includes(asked) ? asked : views[0];
+  const requestedView = query.value.get('view') ?? '';
+  const view = views.includes(requestedView) ? requestedView : views[0];
   return (
     <>
       <div class="tools">
@@ -124,7 +124,7 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
         <FormatBadge format={format} />
         <span class="faint">{[message ?? PLAIN_FORMATS[format] ?? [], sizeText(sizeBytes)].flat().join(', ')}</span>
         {schema !== null && (
-          <a href={`${to('schema-registry', schema.subject ?? '')}?version=${schema.version}`}>
+          <a href={`${pathTo('schema-registry', schema.subject ?? '')}?version=${schema.version}`}>
             {schema.subject}
             {schema.version !== null && `, version ${schema.version}`}
           </a>
@@ -152,7 +152,7 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
         {view === 'text' && <pre>{format === 'text' ? text : <Json text={text ?? ''} />}</pre>}
         {view === 'bytes' && <pre class="bytes">{hexLines(base64)}</pre>}
       </div>
-      {isCut && <p class="faint">Truncated. Export has the whole record.</p>}
+      {isTruncated && <p class="faint">Truncated. Export has the whole record.</p>}
     </>
   );
 }

@@ -1,16 +1,16 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { counted } from '../../../../base/text/counts.ts';
+import { pluralize } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { RecordDetail, RecordGroup, RecordTransaction, TransactionState } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
 import { Action } from '../../parts/action.tsx';
-import { BrokerLink, Copy } from '../../parts/basics.tsx';
+import { BrokerLink, CopyButton } from '../../parts/basics.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { FormatBadge } from '../../parts/payload.tsx';
-import { go, to } from '../../route.ts';
-import { readOnlyReason, useAnswer } from '../../server.ts';
-import { ago, exactTime } from '../../times.ts';
+import { navigate, pathTo } from '../../route.ts';
+import { readOnlyReason, useFetch } from '../../server.ts';
+import { formatAgo, formatExactTime } from '../../times.ts';
 import { ContentView, InlineContent } from './content.tsx';
 import { RecordForm } from './form.tsx';
 
@@ -33,58 +33,64 @@ interface RecordDetailsProps {
 
 /** One record: its contents, its producer, its consumer groups, and what can be done with it. */
 export function RecordDetails({ topic, partition, offset, search }: RecordDetailsProps): JSX.Element {
-  const path = `/_/records${to(topic, partition, offset)}`;
-  const { value, problem } = useAnswer<RecordDetail>(path, { keepsLast: true });
-  const record = problem === undefined ? value : undefined;
-  const readers = useAnswer<RecordGroup[]>(`${path}/readers`, { everyMs: REFRESH_MS }).value;
+  const path = `/_/records${pathTo(topic, partition, offset)}`;
+  const { value, errorMessage } = useFetch<RecordDetail>(path, { keepPrevious: true });
+  const record = errorMessage === undefined ? value : undefined;
+  const groups = useFetch<RecordGroup[]>(`${path}/readers`, { refreshMs: REFRESH_MS }).value;
   const transactionPath = record?.batch.isTransactional === true ? `${path}/transaction` : null;
-  const transaction = useAnswer<RecordTransaction | null>(transactionPath, { everyMs: REFRESH_MS }).value ?? undefined;
+  const transaction = useFetch<RecordTransaction | null>(transactionPath, { refreshMs: REFRESH_MS }).value ?? undefined;
   const dialog = useDialog<'edit'>();
   const close = (): void => {
     // A row with the focus would keep the list from moving.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
-    go(`/${search}`);
+    navigate(`/${search}`);
   };
   const edit = dialog.opener('edit');
-  const addressOf = (other: number | null | undefined): string | undefined =>
-    other == null ? undefined : to('topics', topic, partition, other) + search;
-  const previous = addressOf(record?.previousOffset);
-  const next = addressOf(record?.nextOffset);
+  const hrefOf = (other: number | null | undefined): string | undefined =>
+    other == null ? undefined : pathTo('topics', topic, partition, other) + search;
+  const previous = hrefOf(record?.previousOffset);
+  const next = hrefOf(record?.nextOffset);
   // So that the next Tab leads to its buttons, also after a click on Next.
-  const box = useRef<HTMLElement>(null);
-  useLayoutEffect(() => box.current?.focus({ preventScroll: true }), [path]);
+  const container = useRef<HTMLElement>(null);
+  useLayoutEffect(() => container.current?.focus({ preventScroll: true }), [path]);
   useKeys([
-    { keys: 'Escape', does: 'Close the record', run: close },
-    { keys: '[', does: 'Previous record in the partition', run: () => previous !== undefined && go(previous) },
-    { keys: ']', does: 'Next record in the partition', run: () => next !== undefined && go(next) },
-    ...(readOnlyReason.value === undefined ? [{ keys: 'e', does: 'Edit and resend the record', run: edit }] : []),
+    { keys: 'Escape', description: 'Close the record', run: close },
+    {
+      keys: '[',
+      description: 'Previous record in the partition',
+      run: () => previous !== undefined && navigate(previous),
+    },
+    { keys: ']', description: 'Next record in the partition', run: () => next !== undefined && navigate(next) },
+    ...(readOnlyReason.value === undefined
+      ? [{ keys: 'e', description: 'Edit and resend the record', run: edit }]
+      : []),
   ]);
   return (
     <article
-      ref={box}
+      ref={container}
       tabIndex={-1}
       class="panel record"
       aria-label={`Record ${offset} of ${topic}, partition ${partition}`}
     >
       <header class="tools">
         <h1>
-          <a href={to('topics', topic)}>{topic}</a> <span class="faint">partition</span> {partition}{' '}
+          <a href={pathTo('topics', topic)}>{topic}</a> <span class="faint">partition</span> {partition}{' '}
           <span class="faint">offset</span> {offset}
         </h1>
         <span class="space" />
         <div class="tools">
-          <Neighbour href={previous} label="Previous" />
-          <Neighbour href={next} label="Next" />
+          <AdjacentRecordLink href={previous} label="Previous" />
+          <AdjacentRecordLink href={next} label="Next" />
           <button type="button" class="quiet" onClick={close}>
             Close
           </button>
         </div>
       </header>
-      {problem !== undefined && <p class="problem">{problem}</p>}
+      {errorMessage !== undefined && <p class="problem">{errorMessage}</p>}
       {record !== undefined && (
         <>
           <Actions record={record} edit={edit} />
-          <Facts record={record} readers={readers} transaction={transaction} />
+          <RecordMetadata record={record} groups={groups} transaction={transaction} />
           {record.value === null ? (
             <div class="tools">
               <h2>Value</h2>
@@ -106,13 +112,19 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
   );
 }
 
-interface FactsProps {
+interface MetadataProps {
   readonly record: RecordDetail;
-  readonly readers: readonly RecordGroup[] | undefined;
+  readonly groups: readonly RecordGroup[] | undefined;
   readonly transaction: RecordTransaction | undefined;
 }
 
-function Neighbour({ href, label }: { readonly href: string | undefined; readonly label: string }): JSX.Element {
+function AdjacentRecordLink({
+  href,
+  label,
+}: {
+  readonly href: string | undefined;
+  readonly label: string;
+}): JSX.Element {
   return href === undefined ? <span class="faint">{label}</span> : <a href={href}>{label}</a>;
 }
 
@@ -122,9 +134,9 @@ function Actions({ record, edit }: { readonly record: RecordDetail; readonly edi
   return (
     <div class="tools">
       <Action label="Edit and resend" disabledReason={readOnlyReason.value} onClick={edit} />
-      {value?.text != null && <Copy text={value.text} label="Copy value" />}
-      <Copy text={command} label="Copy command" />
-      <Copy text={`${location.origin}${to('topics', topic, partition, offset)}`} label="Copy link" />
+      {value?.text != null && <CopyButton text={value.text} label="Copy value" />}
+      <CopyButton text={command} label="Copy command" />
+      <CopyButton text={`${location.origin}${pathTo('topics', topic, partition, offset)}`} label="Copy link" />
       <a class="button quiet" href={`/_/records/export?q=${encodeURIComponent(query)}`} download>
         Export
       </a>
@@ -132,7 +144,7 @@ function Actions({ record, edit }: { readonly record: RecordDetail; readonly edi
   );
 }
 
-function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }): JSX.Element {
+function Field({ name, children }: { readonly name: string; readonly children: ComponentChildren }): JSX.Element {
   return (
     <div>
       <dt>{name}</dt>
@@ -141,49 +153,58 @@ function Fact({ name, children }: { readonly name: string; readonly children: Co
   );
 }
 
-function Facts(props: FactsProps): JSX.Element {
-  const { key, headers, timestampMs, timestampType, writer, writerUnknown, writerKnownBy } = props.record;
+function RecordMetadata(props: MetadataProps): JSX.Element {
+  const {
+    key,
+    headers,
+    timestampMs,
+    timestampType,
+    writer: producer,
+    writerUnknown: unknownProducerReason,
+    writerKnownBy: leaderId,
+  } = props.record;
   return (
     <dl class="facts">
-      <Fact name="Key">
+      <Field name="Key">
         <InlineContent content={key} />
-      </Fact>
+      </Field>
       {headers.map(({ name, value }, i) => (
         // Several headers may have the same name.
-        <Fact key={`${i} ${name}`} name={i === 0 ? 'Headers' : ''}>
+        <Field key={`${i} ${name}`} name={i === 0 ? 'Headers' : ''}>
           <code class="json-name">{name}:</code> <InlineContent content={value} />
-        </Fact>
+        </Field>
       ))}
-      <Fact name="Timestamp">
-        {exactTime(timestampMs)}{' '}
+      <Field name="Timestamp">
+        {formatExactTime(timestampMs)}{' '}
         <span class="faint">
-          {timestampType}, {ago(timestampMs)}
+          {timestampType}, {formatAgo(timestampMs)}
         </span>
-      </Fact>
-      <Fact name="Producer">
-        {writerKnownBy !== undefined ? (
+      </Field>
+      <Field name="Producer">
+        {leaderId !== undefined ? (
           <span class="faint">
-            Unknown here: see the web UI of <BrokerLink nodeId={writerKnownBy} />, the leader.
+            Unknown here: see the web UI of <BrokerLink nodeId={leaderId} />, the leader.
           </span>
-        ) : writer === null ? (
-          <span class="faint">{writerUnknown}</span>
+        ) : producer === null ? (
+          <span class="faint">{unknownProducerReason}</span>
         ) : (
           <>
-            {writer.connectionId === null ? (
-              writer.clientId
+            {producer.connectionId === null ? (
+              producer.clientId
             ) : (
-              <a href={to('clients', writer.connectionId)}>{writer.clientId}</a>
+              <a href={pathTo('clients', producer.connectionId)}>{producer.clientId}</a>
             )}
             <span class="faint">
-              {writer.software !== 'unknown' && `, ${writer.software} ${writer.softwareVersion}`}, from {writer.address}
+              {producer.software !== 'unknown' && `, ${producer.software} ${producer.softwareVersion}`}, from{' '}
+              {producer.address}
             </span>
           </>
         )}
-      </Fact>
+      </Field>
       {props.transaction !== undefined && <Transaction transaction={props.transaction} />}
-      <Fact name="Groups">
-        <Groups readers={props.readers} transaction={props.transaction} />
-      </Fact>
+      <Field name="Groups">
+        <Groups groups={props.groups} transaction={props.transaction} />
+      </Field>
     </dl>
   );
 }
@@ -191,11 +212,11 @@ function Facts(props: FactsProps): JSX.Element {
 function Transaction({ transaction }: { readonly transaction: RecordTransaction }): JSX.Element {
   const { state, transactionalId } = transaction;
   return (
-    <Fact name="Transaction">
+    <Field name="Transaction">
       <span class={state === 'aborted' ? 'problem' : ''}>{state}</span>
       {transactionalId !== null && `, transactional id ${transactionalId}`}
       <div class="faint">{TRANSACTION_TEXTS[state]}</div>
-    </Fact>
+    </Field>
   );
 }
 
@@ -204,19 +225,19 @@ function progressText({ committedOffset, hasRead, behind }: RecordGroup, isCerta
   if (hasRead) return isCertain ? 'consumed' : 'committed past it';
   if (committedOffset === null) return 'no committed offset';
   if (behind === 0) return isCertain ? 'next to consume' : 'committed up to it';
-  return `not consumed (${counted(behind, 'record')} before it)`;
+  return `not consumed (${pluralize(behind, 'record')} before it)`;
 }
 
-function Groups({ readers, transaction }: Pick<FactsProps, 'readers' | 'transaction'>): JSX.Element {
-  if (readers === undefined) return <span class="faint">…</span>;
-  if (readers.length === 0) return <span class="faint">none</span>;
+function Groups({ groups, transaction }: Pick<MetadataProps, 'groups' | 'transaction'>): JSX.Element {
+  if (groups === undefined) return <span class="faint">…</span>;
+  if (groups.length === 0) return <span class="faint">none</span>;
   const isCertain = transaction === undefined || transaction.state === 'committed';
   return (
     <ul>
-      {readers.map((reader) => (
-        <li key={reader.groupId}>
-          <a href={to('groups', reader.groupId)}>{reader.groupId}</a>{' '}
-          <span class={reader.hasRead ? 'faint' : ''}>{progressText(reader, isCertain)}</span>
+      {groups.map((group) => (
+        <li key={group.groupId}>
+          <a href={pathTo('groups', group.groupId)}>{group.groupId}</a>{' '}
+          <span class={group.hasRead ? 'faint' : ''}>{progressText(group, isCertain)}</span>
         </li>
       ))}
     </ul>
@@ -227,17 +248,17 @@ function Batch({ batch }: Pick<RecordDetail, 'batch'>): JSX.Element {
   const { recordCount, sizeBytes, codec, producerId, producerEpoch, sequence, isTransactional, leaderEpoch } = batch;
   return (
     <dl class="facts batch">
-      <Fact name="Batch">
-        {counted(recordCount, 'record')}, {sizeText(sizeBytes)}
+      <Field name="Batch">
+        {pluralize(recordCount, 'record')}, {sizeText(sizeBytes)}
         {isTransactional && ', transactional'}
-      </Fact>
-      <Fact name="Compression">{codec}</Fact>
+      </Field>
+      <Field name="Compression">{codec}</Field>
       {Number(producerId) >= 0 && (
-        <Fact name="Producer id">
+        <Field name="Producer id">
           {producerId}, epoch {producerEpoch}, sequence {sequence}
-        </Fact>
+        </Field>
       )}
-      <Fact name="Leader epoch">{leaderEpoch}</Fact>
+      <Field name="Leader epoch">{leaderEpoch}</Field>
     </dl>
   );
 }

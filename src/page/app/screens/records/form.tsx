@@ -2,13 +2,13 @@ import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { sizeText } from '../../../../base/text/sizes.ts';
-import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../../api.ts';
+import type { Content, NewContent, NewRecord, RecordDetail, RecordLocation } from '../../../api.ts';
 import { Dialog } from '../../parts/basics.tsx';
-import { into, useAction } from '../../parts/hooks.ts';
-import { go, to } from '../../route.ts';
-import { request, useAnswer } from '../../server.ts';
+import { bindInput, useAction } from '../../parts/hooks.ts';
+import { navigate, pathTo } from '../../route.ts';
+import { request, useFetch } from '../../server.ts';
 
-const TYPING_MS = 150;
+const SCHEMA_DEBOUNCE_MS = 150;
 
 /** A key, value or header value in the form. An unchanged one is not sent: the server copies the original bytes. */
 interface Draft {
@@ -92,7 +92,7 @@ function isEditable(content: Content | null | undefined): boolean {
 interface RecordFormProps {
   readonly topic: string;
   /** True when the topic is not just a guess, so that a draft for another topic is not restored. */
-  readonly isTopicChosen?: boolean;
+  readonly isTopicExplicit?: boolean;
   /** The record to start from. */
   readonly original: RecordDetail | null;
   readonly onClose: () => void;
@@ -113,14 +113,15 @@ function fieldsOf(topic: string, original: RecordDetail | null) {
 type Fields = ReturnType<typeof fieldsOf>;
 
 /** A new record that was not sent. It is still there when the form opens again. */
-let unsent: Fields | undefined;
+let unsentDraft: Fields | undefined;
 
-function useFields({ topic, isTopicChosen, original }: RecordFormProps): Fields {
+function useFields({ topic, isTopicExplicit, original }: RecordFormProps): Fields {
   return useMemo(() => {
     if (original !== null) return fieldsOf(topic, original);
-    const isForOther = isTopicChosen === true && unsent?.topic.value !== topic;
-    if (unsent === undefined || unsent.value.value.text === '' || isForOther) unsent = fieldsOf(topic, null);
-    return unsent;
+    const isForOther = isTopicExplicit === true && unsentDraft?.topic.value !== topic;
+    if (unsentDraft === undefined || unsentDraft.value.value.text === '' || isForOther)
+      unsentDraft = fieldsOf(topic, null);
+    return unsentDraft;
   }, []);
 }
 
@@ -141,9 +142,9 @@ function recordOf(fields: Fields, original: RecordDetail | null, newest: TopicSc
 export function RecordForm(props: RecordFormProps): JSX.Element {
   const { original, onClose } = props;
   const fields = useFields(props);
-  const { run, problem, isBusy } = useAction();
+  const { run, errorMessage, isBusy } = useAction();
   const name = fields.topic.value.trim();
-  const schemas = useAnswer(name === '' ? null : name, { load: () => schemasOf(name), afterMs: TYPING_MS });
+  const schemas = useFetch(name === '' ? null : name, { load: () => schemasOf(name), debounceMs: SCHEMA_DEBOUNCE_MS });
   // The dialog would give the focus to its first button.
   useEffect(() => document.getElementById('record-Value')?.focus(), []);
   const send = (event: Event): void => {
@@ -151,12 +152,12 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
     if (isBusy) return;
     void run(async () => {
       // The user may submit before the schemas have loaded. When loading has failed, the form already shows that.
-      const isKnown = schemas.value?.topic === name || schemas.problem !== undefined;
+      const isKnown = schemas.value?.topic === name || schemas.errorMessage !== undefined;
       const newest = isKnown ? schemas.value : await schemasOf(name);
-      const written = await request<RecordPlace>('POST', '/_/records', recordOf(fields, original, newest));
-      if (original === null) unsent = undefined;
+      const written = await request<RecordLocation>('POST', '/_/records', recordOf(fields, original, newest));
+      if (original === null) unsentDraft = undefined;
       onClose();
-      go(to('topics', written.topic, written.partition, written.offset) + location.search);
+      navigate(pathTo('topics', written.topic, written.partition, written.offset) + location.search);
     });
   };
   return (
@@ -168,7 +169,7 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
           if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) send(event);
         }}
       >
-        <PlaceFields fields={fields} />
+        <TopicPartitionFields fields={fields} />
         <ContentField
           label="Key"
           draft={fields.key}
@@ -183,15 +184,15 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
           schema={schemaFor(original?.value, schemas.value?.value)}
           rows={10}
         />
-        {schemas.problem !== undefined && (
+        {schemas.errorMessage !== undefined && (
           <p class="faint">
-            The topic's schemas could not be loaded, so the content is sent as plain text. {schemas.problem}
+            The topic's schemas could not be loaded, so the content is sent as plain text. {schemas.errorMessage}
           </p>
         )}
         <Headers headers={fields.headers} />
-        {problem !== '' && (
+        {errorMessage !== '' && (
           <p class="problem" role="alert">
-            {problem}
+            {errorMessage}
           </p>
         )}
         <div class="tools">
@@ -205,12 +206,12 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
   );
 }
 
-function PlaceFields({ fields }: { readonly fields: Fields }): JSX.Element {
+function TopicPartitionFields({ fields }: { readonly fields: Fields }): JSX.Element {
   return (
     <div class="columns">
       <label>
         Topic
-        <input required value={fields.topic.value} onInput={into(fields.topic)} />
+        <input required value={fields.topic.value} onInput={bindInput(fields.topic)} />
       </label>
       <label>
         Partition
@@ -219,7 +220,7 @@ function PlaceFields({ fields }: { readonly fields: Fields }): JSX.Element {
           min={0}
           placeholder="by key"
           value={fields.partition.value}
-          onInput={into(fields.partition)}
+          onInput={bindInput(fields.partition)}
         />
       </label>
     </div>
@@ -238,7 +239,7 @@ interface ContentFieldProps {
 function ContentField({ label, draft, original, schema, rows }: ContentFieldProps): JSX.Element {
   const { text, isNull, isUnchanged, isPlain, message } = draft.value;
   const isProtobuf = schema?.schemaType === 'PROTOBUF' || original?.message !== undefined;
-  const isFixed = isUnchanged && !isEditable(original);
+  const isReadOnly = isUnchanged && !isEditable(original);
   return (
     <div class="field">
       <div class="tools">
@@ -256,7 +257,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
           null
         </label>
       </div>
-      {isFixed ? (
+      {isReadOnly ? (
         <p class="tools">
           <span class="faint">
             {sizeText(original?.sizeBytes ?? 0)} sent unchanged{original?.schema != null && ', with the same schema'}

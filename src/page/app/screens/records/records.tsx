@@ -1,20 +1,20 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { about, count, counted } from '../../../../base/text/counts.ts';
-import type { Hello } from '../../../api.ts';
+import { approxPrefix, formatCount, pluralize } from '../../../../base/text/counts.ts';
+import type { ServerInfo } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
 import { Action } from '../../parts/action.tsx';
-import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible, Search } from '../../parts/basics.tsx';
 import { useDialog } from '../../parts/hooks.ts';
-import { go, parts, query, setQuery } from '../../route.ts';
+import { navigate, pathSegments, query, setQuery } from '../../route.ts';
 import { readOnlyReason } from '../../server.ts';
 import { RecordDetails } from './detail.tsx';
 import { RecordForm } from './form.tsx';
-import { Rows } from './rows.tsx';
+import { RecordRows } from './rows.tsx';
 import { type RecordList, useRecords } from './state.ts';
 
-const TYPING_MS = 250;
+const SEARCH_DEBOUNCE_MS = 250;
 const MAX_NAMED_TOPICS = 3;
 const EXAMPLES = [
   'topic:orders',
@@ -26,54 +26,56 @@ const EXAMPLES = [
 ];
 
 /** The current search as a URL query string, so that links keep it. */
-function searchPart(): string {
+function searchQueryString(): string {
   const text = query.value.get('q') ?? '';
   return text === '' ? '' : `?q=${encodeURIComponent(text)}`;
 }
 
-export function Records({ hello }: { readonly hello: Hello }): JSX.Element {
-  const [, topic, partition, offset] = parts.value;
+export function Records({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const [, topic, partition, offset] = pathSegments.value;
   const isOpen = topic !== undefined && partition !== undefined && offset !== undefined;
-  const isInList = useSignal(false);
+  const isInteracting = useSignal(false);
   const dialog = useDialog<'write'>();
   const generation = useSignal(0);
   const text = query.value.get('q') ?? '';
-  const { list, connection } = useRecords(text, isOpen || isInList.value);
+  const { list, connection } = useRecords(text, isOpen || isInteracting.value);
 
-  const write = dialog.opener('write');
+  const openProduceForm = dialog.opener('write');
   const showNewest = (): void => {
-    list.showWaiting();
+    list.showPending();
     // A new list is at its top and has no selection.
     generation.value++;
-    isInList.value = false;
-    if (isOpen) go(`/${searchPart()}`);
+    isInteracting.value = false;
+    if (isOpen) navigate(`/${searchQueryString()}`);
   };
   useKeys([
-    { keys: 'n', does: 'Show the newest records', run: showNewest },
-    ...(readOnlyReason.value === undefined ? [{ keys: 'w', does: 'Produce a record', run: write }] : []),
+    { keys: 'n', description: 'Show the newest records', run: showNewest },
+    ...(readOnlyReason.value === undefined
+      ? [{ keys: 'w', description: 'Produce a record', run: openProduceForm }]
+      : []),
   ]);
   return (
     <>
-      <Lost connection={connection} />
+      <ConnectionLostBanner connection={connection} />
       <div class="tools">
         <SearchLine text={text} problem={list.problem.value} />
-        <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={write} />
+        <Action label="Produce record" disabledReason={readOnlyReason.value} onClick={openProduceForm} />
         <a class="button" href={`/_/records/export?q=${encodeURIComponent(text)}`} download>
           Export
         </a>
       </div>
-      {list.remarks.value.length > 0 && <p class="faint">{list.remarks.value.join('; ')}</p>}
+      {list.notes.value.length > 0 && <p class="faint">{list.notes.value.join('; ')}</p>}
       <StatusLine list={list} isFiltered={text !== ''} showNewest={showNewest} />
       <div class={isOpen ? 'records with-record' : 'records'}>
-        <Rows
+        <RecordRows
           key={generation.value}
           list={list}
           current={isOpen ? `${topic}/${partition}/${offset}` : undefined}
-          search={searchPart()}
-          isUsed={isInList}
-          empty={<Empty hello={hello} list={list} text={text} />}
+          search={searchQueryString()}
+          isInteracting={isInteracting}
+          empty={<Empty serverInfo={serverInfo} list={list} text={text} />}
         />
-        {isOpen && <RecordDetails topic={topic} partition={partition} offset={offset} search={searchPart()} />}
+        {isOpen && <RecordDetails topic={topic} partition={partition} offset={offset} search={searchQueryString()} />}
       </div>
       {dialog.name === 'write' && (
         <RecordForm
@@ -101,14 +103,14 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
     <Search
       label="Search all records, e.g. tea or value.total > 10"
       value={typed.value}
-      problem={problem}
+      error={problem}
       onInput={(input) => {
         typed.value = input;
         clearTimeout(timer.current);
         timer.current = window.setTimeout(() => {
           searched.current = input.trim() === '' ? '' : input;
           setQuery('q', searched.current);
-        }, TYPING_MS);
+        }, SEARCH_DEBOUNCE_MS);
       }}
     />
   );
@@ -121,44 +123,44 @@ function StatusLine(props: {
   readonly showNewest: () => void;
 }): JSX.Element {
   const { list, isFiltered, showNewest } = props;
-  const { status, waiting, skipped, isSearching, progress } = list;
+  const { status, pendingCount, skipped, isSearching, progress } = list;
   const { recordsPerSecond = 0, recordCount = 0, topicCount = 0, unreadableTopics = [] } = status.value ?? {};
-  const rate = recordsPerSecond > 0 ? ` · ${count(recordsPerSecond)} records/s` : '';
+  const rate = recordsPerSecond > 0 ? ` · ${formatCount(recordsPerSecond)} records/s` : '';
   const { scanned = 0, total = 0, nextCursor = null } = progress.value ?? {};
   const more = isSearching.value || nextCursor !== null ? ' so far' : '';
   return (
     <div class="tools status">
       <span class="faint" role="status">
         {isFiltered
-          ? progress.value !== undefined && `${counted(list.records.value.length, 'record')} found${more}`
+          ? progress.value !== undefined && `${pluralize(list.records.value.length, 'record')} found${more}`
           : status.value !== undefined &&
-            `${about(status.value.isEstimate)}${counted(recordCount, 'record')} in ${counted(topicCount, 'topic')}${rate}`}
+            `${approxPrefix(status.value.isEstimate)}${pluralize(recordCount, 'record')} in ${pluralize(topicCount, 'topic')}${rate}`}
       </span>
       {unreadableTopics.length > 0 && (
         <span class="problem" title={unreadableTopics.join(', ')}>
           No Read permission on{' '}
           {unreadableTopics.length > MAX_NAMED_TOPICS
-            ? counted(unreadableTopics.length, 'topic')
+            ? pluralize(unreadableTopics.length, 'topic')
             : unreadableTopics.join(', ')}
           .
         </span>
       )}
       {isSearching.value && (
         <span>
-          Scanned {count(scanned)} of {count(total)}{' '}
+          Scanned {formatCount(scanned)} of {formatCount(total)}{' '}
           <button type="button" class="quiet" onClick={() => list.stopSearch()}>
             Stop
           </button>
         </span>
       )}
-      {waiting.value > 0 && (
+      {pendingCount.value > 0 && (
         <button type="button" class="main" onClick={showNewest}>
-          {counted(waiting.value, 'new record')}
+          {pluralize(pendingCount.value, 'new record')}
         </button>
       )}
-      {waiting.value === 0 && skipped.value > 0 && (
+      {pendingCount.value === 0 && skipped.value > 0 && (
         <span class="faint">
-          {count(skipped.value)} not listed (rate too high){' '}
+          {formatCount(skipped.value)} not listed (rate too high){' '}
           <button type="button" class="quiet" onClick={() => list.listAll()}>
             List all
           </button>
@@ -169,13 +171,13 @@ function StatusLine(props: {
 }
 
 interface EmptyProps {
-  readonly hello: Hello;
+  readonly serverInfo: ServerInfo;
   readonly list: RecordList;
   readonly text: string;
 }
 
 /** Shows getting-started commands on a new broker, and search examples when nothing was found. */
-function Empty({ hello, list, text }: EmptyProps): JSX.Element | null {
+function Empty({ serverInfo, list, text }: EmptyProps): JSX.Element | null {
   const { status, progress, isSearching, problem } = list;
   if (text !== '') {
     if (problem.value !== undefined) {
@@ -189,23 +191,23 @@ function Empty({ hello, list, text }: EmptyProps): JSX.Element | null {
   }
   if (status.value === undefined || progress.value === undefined) return <Loading />;
   if (status.value.recordCount > 0 || isSearching.value) return null;
-  if (hello.isLimited) {
+  if (serverInfo.isLimited) {
     const hasTopics = status.value.topicCount + status.value.unreadableTopics.length > 0;
-    return hasTopics ? <p class="empty">No readable records.</p> : <NoneVisible what="topics" />;
+    return hasTopics ? <p class="empty">No readable records.</p> : <NoneVisible resourceType="topics" />;
   }
   if (readOnlyReason.value !== undefined) return <p class="empty">No records yet.</p>;
-  const [create = '', ...others] = hello.firstCommands;
+  const [create = '', ...others] = serverInfo.firstCommands;
   return (
     <div class="empty">
       <h1>No records yet</h1>
       <p class="faint">New records appear here live. Try it in a terminal:</p>
       {status.value.topicCount === 0 ? (
-        <Command text={create} />
+        <CopyableCommand text={create} />
       ) : (
         <p class="faint">The topic exists. Now produce to it:</p>
       )}
       {others.map((command) => (
-        <Command key={command} text={command} />
+        <CopyableCommand key={command} text={command} />
       ))}
     </div>
   );

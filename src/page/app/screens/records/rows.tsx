@@ -1,14 +1,14 @@
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { count } from '../../../../base/text/counts.ts';
+import { formatCount } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { RecordSummary } from '../../../api.ts';
 import { List } from '../../parts/list.tsx';
 import { Name } from '../../parts/name.tsx';
 import { Payload } from '../../parts/payload.tsx';
-import { to } from '../../route.ts';
-import { time } from '../../times.ts';
+import { pathTo } from '../../route.ts';
+import { formatTime } from '../../times.ts';
 import { keyOf, type RecordList } from './state.ts';
 
 /** The topic column grows by this much for each character of its longest name. */
@@ -23,28 +23,28 @@ interface RowsProps {
   /** Set for the preview of one topic: it has this many records at most, and no topic names. */
   readonly previewCount?: number;
   /** Becomes true while the list is scrolled or has the focus. */
-  readonly isUsed: Signal<boolean>;
+  readonly isInteracting: Signal<boolean>;
   readonly empty: JSX.Element;
 }
 
 /** A live list of records, newest first. */
-export function Rows({ list, search, current, previewCount, isUsed, empty }: RowsProps): JSX.Element {
+export function RecordRows({ list, search, current, previewCount, isInteracting, empty }: RowsProps): JSX.Element {
   const isScrolled = useRef(false);
   const hasFocus = useRef(false);
-  const note = (flag: { current: boolean }, value: boolean): void => {
+  const setFlag = (flag: { current: boolean }, value: boolean): void => {
     flag.current = value;
-    isUsed.value = isScrolled.current || hasFocus.current;
+    isInteracting.value = isScrolled.current || hasFocus.current;
   };
   const isPreview = previewCount !== undefined;
   const records = isPreview ? list.records.value.slice(0, previewCount) : list.records.value;
   const hasKeys = records.some(({ key }) => key !== null);
-  const placeLength = records.reduce((most, { topic }) => Math.max(most, topic.length), 0) + ':0'.length;
+  const topicColumnLength = records.reduce((max, { topic }) => Math.max(max, topic.length), 0) + ':0'.length;
   return (
     <div
-      style={{ '--place-width': `${placeLength * CHARACTER_PX}px` }}
+      style={{ '--place-width': `${topicColumnLength * CHARACTER_PX}px` }}
       class={`records-list${hasKeys ? '' : ' without-keys'}${isPreview ? ' of-topic' : ''}`}
-      onFocusIn={() => note(hasFocus, true)}
-      onFocusOut={() => note(hasFocus, false)}
+      onFocusIn={() => setFlag(hasFocus, true)}
+      onFocusOut={() => setFlag(hasFocus, false)}
     >
       <List
         label="Records, newest first"
@@ -52,10 +52,10 @@ export function Rows({ list, search, current, previewCount, isUsed, empty }: Row
         head={records.length > 0 ? <Head hasTopic={!isPreview} /> : undefined}
         items={records}
         keyOf={keyOf}
-        hrefOf={(record) => to('topics', record.topic, record.partition, record.offset) + search}
+        hrefOf={(record) => pathTo('topics', record.topic, record.partition, record.offset) + search}
         row={(record) => <Row record={record} isNew={list.isNew(record)} hasTopic={!isPreview} />}
         current={current}
-        onReading={(isReading) => note(isScrolled, isReading)}
+        onScrolledChange={(scrolled) => setFlag(isScrolled, scrolled)}
         onEnd={() => isPreview || list.searchOlder()}
         empty={empty}
       />
@@ -84,7 +84,7 @@ function Row(props: {
   const { topic, partition, offset, timestampMs, key, keyFormat, value, format, sizeBytes, transaction } = props.record;
   return (
     <>
-      <span class={props.isNew ? 'record-time faint arrived' : 'record-time faint'}>{time(timestampMs)}</span>
+      <span class={props.isNew ? 'record-time faint arrived' : 'record-time faint'}>{formatTime(timestampMs)}</span>
       {props.hasTopic ? (
         <span class="with-name" title={topic}>
           <Name text={topic} />
@@ -93,7 +93,7 @@ function Row(props: {
       ) : (
         <span class="number faint">{partition}</span>
       )}
-      <span class="number faint">{count(offset)}</span>
+      <span class="number faint">{formatCount(offset)}</span>
       <span class="record-key">{key !== null && <Payload text={key} format={keyFormat} />}</span>
       <span class="record-value">
         {transaction?.state === 'open' && <span class="badge transaction open">open transaction</span>}

@@ -3,7 +3,7 @@ import { useEffect, useMemo } from 'preact/hooks';
 import type {
   LiveStatus,
   QueryProblem,
-  RecordPlace,
+  RecordLocation,
   RecordSummary,
   RecordsEvent,
   RecordsHistory,
@@ -11,18 +11,18 @@ import type {
   TransactionalRecord,
   TransactionState,
 } from '../../../api.ts';
-import { type Connection, openEarly, request, useAnswer, useLive } from '../../server.ts';
+import { type ConnectionState, prefetchStream, request, useEventStream, useFetch } from '../../server.ts';
 
 /** The number of records in a live list. Older ones are still found by a search. */
 const MAX_LIVE = 2000;
 /** The maximum length of a list that grows by scrolling. */
 const MAX_LISTED = 50_000;
 /** A search continues automatically until it has found this many records. */
-const ENOUGH = 50;
-const MARKED_MS = 1200;
+const MIN_SEARCH_RESULTS = 50;
+const HIGHLIGHT_MS = 1200;
 /** Larger batches are not highlighted: the whole list would flicker. */
-const MAX_MARKED = 10;
-const TRANSACTIONS_MS = 1000;
+const MAX_HIGHLIGHTED = 10;
+const TRANSACTION_POLL_MS = 1000;
 
 interface LiveEvents {
   readonly history: RecordsHistory;
@@ -32,7 +32,7 @@ interface LiveEvents {
   readonly remarks: readonly string[];
 }
 
-export function keyOf({ topic, partition, offset }: RecordPlace): string {
+export function keyOf({ topic, partition, offset }: RecordLocation): string {
   return `${topic}/${partition}/${offset}`;
 }
 
@@ -41,40 +41,40 @@ export class RecordList {
   /** Newest first. */
   readonly records = signal<readonly RecordSummary[]>([]);
   /** The number of records that arrived while the list was paused. */
-  readonly waiting = signal(0);
+  readonly pendingCount = signal(0);
   /** The number of records that arrived too fast to be listed. */
   readonly skipped = signal(0);
   readonly status = signal<LiveStatus | undefined>(undefined);
   readonly problem = signal<string | undefined>(undefined);
   /** The query's time bounds as the server parsed them, and its warnings. */
-  readonly remarks = signal<readonly string[]>([]);
+  readonly notes = signal<readonly string[]>([]);
   /** The state of the search for older records; undefined before the first one. */
   readonly progress = signal<SearchProgress | undefined>(undefined);
   readonly isSearching = signal(false);
   query = '';
   /** True while new records must not move the list. */
-  isReading = false;
+  isPaused = false;
   /** The query of the listed records. */
   #listedQuery: string | undefined;
-  #held: readonly RecordSummary[] = [];
+  #pending: readonly RecordSummary[] = [];
   /** The initial records of a stream that reconnected while the list was paused. */
-  #heldHistory: RecordsHistory | undefined;
+  #pendingHistory: RecordsHistory | undefined;
   #search: EventSource | undefined;
   /** True after {@link listAll}. */
   #isComplete = false;
   /** The keys of the records that have just arrived. */
   readonly #arrived = signal<ReadonlySet<string>>(new Set());
-  #markTimer = 0;
+  #highlightTimer = 0;
 
   readonly handlers = {
     history: (event: RecordsHistory): void => {
-      if (this.isReading && this.#listedQuery === this.query && this.records.value.length > 0) this.#holdHistory(event);
+      if (this.isPaused && this.#listedQuery === this.query && this.records.value.length > 0) this.#deferHistory(event);
       else this.#showHistory(event);
     },
     records: ({ records, skipped }: RecordsEvent): void => {
-      if (this.isReading || this.#isComplete) {
-        this.#held = [...records, ...this.#held].slice(0, MAX_LIVE);
-        this.waiting.value += records.length + skipped;
+      if (this.isPaused || this.#isComplete) {
+        this.#pending = [...records, ...this.#pending].slice(0, MAX_LIVE);
+        this.pendingCount.value += records.length + skipped;
         return;
       }
       this.skipped.value += skipped;
@@ -83,8 +83,8 @@ export class RecordList {
     status: (event: LiveStatus): void => {
       this.status.value = event;
     },
-    remarks: (remarks: readonly string[]): void => {
-      this.remarks.value = remarks;
+    remarks: (notes: readonly string[]): void => {
+      this.notes.value = notes;
     },
     problem: ({ text, at }: QueryProblem): void => {
       this.#reset();
@@ -98,22 +98,22 @@ export class RecordList {
     return this.#arrived.value.has(keyOf(record));
   }
 
-  showWaiting(): void {
-    const newer = this.#held;
-    if (this.#heldHistory !== undefined) {
-      this.#showHistory(this.#heldHistory);
+  showPending(): void {
+    const newer = this.#pending;
+    if (this.#pendingHistory !== undefined) {
+      this.#showHistory(this.#pendingHistory);
       this.#add(newer);
       return;
     }
-    this.skipped.value += this.waiting.value - newer.length;
-    this.waiting.value = 0;
-    this.#held = [];
+    this.skipped.value += this.pendingCount.value - newer.length;
+    this.pendingCount.value = 0;
+    this.#pending = [];
     this.#isComplete = false;
     this.#add(newer);
   }
 
-  goOn(): void {
-    if (!this.#isComplete && this.waiting.value > 0) this.showWaiting();
+  resume(): void {
+    if (!this.#isComplete && this.pendingCount.value > 0) this.showPending();
   }
 
   searchOlder(): void {
@@ -160,14 +160,14 @@ export class RecordList {
     this.#listedQuery = this.query;
     this.records.value = event.records;
     this.progress.value = { ...event, isFinished: event.nextCursor === null };
-    if (event.records.length < ENOUGH) this.searchOlder();
+    if (event.records.length < MIN_SEARCH_RESULTS) this.searchOlder();
   }
 
-  #holdHistory(event: RecordsHistory): void {
+  #deferHistory(event: RecordsHistory): void {
     const known = new Set(this.records.value.map(keyOf));
-    this.waiting.value = event.records.filter((record) => !known.has(keyOf(record))).length;
-    this.#held = [];
-    this.#heldHistory = this.waiting.value > 0 ? event : undefined;
+    this.pendingCount.value = event.records.filter((record) => !known.has(keyOf(record))).length;
+    this.#pending = [];
+    this.#pendingHistory = this.pendingCount.value > 0 ? event : undefined;
   }
 
   #startSearch(cursor: string | null): void {
@@ -189,7 +189,7 @@ export class RecordList {
   }
 
   #add(newer: readonly RecordSummary[]): void {
-    this.#mark(newer.length <= MAX_MARKED ? newer.map(keyOf) : []);
+    this.#highlight(newer.length <= MAX_HIGHLIGHTED ? newer.map(keyOf) : []);
     const all = [...newer, ...this.records.value];
     this.records.value = all.slice(0, MAX_LIVE);
     // Older records would not follow the last one of the list any more.
@@ -197,19 +197,19 @@ export class RecordList {
     if (all.length > MAX_LIVE && progress.value !== undefined) progress.value = { ...progress.value, nextCursor: null };
   }
 
-  #mark(keys: readonly string[]): void {
-    clearTimeout(this.#markTimer);
+  #highlight(keys: readonly string[]): void {
+    clearTimeout(this.#highlightTimer);
     if (keys.length === 0 && this.#arrived.value.size === 0) return;
     this.#arrived.value = new Set(keys);
-    this.#markTimer = window.setTimeout(() => this.#mark([]), MARKED_MS);
+    this.#highlightTimer = window.setTimeout(() => this.#highlight([]), HIGHLIGHT_MS);
   }
 
   #reset(): void {
     this.stopSearch();
-    this.#held = [];
-    this.#heldHistory = undefined;
+    this.#pending = [];
+    this.#pendingHistory = undefined;
     this.#isComplete = false;
-    this.waiting.value = 0;
+    this.pendingCount.value = 0;
     this.skipped.value = 0;
     this.progress.value = undefined;
     this.problem.value = undefined;
@@ -219,24 +219,24 @@ export class RecordList {
 const livePath = (query: string): string => `/_/records/live?q=${encodeURIComponent(query)}`;
 
 /** Opens the record stream before the first render. */
-export function askEarlyForRecords(query: string): void {
-  openEarly(livePath(query), Object.keys(new RecordList().handlers));
+export function prefetchRecords(query: string): void {
+  prefetchStream(livePath(query), Object.keys(new RecordList().handlers));
 }
 
 /** Keeps a list up to date with the records that match a query. While paused, new records are buffered. */
 export function useRecords(
   query: string,
-  isReading: boolean,
-): { readonly list: RecordList; readonly connection: Connection } {
+  isPaused: boolean,
+): { readonly list: RecordList; readonly connection: ConnectionState } {
   const list = useMemo(() => new RecordList(), []);
   list.query = query;
-  list.isReading = isReading;
-  const connection = useLive<LiveEvents>(livePath(query), list.handlers);
-  useAnswer('/_/records/transactions', { load: () => list.refreshTransactions(), everyMs: TRANSACTIONS_MS });
+  list.isPaused = isPaused;
+  const connection = useEventStream<LiveEvents>(livePath(query), list.handlers);
+  useFetch('/_/records/transactions', { load: () => list.refreshTransactions(), refreshMs: TRANSACTION_POLL_MS });
   useEffect(() => () => list.stopSearch(), [query]);
   useEffect(() => () => list.handlers.remarks([]), [query]);
   useEffect(() => {
-    if (!isReading) list.goOn();
-  }, [isReading]);
+    if (!isPaused) list.resume();
+  }, [isPaused]);
   return { list, connection: connection.value };
 }

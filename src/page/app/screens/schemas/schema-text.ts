@@ -11,7 +11,7 @@ const MAX_LINES = 2000;
 /**
  * Breaks JSON into indented lines. It works on the text, because parsing would change large numbers. Other texts stay as they are.
  */
-export function indented(text: string): string {
+export function indentJson(text: string): string {
   if (!/^\s*[[{]/.test(text)) return text;
   let depth = 0;
   const line = (): string => `\n${'  '.repeat(depth)}`;
@@ -34,35 +34,37 @@ export function indented(text: string): string {
 }
 
 /** Compares two texts line by line. */
-export function differenceOf(before: string, after: string): readonly DiffLine[] {
-  const old = before.split('\n');
-  const now = after.split('\n');
-  if (old.length > MAX_LINES || now.length > MAX_LINES) return now.map((text) => ({ kind: 'same', text }));
+export function diffLines(before: string, after: string): readonly DiffLine[] {
+  const oldLines = before.split('\n');
+  const newLines = after.split('\n');
+  if (oldLines.length > MAX_LINES || newLines.length > MAX_LINES)
+    return newLines.map((text) => ({ kind: 'same', text }));
   // common[i][j] is the length of the longest common subsequence of the lines from i and from j on.
-  const common = Array.from({ length: old.length + 1 }, () => new Uint16Array(now.length + 1));
+  const common = Array.from({ length: oldLines.length + 1 }, () => new Uint16Array(newLines.length + 1));
   const lengthAt = (i: number, j: number): number => common[i]?.[j] ?? 0;
-  for (let i = old.length - 1; i >= 0; i--) {
+  for (let i = oldLines.length - 1; i >= 0; i--) {
     const row = common[i] ?? new Uint16Array(0);
-    for (let j = now.length - 1; j >= 0; j--) {
-      row[j] = old[i] === now[j] ? lengthAt(i + 1, j + 1) + 1 : Math.max(lengthAt(i + 1, j), lengthAt(i, j + 1));
+    for (let j = newLines.length - 1; j >= 0; j--) {
+      row[j] =
+        oldLines[i] === newLines[j] ? lengthAt(i + 1, j + 1) + 1 : Math.max(lengthAt(i + 1, j), lengthAt(i, j + 1));
     }
   }
   const lines: DiffLine[] = [];
   let i = 0;
   let j = 0;
-  while (i < old.length || j < now.length) {
-    if (i < old.length && old[i] === now[j]) {
-      lines.push({ kind: 'same', text: now[j++] ?? '' });
+  while (i < oldLines.length || j < newLines.length) {
+    if (i < oldLines.length && oldLines[i] === newLines[j]) {
+      lines.push({ kind: 'same', text: newLines[j++] ?? '' });
       i++;
-    } else if (j >= now.length || (i < old.length && lengthAt(i + 1, j) >= lengthAt(i, j + 1))) {
-      lines.push({ kind: 'removed', text: old[i++] ?? '' });
-    } else lines.push({ kind: 'added', text: now[j++] ?? '' });
+    } else if (j >= newLines.length || (i < oldLines.length && lengthAt(i + 1, j) >= lengthAt(i, j + 1))) {
+      lines.push({ kind: 'removed', text: oldLines[i++] ?? '' });
+    } else lines.push({ kind: 'added', text: newLines[j++] ?? '' });
   }
   return lines;
 }
 
 /** Extracts why the registry rejected a schema. Confluent's API has the reasons only inside the error message. */
-export function reasonsIn(text: string): readonly string[] {
+export function incompatibilityReasons(text: string): readonly string[] {
   const [details = ''] = (text.split(', details: [')[1] ?? text).split(/, \{(?:oldSchema|validateFields)/);
   const problems = details.split('{errorType:').slice(1);
   if (problems.length === 0) return [details];

@@ -1,21 +1,21 @@
 import type { JSX } from 'preact';
-import { counted } from '../../../../base/text/counts.ts';
-import { allPages } from '../../../../registry/pages.ts';
-import type { Hello } from '../../../api.ts';
-import { Command, Failed, Loading } from '../../parts/basics.tsx';
+import { pluralize } from '../../../../base/text/counts.ts';
+import { fetchAllPages } from '../../../../registry/pages.ts';
+import type { ServerInfo } from '../../../api.ts';
+import { CopyableCommand, LoadError, Loading } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { Name } from '../../parts/name.tsx';
 import { FormatBadge } from '../../parts/payload.tsx';
 import { Filter } from '../../parts/query-controls.tsx';
-import { parts, query, to } from '../../route.ts';
-import { request, useAnswer } from '../../server.ts';
+import { pathSegments, pathTo, query } from '../../route.ts';
+import { request, useFetch } from '../../server.ts';
 import { formatOf, type SchemaVersion, Subject, topicOf, useTopics } from './subject.tsx';
 
 /** The subjects of the schema registry, or one of them. */
-export function Schemas({ hello }: { readonly hello: Hello }): JSX.Element {
-  const subject = parts.value[1];
+export function Schemas({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const subject = pathSegments.value[1];
   // Only the registry that keeps the schemas can change them.
-  const canChange = hello.isInside;
+  const canChange = serverInfo.isInside;
   return subject === undefined || subject === '' ? (
     <Subjects canChange={canChange} />
   ) : (
@@ -25,12 +25,12 @@ export function Schemas({ hello }: { readonly hello: Hello }): JSX.Element {
 
 function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
   const path = '/schemas?latestOnly=true';
-  const { value: latest, problem } = useAnswer(path, {
-    load: () => allPages(path, (page) => request<SchemaVersion[]>('GET', page)),
+  const { value: latest, errorMessage } = useFetch(path, {
+    load: () => fetchAllPages(path, (page) => request<SchemaVersion[]>('GET', page)),
   });
   const topics = useTopics();
   const text = query.value.get('q') ?? '';
-  if (problem !== undefined) return <Failed problem={problem} />;
+  if (errorMessage !== undefined) return <LoadError error={errorMessage} />;
   if (latest === undefined) return <Loading />;
   if (latest.length === 0) {
     return canChange ? <NoSchemas /> : <p class="empty faint">No schemas.</p>;
@@ -42,13 +42,13 @@ function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
     <>
       <div class="tools">
         <Filter label="Filter by subject or field" />
-        <span class="faint">{counted(latest.length, 'subject')}</span>
+        <span class="faint">{pluralize(latest.length, 'subject')}</span>
       </div>
       <List
         label="Subjects"
         items={found}
         keyOf={({ subject }) => subject}
-        hrefOf={({ subject }) => to('schema-registry', subject)}
+        hrefOf={({ subject }) => pathTo('schema-registry', subject)}
         columns="var(--schema-columns)"
         head={
           <>
@@ -84,9 +84,11 @@ function NoSchemas(): JSX.Element {
     <section class="empty">
       <h1>No schemas yet</h1>
       <p>Point your serializers at the built-in schema registry:</p>
-      <Command text={`schema.registry.url=${url}`} />
+      <CopyableCommand text={`schema.registry.url=${url}`} />
       <p>Or register a schema:</p>
-      <Command text={`curl -d '{"schema":"{\\"type\\":\\"string\\"}"}' ${url}/subjects/first-topic-value/versions`} />
+      <CopyableCommand
+        text={`curl -d '{"schema":"{\\"type\\":\\"string\\"}"}' ${url}/subjects/first-topic-value/versions`}
+      />
     </section>
   );
 }

@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { messageOf } from '../../../../base/errors.ts';
 import type { ContentFormat } from '../../../api.ts';
 import { Action } from '../../parts/action.tsx';
-import { Dialog, Failed, Loading } from '../../parts/basics.tsx';
+import { Dialog, LoadError, Loading } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useAction, useDialog } from '../../parts/hooks.ts';
 import { FormatBadge, Json } from '../../parts/payload.tsx';
-import { go, query, to } from '../../route.ts';
-import { readOnlyReason, request, useAnswer } from '../../server.ts';
-import { differenceOf, indented, reasonsIn } from './schema-text.ts';
+import { navigate, pathTo, query } from '../../route.ts';
+import { readOnlyReason, request, useFetch } from '../../server.ts';
+import { diffLines, incompatibilityReasons, indentJson } from './schema-text.ts';
 
 const MAX_VERSIONS = 50;
 /** The compatibility levels with their descriptions. */
@@ -40,7 +40,7 @@ export function formatOf(schemaType: string | undefined): ContentFormat {
 
 /** The names of all topics; empty until they are known. */
 export function useTopics(): readonly string[] {
-  return useAnswer<readonly string[]>('/_/topics').value ?? [];
+  return useFetch<readonly string[]>('/_/topics').value ?? [];
 }
 
 /** The topic of a subject by TopicNameStrategy; undefined when there is none. */
@@ -49,7 +49,7 @@ export function topicOf(subject: string, topics: readonly string[]): string | un
   return topics.find((topic) => topic === name);
 }
 
-async function versionsAt(path: string): Promise<readonly SchemaVersion[]> {
+async function fetchVersions(path: string): Promise<readonly SchemaVersion[]> {
   const numbers = await request<number[]>('GET', `${path}/versions`);
   return Promise.all(
     numbers.slice(-MAX_VERSIONS).map((number) => request<SchemaVersion>('GET', `${path}/versions/${number}`)),
@@ -58,18 +58,18 @@ async function versionsAt(path: string): Promise<readonly SchemaVersion[]> {
 
 /** One subject: its versions, the diff to the previous one, its compatibility level, and a form for a new version. */
 export function Subject({ name, canChange }: { readonly name: string; readonly canChange: boolean }): JSX.Element {
-  const changes = useSignal(0);
+  const reloadCount = useSignal(0);
   const dialog = useDialog<'version' | 'delete'>();
   const path = `/subjects/${encodeURIComponent(name)}`;
-  const { value: all, problem } = useAnswer(`${path} ${changes.value}`, {
-    load: () => versionsAt(path),
-    keepsLast: true,
+  const { value: all, errorMessage } = useFetch(`${path} ${reloadCount.value}`, {
+    load: () => fetchVersions(path),
+    keepPrevious: true,
   });
   const topic = topicOf(name, useTopics());
-  if (problem !== undefined) return <Failed problem={problem} />;
-  const shown = all?.find(({ version }) => String(version) === query.value.get('version')) ?? all?.at(-1);
-  if (all === undefined || shown === undefined) return <Loading />;
-  const before = all[all.indexOf(shown) - 1];
+  if (errorMessage !== undefined) return <LoadError error={errorMessage} />;
+  const selected = all?.find(({ version }) => String(version) === query.value.get('version')) ?? all?.at(-1);
+  if (all === undefined || selected === undefined) return <Loading />;
+  const previous = all[all.indexOf(selected) - 1];
   const reason = canChange
     ? undefined
     : (readOnlyReason.value ?? 'ottla ui only reads schemas. Change them with ottla schemas.');
@@ -77,8 +77,8 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
     <>
       <div class="tools">
         <h1>{name}</h1>
-        <FormatBadge format={formatOf(shown.schemaType)} />
-        <span class="faint">Schema id {shown.id}</span>
+        <FormatBadge format={formatOf(selected.schemaType)} />
+        <span class="faint">Schema id {selected.id}</span>
         {topic !== undefined && <a href={`/?q=${encodeURIComponent(`topic:${topic}`)}`}>Records of {topic}</a>}
         <span class="space" />
         <Action label="New version" class="main" disabledReason={reason} onClick={dialog.opener('version')} />
@@ -89,20 +89,23 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
           <a
             key={version}
             class="button"
-            aria-current={version === shown.version ? 'true' : undefined}
-            href={`${to('schema-registry', name)}?version=${version}`}
+            aria-current={version === selected.version ? 'true' : undefined}
+            href={`${pathTo('schema-registry', name)}?version=${version}`}
           >
             Version {version}
           </a>
         ))}
       </nav>
-      {canChange && <Rule path={`/config/${encodeURIComponent(name)}`} />}
-      <SchemaText shown={shown} before={before} />
-      {(shown.references ?? []).length > 0 && (
+      {canChange && <CompatibilitySelect path={`/config/${encodeURIComponent(name)}`} />}
+      <SchemaText selected={selected} previous={previous} />
+      {(selected.references ?? []).length > 0 && (
         <p>
           References:{' '}
-          {shown.references?.map((reference) => (
-            <a key={reference.name} href={`${to('schema-registry', reference.subject)}?version=${reference.version}`}>
+          {selected.references?.map((reference) => (
+            <a
+              key={reference.name}
+              href={`${pathTo('schema-registry', reference.subject)}?version=${reference.version}`}
+            >
               {reference.name}{' '}
             </a>
           ))}
@@ -110,32 +113,35 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
       )}
       {dialog.name === 'version' && (
         <NewVersion
-          newest={all.at(-1) ?? shown}
+          newest={all.at(-1) ?? selected}
           onClose={dialog.close}
           onDone={() => {
             dialog.close();
-            go(to('schema-registry', name), true);
-            changes.value++;
+            navigate(pathTo('schema-registry', name), true);
+            reloadCount.value++;
           }}
         />
       )}
-      {dialog.name === 'delete' && <Deletion name={name} path={path} onClose={dialog.close} />}
+      {dialog.name === 'delete' && <DeleteDialog name={name} path={path} onClose={dialog.close} />}
     </>
   );
 }
 
-function SchemaText(props: { readonly shown: SchemaVersion; readonly before: SchemaVersion | undefined }): JSX.Element {
-  const { shown, before } = props;
-  const text = indented(shown.schema);
-  const lines = before === undefined ? differenceOf(text, text) : differenceOf(indented(before.schema), text);
+function SchemaText(props: {
+  readonly selected: SchemaVersion;
+  readonly previous: SchemaVersion | undefined;
+}): JSX.Element {
+  const { selected, previous } = props;
+  const text = indentJson(selected.schema);
+  const lines = previous === undefined ? diffLines(text, text) : diffLines(indentJson(previous.schema), text);
   const isChanged = lines.some(({ kind }) => kind !== 'same');
   return (
     <section class="panel">
-      {isChanged && <p class="faint">Compared with version {before?.version}</p>}
+      {isChanged && <p class="faint">Compared with version {previous?.version}</p>}
       <pre class={isChanged ? 'schema diff' : 'schema'}>
         {lines.map(({ kind, text: line }, i) => (
           <span key={`${i} ${kind}`} class={kind}>
-            {isChanged || shown.schemaType === 'PROTOBUF' ? line : <Json text={line} />}
+            {isChanged || selected.schemaType === 'PROTOBUF' ? line : <Json text={line} />}
             {'\n'}
           </span>
         ))}
@@ -144,33 +150,33 @@ function SchemaText(props: { readonly shown: SchemaVersion; readonly before: Sch
   );
 }
 
-async function levelAt(path: string): Promise<string> {
+async function fetchCompatibility(path: string): Promise<string> {
   return (await request<{ compatibilityLevel?: string }>('GET', path)).compatibilityLevel ?? '';
 }
 
 /** The compatibility level: the subject's override, or the global default. */
-function Rule({ path }: { readonly path: string }): JSX.Element | null {
-  const changes = useSignal(0);
-  const { run, problem } = useAction();
-  const levels = useAnswer(`${path} ${changes.value}`, {
+function CompatibilitySelect({ path }: { readonly path: string }): JSX.Element | null {
+  const reloadCount = useSignal(0);
+  const { run, errorMessage } = useAction();
+  const levels = useFetch(`${path} ${reloadCount.value}`, {
     load: async () => {
       // A subject without a level of its own has no config.
-      const own = await levelAt(path).catch(() => '');
-      return { own, global: await levelAt('/config') };
+      const subjectLevel = await fetchCompatibility(path).catch(() => '');
+      return { own: subjectLevel, global: await fetchCompatibility('/config') };
     },
-    keepsLast: true,
+    keepPrevious: true,
   }).value;
   if (levels === undefined) return null;
-  const { own, global } = levels;
+  const { own: subjectLevel, global } = levels;
   const change = async (next: string): Promise<void> => {
     await run(() => (next === '' ? request('DELETE', path) : request('PUT', path, { compatibility: next })));
-    changes.value++;
+    reloadCount.value++;
   };
   return (
     <div class="tools">
       <label class="inline">
         Compatibility
-        <select value={own} onChange={(event) => change(event.currentTarget.value)}>
+        <select value={subjectLevel} onChange={(event) => change(event.currentTarget.value)}>
           <option value="">Global default ({global})</option>
           {Object.keys(LEVELS).map((name) => (
             <option key={name} value={name}>
@@ -179,8 +185,8 @@ function Rule({ path }: { readonly path: string }): JSX.Element | null {
           ))}
         </select>
       </label>
-      <span class="faint">{LEVELS[own || global]}</span>
-      {problem !== '' && <span class="problem">{problem}</span>}
+      <span class="faint">{LEVELS[subjectLevel || global]}</span>
+      {errorMessage !== '' && <span class="problem">{errorMessage}</span>}
     </div>
   );
 }
@@ -192,22 +198,22 @@ function NewVersion(props: {
   readonly onDone: () => void;
 }): JSX.Element {
   const { subject, schemaType, schema, references } = props.newest;
-  const text = useSignal(indented(schema));
+  const text = useSignal(indentJson(schema));
   const result = useSignal<readonly string[] | undefined>(undefined);
   const body = () => ({ schema: text.value, schemaType, references });
   const run = async (action: () => Promise<readonly string[]>): Promise<void> => {
     try {
       result.value = await action();
     } catch (error) {
-      result.value = reasonsIn(messageOf(error));
+      result.value = incompatibilityReasons(messageOf(error));
     }
   };
   const path = encodeURIComponent(subject);
   const check = (): Promise<void> =>
     run(async () => {
       const url = `/compatibility/subjects/${path}/versions?verbose=true`;
-      const answer = await request<{ is_compatible: boolean; messages?: string[] }>('POST', url, body());
-      return answer.is_compatible ? [] : reasonsIn((answer.messages ?? []).join(', '));
+      const response = await request<{ is_compatible: boolean; messages?: string[] }>('POST', url, body());
+      return response.is_compatible ? [] : incompatibilityReasons((response.messages ?? []).join(', '));
     });
   const register = (): Promise<void> =>
     run(async () => {
@@ -250,8 +256,12 @@ function NewVersion(props: {
   );
 }
 
-function Deletion(props: { readonly name: string; readonly path: string; readonly onClose: () => void }): JSX.Element {
-  const remove = () => request('DELETE', props.path).then(() => go(to('schema-registry')));
+function DeleteDialog(props: {
+  readonly name: string;
+  readonly path: string;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const remove = () => request('DELETE', props.path).then(() => navigate(pathTo('schema-registry')));
   return (
     <FormDialog
       title={`Delete ${props.name}`}

@@ -2,19 +2,19 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { TopicConfig, TopicDetail } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { into, useAction, useDialog } from '../../parts/hooks.ts';
+import { bindInput, useAction, useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
-import { to } from '../../route.ts';
-import { deniedReason, noTopicChangeReason, request } from '../../server.ts';
-import { checkedValue, Understood } from './typed-configs.tsx';
+import { pathTo } from '../../route.ts';
+import { deniedReason, request, topicChangeDisabledReason } from '../../server.ts';
+import { ParsedValueHint, parseConfigInput } from './typed-configs.tsx';
 
 /** The configs that people need most; the server sends them first. */
-const FIRST_CONFIGS = 8;
+const INITIAL_CONFIGS = 8;
 
 /** The configs of a topic, with what they mean. A click changes one. */
 export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const dialog = useDialog();
-  const disabledReason = noTopicChangeReason(topic.hasController) ?? deniedReason(topic, 'AlterConfigs');
+  const disabledReason = topicChangeDisabledReason(topic.hasController) ?? deniedReason(topic, 'AlterConfigs');
   const setCount = topic.configs.filter(({ isSet }) => isSet).length;
   const config = topic.configs.find(({ name }) => name === dialog.name);
   if (topic.configs.length === 0)
@@ -24,7 +24,7 @@ export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element
       title="Configuration"
       columns={['Config', 'Value', ['Description', 'wide']]}
       items={topic.configs}
-      first={[FIRST_CONFIGS + setCount, 'configs']}
+      initialRows={[INITIAL_CONFIGS + setCount, 'configs']}
       row={(entry) => (
         <tr key={entry.name}>
           <td>
@@ -59,23 +59,23 @@ function ConfigDialog(props: {
 }): JSX.Element {
   const { config, topic, onClose } = props;
   const { name, value, defaultValue, isSet, documentation } = config;
-  const { run, problem } = useAction();
+  const { run, errorMessage } = useAction();
   const typed = useSignal(value ?? '');
   const change = (next: string | null): Promise<void> =>
-    request('PUT', `/_${to('topics', topic)}/configs`, { [name]: next });
+    request('PUT', `/_${pathTo('topics', topic)}/configs`, { [name]: next });
   return (
     <FormDialog
       title={name}
       action="Save"
       onClose={onClose}
-      onSubmit={async () => change(checkedValue(name, typed.value))}
+      onSubmit={async () => change(parseConfigInput(name, typed.value))}
     >
       <p class="faint">{documentation}</p>
       <label>
         Value
-        <input name="value" value={typed.value} autocomplete="off" spellcheck={false} onInput={into(typed)} />
+        <input name="value" value={typed.value} autocomplete="off" spellcheck={false} onInput={bindInput(typed)} />
       </label>
-      <Understood name={name} text={typed.value} />
+      <ParsedValueHint name={name} text={typed.value} />
       {isSet && (
         <p>
           <button type="button" onClick={() => run(() => change(null).then(onClose))}>
@@ -83,7 +83,7 @@ function ConfigDialog(props: {
           </button>
         </p>
       )}
-      {problem !== '' && <p class="problem">{problem}</p>}
+      {errorMessage !== '' && <p class="problem">{errorMessage}</p>}
     </FormDialog>
   );
 }

@@ -1,66 +1,69 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { INTERNAL_TOPICS } from '../../../../base/internal-topics.ts';
-import { about, count, counted } from '../../../../base/text/counts.ts';
+import { approxPrefix, formatCount, pluralize } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Permission, TopicDetail, TopicPartitionDetail, TopicSummary } from '../../../api.ts';
 import { ChartsPanel, LogBars } from '../../charts/panels.ts';
 import { Action } from '../../parts/action.tsx';
-import { Links, Lost, Missing } from '../../parts/basics.tsx';
+import { ConnectionLostBanner, Links, NotFound } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { Stat, Stats } from '../../parts/stats.tsx';
 import { REPLICA_COLUMNS, ReplicaCells, TablePanel } from '../../parts/table.tsx';
-import { go, to } from '../../route.ts';
+import { navigate, pathTo } from '../../route.ts';
 import {
   deniedReason,
-  noControlReason,
-  noTopicChangeReason,
   readOnlyReason,
   request,
-  useLatest,
+  testApiDisabledReason,
+  topicChangeDisabledReason,
+  useLatestEvent,
 } from '../../server.ts';
 import { RecordForm } from '../records/form.tsx';
-import { Rows } from '../records/rows.tsx';
+import { RecordRows } from '../records/rows.tsx';
 import { useRecords } from '../records/state.ts';
 import { Configs } from './configs.tsx';
 
-const FIRST_PARTITIONS = 12;
+const INITIAL_PARTITIONS = 12;
 const NEWEST_RECORDS = 8;
 
 /** The numbers of offline and under-replicated partitions; empty when there are none. */
 export function partitionProblems({ offline, underReplicated }: TopicSummary): string {
   return [
-    offline > 0 ? `${count(offline)} offline` : '',
-    underReplicated > 0 ? `${count(underReplicated)} under-replicated` : '',
+    offline > 0 ? `${formatCount(offline)} offline` : '',
+    underReplicated > 0 ? `${formatCount(underReplicated)} under-replicated` : '',
   ]
     .filter((text) => text !== '')
     .join(', ');
 }
 
 /** One topic: its figures, newest records, partitions, consumer groups and configs. */
-export function Topic({ name, isInside }: { readonly name: string; readonly isInside: boolean }): JSX.Element {
-  const { latest: detail, connection } = useLatest<TopicDetail | null>(`/_${to('topics', name)}/live`, 'topic');
+export function Topic({ name, isEmbedded }: { readonly name: string; readonly isEmbedded: boolean }): JSX.Element {
+  const { latest: detail, connection } = useLatestEvent<TopicDetail | null>(
+    `/_${pathTo('topics', name)}/live`,
+    'topic',
+  );
   if (detail === null) {
-    return <Missing title={`Topic ${name} not found`} reason="It was deleted, or never created." screen="topics" />;
+    return <NotFound title={`Topic ${name} not found`} reason="It was deleted, or never created." screen="topics" />;
   }
   return (
     <>
-      <Lost connection={connection} />
+      <ConnectionLostBanner connection={connection} />
       <div class="tools">
         <h1>{name}</h1>
         <span class="space" />
         {detail !== undefined && <ProduceButton topic={detail} />}
-        {isInside && detail !== undefined && hasPolicy(detail, 'compact') && <CompactButton name={name} />}
+        {isEmbedded && detail !== undefined && hasPolicy(detail, 'compact') && <CompactButton name={name} />}
         {detail !== undefined && <Actions topic={detail} />}
       </div>
       {detail !== undefined && (
         <>
-          <Figures topic={detail} />
+          <TopicStats topic={detail} />
           <NewestRecords topic={name} />
           <Partitions partitions={detail.partitions} />
           <LogBars topic={name} groupIds={detail.groups} title="Offsets and lag" />
-          <ChartsPanel path={`/_/curves${to('topics', name)}`} />
+          <ChartsPanel path={`/_/curves${pathTo('topics', name)}`} />
           <Configs topic={detail} />
         </>
       )}
@@ -79,24 +82,24 @@ function retentionText(topic: TopicDetail): string {
   return hasPolicy(topic, 'delete') && limits.length > 0 ? limits.join(' or ') : 'forever';
 }
 
-function Figures({ topic }: { readonly topic: TopicDetail }): JSX.Element {
+function TopicStats({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const { sizeBytes, offline, underReplicated, groups, cleanup } = topic;
   const policy = topic.configs.find(({ name }) => name === 'cleanup.policy')?.value;
   return (
     <section class="panel summary" aria-label="Summary">
       <Stats>
-        <Stat label="Records">{about(topic.isEstimate) + count(topic.recordCount)}</Stat>
+        <Stat label="Records">{approxPrefix(topic.isEstimate) + formatCount(topic.recordCount)}</Stat>
         {sizeBytes !== null && <Stat label="Size">{sizeText(sizeBytes)}</Stat>}
-        <Stat label="Records/s">{topic.isRateKnown ? count(topic.recordsPerSecond) : '…'}</Stat>
-        <Stat label="Partitions">{count(topic.partitionCount)}</Stat>
+        <Stat label="Records/s">{topic.isRateKnown ? formatCount(topic.recordsPerSecond) : '…'}</Stat>
+        <Stat label="Partitions">{formatCount(topic.partitionCount)}</Stat>
         {offline > 0 && (
           <Stat label="Offline" isProblem>
-            {count(offline)}
+            {formatCount(offline)}
           </Stat>
         )}
         {underReplicated > 0 && (
           <Stat label="Under-replicated" isProblem>
-            {count(underReplicated)}
+            {formatCount(underReplicated)}
           </Stat>
         )}
         <Stat label="Replication factor">{topic.replicationFactor}</Stat>
@@ -110,9 +113,9 @@ function Figures({ topic }: { readonly topic: TopicDetail }): JSX.Element {
 }
 
 function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
-  const isUsed = useSignal(false);
+  const isInteracting = useSignal(false);
   const filter = `topic:${topic}`;
-  const { list } = useRecords(filter, isUsed.value);
+  const { list } = useRecords(filter, isInteracting.value);
   const search = `?q=${encodeURIComponent(filter)}`;
   const isLoading = list.progress.value === undefined || list.isSearching.value;
   const isDenied = list.status.value?.unreadableTopics.includes(topic) === true;
@@ -124,11 +127,11 @@ function NewestRecords({ topic }: { readonly topic: string }): JSX.Element {
         <span class="space" />
         <a href={`/${search}`}>Search all records</a>
       </div>
-      <Rows
+      <RecordRows
         list={list}
         search={search}
         previewCount={NEWEST_RECORDS}
-        isUsed={isUsed}
+        isInteracting={isInteracting}
         empty={<p class="faint">{list.problem.value ?? empty}</p>}
       />
     </section>
@@ -146,7 +149,7 @@ function ProduceButton({ topic }: { readonly topic: TopicDetail }): JSX.Element 
         disabledReason={readOnlyReason.value ?? reason}
         onClick={dialog.opener('produce')}
       />
-      {dialog.name === 'produce' && <RecordForm topic={name} isTopicChosen original={null} onClose={dialog.close} />}
+      {dialog.name === 'produce' && <RecordForm topic={name} isTopicExplicit original={null} onClose={dialog.close} />}
     </>
   );
 }
@@ -155,13 +158,13 @@ function CompactButton({ name }: { readonly name: string }): JSX.Element {
   const dialog = useDialog<'compact'>();
   return (
     <>
-      <Action label="Compact" disabledReason={noControlReason.value} onClick={dialog.opener('compact')} />
+      <Action label="Compact" disabledReason={testApiDisabledReason.value} onClick={dialog.opener('compact')} />
       {dialog.name === 'compact' && (
         <FormDialog
           title={`Compact ${name}`}
           action="Compact now"
           onClose={dialog.close}
-          onSubmit={() => request('POST', `/ottla/v1${to('topics', name)}/compact`)}
+          onSubmit={() => request('POST', `/ottla/v1${pathTo('topics', name)}/compact`)}
         >
           <p>Keeps only the latest record of each key.</p>
         </FormDialog>
@@ -172,21 +175,23 @@ function CompactButton({ name }: { readonly name: string }): JSX.Element {
 
 type DialogName = 'partitions' | 'empty' | 'delete';
 
-function noEmptyingReason(topic: TopicDetail): string | undefined {
+function purgeDisabledReason(topic: TopicDetail): string | undefined {
   if (INTERNAL_TOPICS.has(topic.name)) return 'An internal topic cannot be emptied.';
   if (hasPolicy(topic, 'compact') && !hasPolicy(topic, 'delete'))
     return 'A compacted topic cannot be emptied. Produce tombstones, or delete the topic.';
-  return topic.offline > 0 ? `Offline partitions: ${count(topic.offline)}. Every partition needs a leader.` : undefined;
+  return topic.offline > 0
+    ? `Offline partitions: ${formatCount(topic.offline)}. Every partition needs a leader.`
+    : undefined;
 }
 
 function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const dialog = useDialog<DialogName>();
-  const path = `/_${to('topics', topic.name)}`;
-  const open = (name: DialogName, label: string, needs: Permission, reason?: string): JSX.Element => (
+  const path = `/_${pathTo('topics', topic.name)}`;
+  const actionButton = (name: DialogName, label: string, permission: Permission, reason?: string): JSX.Element => (
     <Action
       label={label}
       class={name === 'delete' ? 'danger' : undefined}
-      disabledReason={noTopicChangeReason(topic.hasController) ?? deniedReason(topic, needs) ?? reason}
+      disabledReason={topicChangeDisabledReason(topic.hasController) ?? deniedReason(topic, permission) ?? reason}
       onClick={dialog.opener(name)}
     />
   );
@@ -198,17 +203,17 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const loss =
     topic.recordCount === 0
       ? 'The topic is empty.'
-      : `This permanently deletes ${about(topic.isEstimate)}${counted(topic.recordCount, 'record')}.`;
+      : `This permanently deletes ${approxPrefix(topic.isEstimate)}${pluralize(topic.recordCount, 'record')}.`;
   return (
     <>
-      {open(
+      {actionButton(
         'partitions',
         'Add partitions',
         'Alter',
         INTERNAL_TOPICS.has(topic.name) ? 'An internal topic cannot get more partitions.' : undefined,
       )}
-      {open('empty', 'Empty', 'Delete', noEmptyingReason(topic))}
-      {open('delete', 'Delete', 'Delete')}
+      {actionButton('empty', 'Empty', 'Delete', purgeDisabledReason(topic))}
+      {actionButton('delete', 'Delete', 'Delete')}
       {dialog.name === 'partitions' && (
         <FormDialog
           title={`Add partitions to ${topic.name}`}
@@ -246,7 +251,7 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
           {...danger}
           onSubmit={async () => {
             await request('DELETE', path);
-            go('/topics');
+            navigate('/topics');
           }}
         >
           <p>{loss}</p>
@@ -269,14 +274,14 @@ function Partitions({ partitions }: { readonly partitions: readonly TopicPartiti
         ['Size', 'number wide'],
       ]}
       items={partitions}
-      first={[FIRST_PARTITIONS, 'partitions']}
+      initialRows={[INITIAL_PARTITIONS, 'partitions']}
       row={({ partition, leader, replicas, isr, startOffset, endOffset, recordCount, sizeBytes }) => (
         <tr key={partition}>
           <td>{partition}</td>
           <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
-          <td class="number wide">{count(startOffset)}</td>
-          <td class="number wide">{count(endOffset)}</td>
-          <td class="number">{count(recordCount)}</td>
+          <td class="number wide">{formatCount(startOffset)}</td>
+          <td class="number wide">{formatCount(endOffset)}</td>
+          <td class="number">{formatCount(recordCount)}</td>
           <td class="number wide">{sizeBytes === null ? '' : sizeText(sizeBytes)}</td>
         </tr>
       )}

@@ -1,39 +1,43 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { about, count } from '../../../../base/text/counts.ts';
+import { approxPrefix, formatCount } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
-import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts';
+import type { NewTopic, ServerInfo, TopicSummary, TopicsEvent } from '../../../api.ts';
 import type { TopicRetentions } from '../../../topics/api.ts';
 import { useKeys } from '../../keys.ts';
 import { Action } from '../../parts/action.tsx';
-import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
+import { ConnectionLostBanner, CopyableCommand, Loading, NoneVisible } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { into, useDialog } from '../../parts/hooks.ts';
+import { bindInput, useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
 import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.tsx';
-import { go, parts, query, to } from '../../route.ts';
-import { noTopicChangeReason, readOnlyReason, request, useAnswer, useLive } from '../../server.ts';
+import { navigate, pathSegments, pathTo, query } from '../../route.ts';
+import { readOnlyReason, request, topicChangeDisabledReason, useEventStream, useFetch } from '../../server.ts';
 import { partitionProblems, Topic } from './topic.tsx';
-import { checkedValue, Understood } from './typed-configs.tsx';
+import { ParsedValueHint, parseConfigInput } from './typed-configs.tsx';
 
-const RETENTION_MS = 30_000;
+const RETENTION_REFRESH_MS = 30_000;
 
 /** All topics, or one of them. */
-export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {
-  const [, name = ''] = parts.value;
-  return name === '' ? <TopicList hello={hello} /> : <Topic key={name} name={name} isInside={hello.isInside} />;
+export function Topics({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const [, name = ''] = pathSegments.value;
+  return name === '' ? (
+    <TopicList serverInfo={serverInfo} />
+  ) : (
+    <Topic key={name} name={name} isEmbedded={serverInfo.isInside} />
+  );
 }
 
 /** The sort keys, by the value of the `sort` query parameter. */
-const ORDERS: Readonly<Record<string, (topic: TopicSummary) => number>> = {
+const SORT_KEYS: Readonly<Record<string, (topic: TopicSummary) => number>> = {
   partitions: ({ partitionCount }) => partitionCount,
   records: ({ recordCount }) => recordCount,
   size: ({ sizeBytes }) => sizeBytes ?? 0,
   speed: ({ recordsPerSecond }) => recordsPerSecond,
 };
 
-function listed(
+function filterAndSort(
   topics: ReadonlyMap<string, TopicSummary>,
   text: string,
   withInternal: boolean,
@@ -43,7 +47,7 @@ function listed(
     ({ name, isInternal }) => (withInternal || !isInternal) && name.toLowerCase().includes(text),
   );
   found.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const order = ORDERS[sort];
+  const order = SORT_KEYS[sort];
   return order === undefined ? found : found.sort((a, b) => order(b) - order(a));
 }
 
@@ -51,14 +55,14 @@ function listed(
 function useRetentions(topicCount: number | undefined): ReadonlyMap<string, string> {
   const load = async () => new Map(await request<TopicRetentions>('GET', '/_/topics/retention'));
   const key = topicCount === undefined ? null : String(topicCount);
-  return useAnswer(key, { load, everyMs: RETENTION_MS, keepsLast: true }).value ?? new Map();
+  return useFetch(key, { load, refreshMs: RETENTION_REFRESH_MS, keepPrevious: true }).value ?? new Map();
 }
 
-function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
+function TopicList({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const topics = useSignal<ReadonlyMap<string, TopicSummary> | undefined>(undefined);
   const hasController = useSignal(true);
   const dialog = useDialog<'new'>();
-  const connection = useLive<{ topics: TopicsEvent }>('/_/topics/live', {
+  const connection = useEventStream<{ topics: TopicsEvent }>('/_/topics/live', {
     topics: (event) => {
       const next = new Map(event.isFirst ? [] : topics.value);
       for (const topic of event.topics) next.set(topic.name, topic);
@@ -67,17 +71,19 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
       hasController.value = event.hasController;
     },
   });
-  const disabledReason = noTopicChangeReason(hasController.value);
-  useKeys(disabledReason === undefined ? [{ keys: 'n', does: 'Create a topic', run: dialog.opener('new') }] : []);
+  const disabledReason = topicChangeDisabledReason(hasController.value);
+  useKeys(
+    disabledReason === undefined ? [{ keys: 'n', description: 'Create a topic', run: dialog.opener('new') }] : [],
+  );
   const text = filterText();
   const withInternal = query.value.has('internal');
   const sort = query.value.get('sort') ?? '';
-  const known = topics.value;
-  const retentions = useRetentions(known?.size);
-  const found = listed(known ?? new Map(), text, withInternal, sort);
+  const loadedTopics = topics.value;
+  const retentions = useRetentions(loadedTopics?.size);
+  const found = filterAndSort(loadedTopics ?? new Map(), text, withInternal, sort);
   return (
     <>
-      <Lost connection={connection.value} />
+      <ConnectionLostBanner connection={connection.value} />
       <div class="tools">
         <Filter label="Filter topics" />
         <Switch name="internal" label="Internal topics" />
@@ -87,7 +93,7 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
         label="Topics"
         items={found}
         keyOf={({ name }) => name}
-        hrefOf={({ name }) => to('topics', name)}
+        hrefOf={({ name }) => pathTo('topics', name)}
         columns="var(--topic-columns)"
         head={
           <>
@@ -102,7 +108,7 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
           </>
         }
         row={(topic) => topicCells(topic, retentions.get(topic.name))}
-        empty={known === undefined ? <Loading /> : <NoTopics hello={hello} isEmpty={text === ''} />}
+        empty={loadedTopics === undefined ? <Loading /> : <NoTopics serverInfo={serverInfo} isEmpty={text === ''} />}
       />
       {dialog.name === 'new' && <NewTopicDialog onClose={dialog.close} />}
     </>
@@ -117,11 +123,11 @@ function topicCells(topic: TopicSummary, retention: string | undefined): JSX.Ele
         <Name text={topic.name} />
         {problems !== '' && <span class="problem rest"> {problems}</span>}
       </span>
-      <span class="number wide">{count(topic.partitionCount)}</span>
+      <span class="number wide">{formatCount(topic.partitionCount)}</span>
       <span class="number wide">{topic.replicationFactor}</span>
-      <span class="number">{about(topic.isEstimate) + count(topic.recordCount)}</span>
+      <span class="number">{approxPrefix(topic.isEstimate) + formatCount(topic.recordCount)}</span>
       <span class="number">{topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes)}</span>
-      <span class="number wide">{topic.recordsPerSecond > 0 && count(topic.recordsPerSecond)}</span>
+      <span class="number wide">{topic.recordsPerSecond > 0 && formatCount(topic.recordsPerSecond)}</span>
       <span class="wide" title={retention}>
         {retention}
       </span>
@@ -132,15 +138,21 @@ function topicCells(topic: TopicSummary, retention: string | undefined): JSX.Ele
   );
 }
 
-function NoTopics({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
+function NoTopics({
+  serverInfo,
+  isEmpty,
+}: {
+  readonly serverInfo: ServerInfo;
+  readonly isEmpty: boolean;
+}): JSX.Element {
   if (!isEmpty) return <p class="empty">No matching topics.</p>;
-  if (hello.isLimited) return <NoneVisible what="topics" />;
+  if (serverInfo.isLimited) return <NoneVisible resourceType="topics" />;
   if (readOnlyReason.value !== undefined) return <p class="empty">No topics.</p>;
   return (
     <div class="empty">
       <h1>No topics yet</h1>
       <p>Use Create topic, or run:</p>
-      <Command text={hello.firstCommands[0] ?? ''} />
+      <CopyableCommand text={serverInfo.firstCommands[0] ?? ''} />
     </div>
   );
 }
@@ -151,14 +163,14 @@ function numberField(fields: FormData, name: string): number | null {
 }
 
 /** Reads lines like `retention.ms=1000`. */
-function configLines(text: string): Record<string, string> {
+function parseConfigLines(text: string): Record<string, string> {
   const configs: Record<string, string> = Object.create(null);
   for (const line of text.split('\n')) {
     const at = line.indexOf('=');
     if (line.trim() === '') continue;
     if (at < 0) throw new Error(`Expected a config as NAME=VALUE, received ${line.trim()}`);
     const name = line.slice(0, at).trim();
-    configs[name] = checkedValue(name, line.slice(at + 1).trim());
+    configs[name] = parseConfigInput(name, line.slice(at + 1).trim());
   }
   return configs;
 }
@@ -170,10 +182,10 @@ function NewTopicDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
       name: String(fields.get('name')).trim(),
       partitionCount: numberField(fields, 'partitions'),
       replicationFactor: numberField(fields, 'replicas'),
-      configs: configLines(String(fields.get('configs'))),
+      configs: parseConfigLines(String(fields.get('configs'))),
     };
     await request('POST', '/_/topics', topic);
-    go(to('topics', topic.name));
+    navigate(pathTo('topics', topic.name));
   };
   return (
     <FormDialog title="Create topic" action="Create" onSubmit={submit} onClose={onClose}>
@@ -191,10 +203,10 @@ function NewTopicDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
       </label>
       <label>
         Configs (one per line)
-        <textarea name="configs" rows={3} placeholder="retention.ms=7d" spellcheck={false} onInput={into(typed)} />
+        <textarea name="configs" rows={3} placeholder="retention.ms=7d" spellcheck={false} onInput={bindInput(typed)} />
       </label>
       {Array.from(typed.value.matchAll(/^(.*?)=(.*)$/gm), ([, name = '', text = ''], i) => (
-        <Understood key={i} name={name.trim()} text={text} />
+        <ParsedValueHint key={i} name={name.trim()} text={text} />
       ))}
     </FormDialog>
   );

@@ -84,7 +84,7 @@ class DescriptorReader {
   /** The messages of groups are left out: they are written with their fields. */
   #readMessages(messages: readonly MessageDescriptor[] | undefined, siblings: readonly FieldDescriptor[]): Message[] {
     const groups = new Set(
-      siblings.filter(({ type }) => type === 'TYPE_GROUP').map((field) => lastName(field.type_name)),
+      siblings.filter(({ type }) => type === 'TYPE_GROUP').map((field) => simpleName(field.type_name)),
     );
     return (messages ?? []).filter(({ name }) => !groups.has(name)).map((message) => this.#readMessage(message));
   }
@@ -103,11 +103,11 @@ class DescriptorReader {
       name: message.name ?? '',
       visibility: visibilityOf(message),
       options: this.#readOptions('MessageOptions', message.options),
-      reserved: readReserved(message.reserved_range, message.reserved_name, closeRange),
+      reserved: readReserved(message.reserved_range, message.reserved_name, toInclusiveRange),
       fields: fields.filter((field) => !isInOneof(field)).map((field) => this.#readField(field, nested)),
       oneofs: oneofs.filter((oneof) => oneof.fields.length > 0),
       extensions: (message.extension_range ?? []).map((range) => ({
-        ranges: [closeRange(range)],
+        ranges: [toInclusiveRange(range)],
         options: this.#readOptions('ExtensionRangeOptions', range.options),
       })),
       messages: this.#readMessages(nested, [...fields, ...(message.extension ?? [])]),
@@ -121,7 +121,7 @@ class DescriptorReader {
       field.type === undefined || field.type_name
         ? (field.type_name ?? '')
         : field.type.replace('TYPE_', '').toLowerCase();
-    const group = field.type === 'TYPE_GROUP' ? this.#byName(siblings).get(lastName(field.type_name)) : undefined;
+    const group = field.type === 'TYPE_GROUP' ? this.#byName(siblings).get(simpleName(field.type_name)) : undefined;
     return {
       label: this.#readLabel(field),
       type: group?.name ?? type,
@@ -177,11 +177,11 @@ class DescriptorReader {
   }
 }
 
-function lastName(fullName: string | undefined): string | undefined {
+function simpleName(fullName: string | undefined): string | undefined {
   return fullName?.slice(fullName.lastIndexOf('.') + 1);
 }
 
-function closeRange({ start, end }: RangeDescriptor): NumberRange {
+function toInclusiveRange({ start, end }: RangeDescriptor): NumberRange {
   return { first: start ?? 0, last: (end ?? 1) - 1 };
 }
 
@@ -208,14 +208,14 @@ function readPseudoOptions(field: FieldDescriptor): ProtoOption[] {
   return options;
 }
 
-const LETTERS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 function unescapeBytes(text: string): string {
   return bytesOfText(text).replace(
     /\\(?:([0-7]{1,3})|([\s\S]))/g,
     (_, octal: string | undefined, letter: string | undefined) =>
       octal === undefined
-        ? (LETTERS[letter ?? ''] ?? letter ?? '')
+        ? (ESCAPES[letter ?? ''] ?? letter ?? '')
         : String.fromCharCode(Number.parseInt(octal, 8) & 0xff),
   );
 }

@@ -1,6 +1,6 @@
 /** Writes a schema as a FileDescriptorProto, the form that clients for Python, JavaScript and Go ask for. */
 
-import { allFields, join, type LinkedFile } from '../schema/linker.ts';
+import { allFields, type LinkedFile, qualify } from '../schema/linker.ts';
 import {
   type Enum,
   type Extend,
@@ -23,7 +23,7 @@ import type {
   OptionsType,
   RangeDescriptor,
 } from './descriptor.ts';
-import { integerOfWord, optionsToObject } from './options-codec.ts';
+import { optionsToObject, parseIntegerLiteral } from './options-codec.ts';
 
 /** The name that Confluent's registry gives to files that came as text. */
 const FILE_NAME = 'default';
@@ -58,11 +58,11 @@ class DescriptorWriter {
       weak_dependency: importsOfKind('weak'),
       message_type: [
         ...file.messages.map((message) => this.#createMessage(message, scope)),
-        ...extendedFields(file.extends).flatMap((field) => this.#createHiddenMessage(field, scope)),
+        ...extendedFields(file.extends).flatMap((field) => this.#createImplicitMessage(field, scope)),
       ],
       enum_type: file.enums.map((one) => this.#createEnum(one, scope)),
       service: file.services.map((service) => {
-        const serviceScope = join(scope, service.name);
+        const serviceScope = qualify(scope, service.name);
         const method = service.methods.map(
           (one): MethodDescriptor => ({
             name: one.name,
@@ -92,8 +92,8 @@ class DescriptorWriter {
     return optionsToObject(this.#types, messageType, options, (name) => this.#linked.findExtension(name, scope));
   }
 
-  #createMessage(message: Message, around: string): MessageDescriptor {
-    const scope = join(around, message.name);
+  #createMessage(message: Message, parentScope: string): MessageDescriptor {
+    const scope = qualify(parentScope, message.name);
     const oneofs: { name: string; options?: OptionsObject | undefined }[] = message.oneofs.map((oneof) => ({
       name: oneof.name,
       options: this.#createOptions('OneofOptions', oneof.options, scope),
@@ -117,33 +117,33 @@ class DescriptorWriter {
       nested_type: [
         ...message.messages.map((nested) => this.#createMessage(nested, scope)),
         ...[...allFields(message), ...extendedFields(message.extends)].flatMap((field) =>
-          this.#createHiddenMessage(field, scope),
+          this.#createImplicitMessage(field, scope),
         ),
       ],
       enum_type: message.enums.map((one) => this.#createEnum(one, scope)),
       extension_range: message.extensions.flatMap(({ ranges, options }) =>
         ranges.map((range) => ({
-          ...openRange(range),
+          ...toExclusiveRange(range),
           options: this.#createOptions('ExtensionRangeOptions', options, scope),
         })),
       ),
       oneof_decl: oneofs,
       options: this.#createOptions('MessageOptions', message.options, scope),
-      ...createReserved(message.reserved, openRange),
+      ...createReserved(message.reserved, toExclusiveRange),
     };
   }
 
   /** The message behind a group or a map. */
-  #createHiddenMessage(field: Field, scope: string): MessageDescriptor[] {
+  #createImplicitMessage(field: Field, scope: string): MessageDescriptor[] {
     if (field.group) return [this.#createMessage(field.group, scope)];
     if (field.mapKey === undefined) return [];
-    const part = (name: string, number: number, type: string) => ({
+    const entryField = (name: string, number: number, type: string) => ({
       name,
       number,
       label: 'LABEL_OPTIONAL',
       ...this.#createType(type, scope),
     });
-    const entry = [part('key', 1, field.mapKey), part('value', 2, field.type)];
+    const entry = [entryField('key', 1, field.mapKey), entryField('value', 2, field.type)];
     return [{ name: mapEntryName(field.name), field: entry, options: { map_entry: true } }];
   }
 
@@ -157,7 +157,7 @@ class DescriptorWriter {
     const isMap = field.mapKey !== undefined;
     const jsonName = findOption(field.options, 'json_name');
     const type = isMap
-      ? { type: 'TYPE_MESSAGE', type_name: `.${join(scope, mapEntryName(field.name))}` }
+      ? { type: 'TYPE_MESSAGE', type_name: `.${qualify(scope, mapEntryName(field.name))}` }
       : this.#createType(field.type, scope);
     return {
       name: field.name,
@@ -198,7 +198,7 @@ function extendedFields(extendBlocks: readonly Extend[]): readonly Field[] {
   return extendBlocks.flatMap(({ fields }) => fields);
 }
 
-function openRange({ first, last }: NumberRange): RangeDescriptor {
+function toExclusiveRange({ first, last }: NumberRange): RangeDescriptor {
   return { start: first, end: last + 1 };
 }
 
@@ -220,7 +220,7 @@ function defaultValueOf({ type, options }: Field): string | undefined {
   if (value?.kind === 'string') return type === 'bytes' ? escapeBytes(value.bytes) : textOfBytes(value.bytes);
   if (value?.kind !== 'word') return undefined;
   if (!/^-?[0-9.]/.test(value.word)) return value.word;
-  return type === 'float' || type === 'double' ? `${Number(value.word)}` : `${integerOfWord(value.word)}`;
+  return type === 'float' || type === 'double' ? `${Number(value.word)}` : `${parseIntegerLiteral(value.word)}`;
 }
 
 function escapeBytes(bytes: string): string {

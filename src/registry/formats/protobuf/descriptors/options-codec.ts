@@ -33,12 +33,12 @@ export function optionsToObject(
   const object: OptionsObject = {};
   const setOption = (
     parent: OptionsObject,
-    around: MessageType,
+    parentType: MessageType,
     name: readonly OptionNamePart[],
     value: OptionValue,
   ): void => {
     const [part, ...rest] = name;
-    const field = part && around.fieldsByName.get(part.isExtension ? `.${find(part.name)}` : part.name);
+    const field = part && parentType.fieldsByName.get(part.isExtension ? `.${find(part.name)}` : part.name);
     if (!field) return;
     const previous = parent[field.name];
     if (rest.length > 0 && field.isMessage && !field.isRepeated) {
@@ -74,12 +74,12 @@ function toScalar({ type, enum: declaration }: FieldType, value: OptionValue): u
   const { word } = value;
   if (type === 'bool') return word === 'true' || word === 't' || word === '1';
   if (type === 'float' || type === 'double') return SPECIAL_NUMBERS[word.toLowerCase()] ?? Number(word);
-  if (INTEGER.test(word)) return integerOfWord(word);
+  if (INTEGER.test(word)) return parseIntegerLiteral(word);
   return declaration ? word : undefined;
 }
 
 /** Numbers can be written in hexadecimal and in octal. */
-export function integerOfWord(word: string): bigint {
+export function parseIntegerLiteral(word: string): bigint {
   const digits = word.replace(/^-/, '');
   const value = BigInt(/^0[0-7]+$/.test(digits) ? `0o${digits.slice(1)}` : digits);
   return word.startsWith('-') ? -value : value;

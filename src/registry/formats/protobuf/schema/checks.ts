@@ -1,7 +1,7 @@
 /** Rules of the language that a schema must keep. */
 
-import { blaming, InvalidSchemaError } from '../../../types.ts';
-import { allFields, join, type LinkedFile } from './linker.ts';
+import { InvalidSchemaError, withErrorNode } from '../../../types.ts';
+import { allFields, type LinkedFile, qualify } from './linker.ts';
 import {
   type Enum,
   type Extend,
@@ -32,11 +32,11 @@ function visit(parent: Message | ProtoFile, scope: string, visitor: Visitor): vo
     ...('fields' in parent ? allFields(parent) : []),
     ...parent.extends.flatMap((extend) => extend.fields),
   ];
-  for (const extend of parent.extends) blaming(extend, () => visitor.extend?.(extend, scope));
-  for (const field of fields) blaming(field, () => visitor.field(field, scope));
+  for (const extend of parent.extends) withErrorNode(extend, () => visitor.extend?.(extend, scope));
+  for (const field of fields) withErrorNode(field, () => visitor.field(field, scope));
   for (const message of [...parent.messages, ...fields.flatMap(({ group }) => group ?? [])]) {
-    visitor.message?.(message, join(scope, message.name));
-    visit(message, join(scope, message.name), visitor);
+    visitor.message?.(message, qualify(scope, message.name));
+    visit(message, qualify(scope, message.name), visitor);
   }
   for (const declaration of parent.enums) visitor.enum?.(declaration, scope);
 }
@@ -54,7 +54,7 @@ export function checkTypes(linked: LinkedFile): void {
   for (const { name, methods } of file.services) {
     for (const method of methods) {
       for (const type of [method.request, method.response])
-        blaming(method, () => linked.getType(type, join(file.package, name)));
+        withErrorNode(method, () => linked.getType(type, qualify(file.package, name)));
     }
   }
 }
@@ -63,11 +63,11 @@ export function checkTypes(linked: LinkedFile): void {
 export function checkRules(file: ProtoFile): void {
   visit(file, file.package, {
     field({ name, number, mapKey, options }, scope) {
-      const refusal = (problem: string) => new InvalidSchemaError(`${problem} (${join(scope, name)})`);
-      if (mapKey !== undefined && !MAP_KEY_TYPES.has(mapKey)) throw refusal(`The keys of a map cannot be "${mapKey}"`);
-      if (file.syntax === 'proto3' && findOption(options, 'default')) throw refusal('proto3 has no default values');
+      const invalid = (problem: string) => new InvalidSchemaError(`${problem} (${qualify(scope, name)})`);
+      if (mapKey !== undefined && !MAP_KEY_TYPES.has(mapKey)) throw invalid(`The keys of a map cannot be "${mapKey}"`);
+      if (file.syntax === 'proto3' && findOption(options, 'default')) throw invalid('proto3 has no default values');
       if (number >= FIRST_RESERVED_NUMBER && number <= LAST_RESERVED_NUMBER) {
-        throw refusal(
+        throw invalid(
           `Protobuf keeps the field numbers ${FIRST_RESERVED_NUMBER} to ${LAST_RESERVED_NUMBER} for itself`,
         );
       }
@@ -93,7 +93,7 @@ export function checkLikeProtoc(file: ProtoFile): void {
     },
     enum({ name, values: [first] }, scope) {
       if (file.syntax === 'proto3' && first !== undefined && first.number !== 0)
-        throw new InvalidSchemaError(`In proto3, the first value of the enum ${join(scope, name)} must be 0`, first);
+        throw new InvalidSchemaError(`In proto3, the first value of the enum ${qualify(scope, name)} must be 0`, first);
     },
   });
 }
@@ -113,7 +113,7 @@ function checkNumbers(message: Message, fullName: string): void {
 }
 
 function checkEnum(declaration: Enum, scope: string): void {
-  const fullName = join(scope, declaration.name);
+  const fullName = qualify(scope, declaration.name);
   if (declaration.values.length === 0) throw new InvalidSchemaError(`The enum ${fullName} has no values`, declaration);
   const names = new Set<string>();
   const numbers = new Map<number, string>();

@@ -32,8 +32,8 @@ export interface NamedFile {
 const wellKnownFiles = new Map<string, ProtoFile>();
 
 export function findWellKnownFile(path: string): ProtoFile | undefined {
-  const known = wellKnownFiles.get(path);
-  if (known || !Object.hasOwn(WELL_KNOWN_FILES, path)) return known;
+  const cached = wellKnownFiles.get(path);
+  if (cached || !Object.hasOwn(WELL_KNOWN_FILES, path)) return cached;
   const file = parseProtoFile(WELL_KNOWN_FILES[path] ?? '');
   wellKnownFiles.set(path, file);
   return file;
@@ -46,7 +46,7 @@ export class LinkedFile {
   readonly #types = new Map<string, TypeDeclaration>();
   readonly #extensions = new Map<string, ExtensionDeclaration>();
   /** Types that were found already, by scope and name. */
-  readonly #found = new Map<string, Map<string, TypeDeclaration | undefined>>();
+  readonly #resolved = new Map<string, Map<string, TypeDeclaration | undefined>>();
 
   /** References come with the paths by which they are imported. */
   constructor(file: ProtoFile, references: ReadonlyMap<string, ProtoFile>) {
@@ -58,10 +58,11 @@ export class LinkedFile {
   /** The type that a name means within a scope, e.g. within the message `shop.Order`. */
   findType(name: string, scope: string): TypeDeclaration | undefined {
     if (name.startsWith('.')) return this.#types.get(name.slice(1));
-    const found = getOrInsert(this.#found, scope, () => new Map());
+    const found = getOrInsert(this.#resolved, scope, () => new Map());
     if (!found.has(name)) {
-      const around = scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
-      const type = this.#types.get(join(scope, name)) ?? (scope === '' ? undefined : this.findType(name, around));
+      const outerScope = scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
+      const type =
+        this.#types.get(qualify(scope, name)) ?? (scope === '' ? undefined : this.findType(name, outerScope));
       found.set(name, type);
       return type;
     }
@@ -102,10 +103,10 @@ export class LinkedFile {
 
   #declareTypes(file: ProtoFile, parent: Pick<Message, 'messages' | 'enums' | 'extends'>, scope: string): void {
     for (const one of parent.enums)
-      this.#declare({ fullName: join(scope, one.name), file, message: undefined, enum: one });
+      this.#declare({ fullName: qualify(scope, one.name), file, message: undefined, enum: one });
     for (const { type, fields } of parent.extends) {
       for (const field of fields) {
-        const fullName = join(scope, field.name);
+        const fullName = qualify(scope, field.name);
         this.#extensions.set(fullName, { fullName, file, field, type, scope });
         if (field.group) this.#declareMessage(file, field.group, scope);
       }
@@ -114,7 +115,7 @@ export class LinkedFile {
   }
 
   #declareMessage(file: ProtoFile, message: Message, scope: string): void {
-    const fullName = join(scope, message.name);
+    const fullName = qualify(scope, message.name);
     this.#declare({ fullName, file, message, enum: undefined });
     for (const { group } of allFields(message)) if (group) this.#declareMessage(file, group, fullName);
     this.#declareTypes(file, message, fullName);
@@ -132,7 +133,7 @@ export class LinkedFile {
   }
 }
 
-export function join(scope: string, name: string): string {
+export function qualify(scope: string, name: string): string {
   return scope === '' ? name : `${scope}.${name}`;
 }
 
@@ -143,9 +144,9 @@ export function allFields({ fields, oneofs }: Message): Message['fields'] {
 /** Looks in the scope, then in each one around it. A leading dot means a full name. */
 function resolve<T>(name: string, scope: string, find: (fullName: string) => T | undefined): T | undefined {
   if (name.startsWith('.')) return find(name.slice(1));
-  for (let around = scope; ; around = around.slice(0, Math.max(0, around.lastIndexOf('.')))) {
-    const found = find(join(around, name));
-    if (found !== undefined || around === '') return found;
+  for (let outerScope = scope; ; outerScope = outerScope.slice(0, Math.max(0, outerScope.lastIndexOf('.')))) {
+    const found = find(qualify(outerScope, name));
+    if (found !== undefined || outerScope === '') return found;
   }
 }
 

@@ -3,7 +3,7 @@
  * Confluent's registry: sorted imports, options, fields and values, full names of types, and maps instead of written out entries.
  */
 
-import { allFields, join, type LinkedFile } from './linker.ts';
+import { allFields, type LinkedFile, qualify } from './linker.ts';
 import {
   type Enum,
   type Extend,
@@ -22,7 +22,7 @@ import {
 /** `file` is the linked file, or one that it imports. */
 export function normalizeFile(linked: LinkedFile, file: ProtoFile = linked.file): ProtoFile {
   const scope = file.package;
-  const fullName = (type: string, around: string): string => `.${linked.getType(type, around).fullName}`;
+  const fullName = (type: string, parentScope: string): string => `.${linked.getType(type, parentScope).fullName}`;
   return {
     ...file,
     syntax: file.syntax === 'proto2' ? undefined : file.syntax,
@@ -36,16 +36,16 @@ export function normalizeFile(linked: LinkedFile, file: ProtoFile = linked.file)
       options: sortOptions(service.options),
       methods: service.methods.map((method) => ({
         ...method,
-        request: fullName(method.request, join(scope, service.name)),
-        response: fullName(method.response, join(scope, service.name)),
+        request: fullName(method.request, qualify(scope, service.name)),
+        response: fullName(method.response, qualify(scope, service.name)),
         options: sortOptions(method.options),
       })),
     })),
   };
 }
 
-function normalizeMessage(linked: LinkedFile, message: Message, around: string): Message {
-  const scope = join(around, message.name);
+function normalizeMessage(linked: LinkedFile, message: Message, parentScope: string): Message {
+  const scope = qualify(parentScope, message.name);
   const fields = (list: readonly Field[]) => list.map((field) => normalizeField(linked, field, scope)).sort(byNumber);
   const mapEntries = new Set(allFields(message).map(({ type }) => linked.findMapEntry(type, scope)));
   return {
@@ -69,8 +69,8 @@ function normalizeMessage(linked: LinkedFile, message: Message, around: string):
 function normalizeField(linked: LinkedFile, field: Field, scope: string): Field {
   const options = sortOptions(field.options.filter((option) => !isDefaultJsonName(field, option)));
   if (field.group) return { ...field, options, group: normalizeMessage(linked, field.group, scope) };
-  const typeName = (type: string, around: string) =>
-    SCALAR_TYPES.has(type) ? type : `.${linked.getType(type, around).fullName}`;
+  const typeName = (type: string, parentScope: string) =>
+    SCALAR_TYPES.has(type) ? type : `.${linked.getType(type, parentScope).fullName}`;
   const entry = linked.findMapEntry(field.type, scope);
   if (!entry) return { ...field, options, type: typeName(field.type, scope) };
   const [key, value] = entry.fields;

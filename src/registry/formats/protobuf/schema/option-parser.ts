@@ -73,11 +73,11 @@ function parseMessage(tokens: Tokenizer, end: string, depth: number): OptionValu
   }
   return {
     kind: 'message',
-    entries: [...entries.values()].map(({ name, isList, values }) => ({ name, value: unite(values, isList) })),
+    entries: [...entries.values()].map(({ name, isList, values }) => ({ name, value: mergeValues(values, isList) })),
   };
 }
 
-function unite(values: readonly OptionValue[], isList: boolean): OptionValue {
+function mergeValues(values: readonly OptionValue[], isList: boolean): OptionValue {
   const [first] = values;
   return first && values.length === 1 && !isList ? first : { kind: 'list', values };
 }

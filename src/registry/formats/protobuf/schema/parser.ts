@@ -57,7 +57,7 @@ class Parser {
     this.#onDeclaration = onDeclaration;
   }
 
-  #placed<T extends object>(parse: () => T): T {
+  #withPosition<T extends object>(parse: () => T): T {
     const { position } = this.#tokens.next;
     const declaration = parse();
     this.#onDeclaration?.(declaration, position);
@@ -80,10 +80,10 @@ class Parser {
       const start = tokens.next;
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('package')) {
-        if (file.package !== '') tokens.refuse('a file has one package', start);
+        if (file.package !== '') tokens.failAtToken('a file has one package', start);
         file.package = tokens.takeFullName('the name of a package');
         tokens.expect(';');
-      } else if (tokens.takeIf('import')) file.imports.push(this.#placed(() => this.#parseImport()));
+      } else if (tokens.takeIf('import')) file.imports.push(this.#withPosition(() => this.#parseImport()));
       else if (tokens.takeIf('option')) file.options.push(parseOptionStatement(tokens));
       else if (tokens.takeIf('service')) file.services.push(this.#parseService());
       else if (!this.#parseType(file, 0)) tokens.fail('expected a declaration, e.g. "message"');
@@ -105,7 +105,7 @@ class Parser {
     tokens.expect('=');
     const start = tokens.next;
     const syntax = tokens.takeString('"proto2" or "proto3"');
-    if (syntax !== 'proto2' && syntax !== 'proto3') tokens.refuse(`unknown syntax "${syntax}"`, start);
+    if (syntax !== 'proto2' && syntax !== 'proto3') tokens.failAtToken(`unknown syntax "${syntax}"`, start);
     tokens.expect(';');
     this.#isProto3 = syntax === 'proto3';
     return { syntax, edition: undefined };
@@ -114,7 +114,7 @@ class Parser {
   #parseImport(): Import {
     const tokens = this.#tokens;
     if (tokens.next.text === 'option' && !this.#hasVisibility)
-      tokens.refuse('"import option" needs edition 2024', tokens.next);
+      tokens.failAtToken('"import option" needs edition 2024', tokens.next);
     const kind = (['public', 'weak', 'option'] as const).find((word) => tokens.takeIf(word)) ?? 'plain';
     const path = textOfBytes(tokens.takeString('the path of a file'));
     tokens.expect(';');
@@ -127,10 +127,11 @@ class Parser {
     const visibility = this.#hasVisibility ? VISIBILITIES.find((word) => tokens.takeIf(word)) : undefined;
     if (tokens.takeIf('message')) {
       const parse = () => this.#parseMessageBody(tokens.takeName('the name of a message'), depth + 1);
-      parent.messages.push(this.#placed(() => ({ ...parse(), visibility })));
-    } else if (tokens.takeIf('enum')) parent.enums.push(this.#placed(() => ({ ...this.#parseEnum(), visibility })));
+      parent.messages.push(this.#withPosition(() => ({ ...parse(), visibility })));
+    } else if (tokens.takeIf('enum'))
+      parent.enums.push(this.#withPosition(() => ({ ...this.#parseEnum(), visibility })));
     else if (visibility !== undefined) tokens.fail(`expected "message" or "enum" after "${visibility}"`);
-    else if (tokens.takeIf('extend')) parent.extends.push(this.#placed(() => this.#parseExtend(depth)));
+    else if (tokens.takeIf('extend')) parent.extends.push(this.#withPosition(() => this.#parseExtend(depth)));
     else return false;
     return true;
   }
@@ -157,7 +158,7 @@ class Parser {
       else if (tokens.takeIf('oneof')) message.oneofs.push(this.#parseOneof(depth));
       else if (tokens.takeIf('reserved')) message.reserved.push(this.#parseReserved(MAX_FIELD_NUMBER));
       else if (tokens.takeIf('extensions')) message.extensions.push(this.#parseExtensions());
-      else message.fields.push(this.#placed(() => this.#parseField(depth, false)));
+      else message.fields.push(this.#withPosition(() => this.#parseField(depth, false)));
     }
     return message;
   }
@@ -171,7 +172,7 @@ class Parser {
     while (!tokens.takeIf('}')) {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) options.push(parseOptionStatement(tokens));
-      else fields.push(this.#placed(() => this.#parseField(depth, true)));
+      else fields.push(this.#withPosition(() => this.#parseField(depth, true)));
     }
     return { name, options, fields };
   }
@@ -182,7 +183,7 @@ class Parser {
     const fields: Field[] = [];
     tokens.expect('{');
     while (!tokens.takeIf('}'))
-      if (!tokens.takeIf(';')) fields.push(this.#placed(() => this.#parseField(depth, false)));
+      if (!tokens.takeIf(';')) fields.push(this.#withPosition(() => this.#parseField(depth, false)));
     return { type, fields };
   }
 
@@ -194,13 +195,13 @@ class Parser {
     let type = tokens.takeFullName('the type of a field');
     let mapKey: string | undefined;
     if (type === 'map' && tokens.takeIf('<')) {
-      if (label !== undefined || isInOneof) tokens.refuse('a map has no label and is not part of a oneof', start);
+      if (label !== undefined || isInOneof) tokens.failAtToken('a map has no label and is not part of a oneof', start);
       mapKey = tokens.takeName('the type of the keys');
       tokens.expect(',');
       type = tokens.takeFullName('the type of the values');
       tokens.expect('>');
     } else if (label === undefined && !isInOneof && !this.#isProto3 && !this.#hasEdition) {
-      tokens.refuse('a field of proto2 needs "optional", "required" or "repeated"', start);
+      tokens.failAtToken('a field of proto2 needs "optional", "required" or "repeated"', start);
     }
     const name = tokens.takeName('the name of a field');
     const number = this.#parseFieldNumber();
@@ -213,15 +214,15 @@ class Parser {
     const { next } = this.#tokens;
     if (next.kind !== 'name' || !LABELS.includes(next.text)) return undefined;
     this.#tokens.take();
-    if (isInOneof) this.#tokens.refuse(`a field of a oneof cannot be "${next.text}"`, next);
-    if (next.text === 'required' && this.#isProto3) this.#tokens.refuse('proto3 has no "required" fields', next);
+    if (isInOneof) this.#tokens.failAtToken(`a field of a oneof cannot be "${next.text}"`, next);
+    if (next.text === 'required' && this.#isProto3) this.#tokens.failAtToken('proto3 has no "required" fields', next);
     return next.text as Label;
   }
 
   #parseGroup(label: Label | undefined, depth: number): Field {
     const tokens = this.#tokens;
     const start = tokens.take();
-    if (this.#isProto3 || this.#hasEdition) tokens.refuse('only proto2 has groups', start);
+    if (this.#isProto3 || this.#hasEdition) tokens.failAtToken('only proto2 has groups', start);
     const type = tokens.takeName('the name of a group');
     const number = this.#parseFieldNumber();
     const options = parseBracketOptions(tokens);
@@ -234,7 +235,8 @@ class Parser {
     tokens.expect('=');
     const start = tokens.next;
     const number = tokens.takeInteger('the number of a field');
-    if (number < 1 || number > MAX_FIELD_NUMBER) tokens.refuse(`field numbers go from 1 to ${MAX_FIELD_NUMBER}`, start);
+    if (number < 1 || number > MAX_FIELD_NUMBER)
+      tokens.failAtToken(`field numbers go from 1 to ${MAX_FIELD_NUMBER}`, start);
     return number;
   }
 
@@ -279,7 +281,7 @@ class Parser {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) result.options.push(parseOptionStatement(tokens));
       else if (tokens.takeIf('reserved')) result.reserved.push(this.#parseReserved(MAX_ENUM_NUMBER));
-      else result.values.push(this.#placed(() => this.#parseEnumValue()));
+      else result.values.push(this.#withPosition(() => this.#parseEnumValue()));
     }
     return result;
   }
@@ -290,7 +292,7 @@ class Parser {
     tokens.expect('=');
     const start = tokens.next;
     const number = tokens.takeInteger('the number of a value');
-    if ((number | 0) !== number) tokens.refuse('the number of a value has more than 32 bits', start);
+    if ((number | 0) !== number) tokens.failAtToken('the number of a value has more than 32 bits', start);
     const options = parseBracketOptions(tokens);
     tokens.expect(';');
     return { name, number, options };
@@ -303,7 +305,7 @@ class Parser {
     while (!tokens.takeIf('}')) {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) service.options.push(parseOptionStatement(tokens));
-      else if (tokens.takeIf('rpc')) service.methods.push(this.#placed(() => this.#parseMethod()));
+      else if (tokens.takeIf('rpc')) service.methods.push(this.#withPosition(() => this.#parseMethod()));
       else tokens.fail('expected "rpc"');
     }
     return service;

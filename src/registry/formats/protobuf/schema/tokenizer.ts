@@ -74,35 +74,35 @@ export class Tokenizer {
     if (!this.takeIf(text)) this.fail(`expected "${text}"`);
   }
 
-  takeName(meaning: string): string {
-    if (this.#next.kind !== 'name') this.fail(`expected ${meaning}`);
-    if (this.#next.text.length > MAX_NAME_LENGTH) this.#refuseLongName(this.#next.position);
+  takeName(expected: string): string {
+    if (this.#next.kind !== 'name') this.fail(`expected ${expected}`);
+    if (this.#next.text.length > MAX_NAME_LENGTH) this.#failNameTooLong(this.#next.position);
     return this.take().text;
   }
 
   /** A name with dots, e.g. `.google.protobuf.Any`. */
-  takeFullName(meaning: string): string {
+  takeFullName(expected: string): string {
     let name = this.takeIf('.') ? '.' : '';
-    name += this.takeName(meaning);
+    name += this.takeName(expected);
     while (this.takeIf('.')) {
-      name += `.${this.takeName(meaning)}`;
-      if (name.length > MAX_NAME_LENGTH) this.#refuseLongName(this.#next.position);
+      name += `.${this.takeName(expected)}`;
+      if (name.length > MAX_NAME_LENGTH) this.#failNameTooLong(this.#next.position);
     }
     return name;
   }
 
-  takeInteger(meaning: string): number {
+  takeInteger(expected: string): number {
     const sign = this.takeIf('-') ? -1 : 1;
     const { kind, text } = this.#next;
     const value = /^0[0-7]+$/.test(text) ? Number.parseInt(text, 8) : Number(text);
-    if (kind !== 'number' || !Number.isSafeInteger(value)) this.fail(`expected ${meaning}`);
+    if (kind !== 'number' || !Number.isSafeInteger(value)) this.fail(`expected ${expected}`);
     this.take();
     return sign * value;
   }
 
   /** Adjacent string literals are concatenated. */
-  takeString(meaning: string): string {
-    if (this.#next.kind !== 'string') this.fail(`expected ${meaning}`);
+  takeString(expected: string): string {
+    if (this.#next.kind !== 'string') this.fail(`expected ${expected}`);
     const parts: string[] = [];
     while (this.#next.kind === 'string') parts.push(this.take().text);
     return parts.join('');
@@ -115,7 +115,7 @@ export class Tokenizer {
   }
 
   /** Throws InvalidSchemaError for a problem in the tokens that were read already. */
-  refuse(problem: string, token: Token): never {
+  failAtToken(problem: string, token: Token): never {
     this.#failAt(problem, token.position);
   }
 
@@ -125,7 +125,7 @@ export class Tokenizer {
     throw new ProtoSyntaxError(`line ${before.length}, column ${column}: ${problem}`);
   }
 
-  #refuseLongName(position: number): never {
+  #failNameTooLong(position: number): never {
     this.#failAt(`the name has more than ${MAX_NAME_LENGTH} characters`, position);
   }
 
@@ -186,12 +186,12 @@ export class Tokenizer {
     NUMERIC_ESCAPE.lastIndex = this.#position;
     const match = NUMERIC_ESCAPE.exec(this.#text);
     if (!match) this.#failAt('unknown escape in a string', this.#position - 1);
-    const [whole, hex, octal, short, long] = match;
-    this.#position += whole.length;
+    const [sequence, hex, octal, short, long] = match;
+    this.#position += sequence.length;
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8) & 0xff);
     const codePoint = Number.parseInt(short ?? long ?? '', 16);
-    if (codePoint > 0x10ffff) this.#failAt('no such character', this.#position - whole.length);
+    if (codePoint > 0x10ffff) this.#failAt('no such character', this.#position - sequence.length);
     return bytesOfText(String.fromCodePoint(codePoint));
   }
 }

@@ -35,7 +35,7 @@ export class JsonPrinter {
   }
 
   printMessage(fullName: string, message: MessageValue): string {
-    return this.#printGoogleType(fullName, message) ?? `{${this.#printMembers(fullName, message).join(',')}}`;
+    return this.#printWellKnownType(fullName, message) ?? `{${this.#printMembers(fullName, message).join(',')}}`;
   }
 
   #printMembers(fullName: string, message: MessageValue): string[] {
@@ -96,7 +96,7 @@ export class JsonPrinter {
   }
 
   /** Gives undefined for other types, and for values that the form cannot express. */
-  #printGoogleType(fullName: string, message: MessageValue): string | undefined {
+  #printWellKnownType(fullName: string, message: MessageValue): string | undefined {
     if (!fullName.startsWith(GOOGLE_PREFIX)) return undefined;
     const name = fullName.slice(GOOGLE_PREFIX.length);
     const fields = this.#types.get(fullName).fieldsByName;
@@ -129,8 +129,9 @@ export class JsonPrinter {
       throw new Error(`The message has more than ${MAX_ANY_DEPTH} levels of google.protobuf.Any`);
     this.#anyDepth++;
     const message = decodeMessage(this.#types, type, bytes);
-    const ownForm = this.#printGoogleType(type.fullName, message);
-    const members = ownForm === undefined ? this.#printMembers(type.fullName, message) : [`"value":${ownForm}`];
+    const wellKnownJson = this.#printWellKnownType(type.fullName, message);
+    const members =
+      wellKnownJson === undefined ? this.#printMembers(type.fullName, message) : [`"value":${wellKnownJson}`];
     this.#anyDepth--;
     return `${[start, ...members].join(',')}}`;
   }

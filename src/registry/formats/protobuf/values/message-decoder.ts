@@ -1,7 +1,7 @@
 /** Decodes messages. Nothing is allocated before its bytes were seen, and the depth is limited. */
 
 import { getOrInsert } from '../../../../base/get-or-insert.ts';
-import { strictText } from '../../mismatch.ts';
+import { decodeUtf8Strict } from '../../mismatch.ts';
 import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
 
 /** The limit of Protobuf's own libraries. */
@@ -190,7 +190,7 @@ class Decoder {
         const stop = this.#readLength(end);
         const content = bytes.subarray(this.#position, stop);
         this.#position = stop;
-        return field.type === 'string' ? strictText(content) : content;
+        return field.type === 'string' ? decodeUtf8Strict(content) : content;
       }
       default:
         return toInteger(field.type, this.#readVarint(end));
@@ -217,11 +217,11 @@ function toInteger(type: string, varint: number | bigint): unknown {
     case 'int64':
       return BigInt.asIntN(64, BigInt(varint));
     case 'sint64':
-      return unfold(BigInt(varint));
+      return decodeZigZag(BigInt(varint));
     case 'uint32':
       return Number(BigInt.asUintN(32, BigInt(varint)));
     case 'sint32':
-      return Number(unfold(BigInt.asUintN(32, BigInt(varint))));
+      return Number(decodeZigZag(BigInt.asUintN(32, BigInt(varint))));
     default:
       // int32 and enums: negative numbers have ten bytes.
       return typeof varint === 'number' && varint < 2 ** 31 ? varint : Number(BigInt.asIntN(32, BigInt(varint)));
@@ -229,6 +229,6 @@ function toInteger(type: string, varint: number | bigint): unknown {
 }
 
 /** Zigzag: 0, -1, 1, -2 are 0, 1, 2, 3. */
-function unfold(value: bigint): bigint {
+function decodeZigZag(value: bigint): bigint {
   return (value >> 1n) ^ -(value & 1n);
 }

@@ -68,7 +68,7 @@ function encodeScalar(field: FieldType, value: unknown): Buffer {
   if (type === 'bool') return encodeVarint(value === true ? 1 : 0);
   if (field.enum) return encodeVarint(field.enum.values.find(({ name }) => name === value)?.number ?? integerOf(value));
   const size = FIXED_SIZES[type];
-  if (size === undefined) return encodeVarint(type.startsWith('s') ? fold(integerOf(value)) : integerOf(value));
+  if (size === undefined) return encodeVarint(type.startsWith('s') ? encodeZigZag(integerOf(value)) : integerOf(value));
   const bytes = Buffer.alloc(size);
   if (type === 'double') bytes.writeDoubleLE(Number(value));
   else if (type === 'float') bytes.writeFloatLE(Number(value));
@@ -81,7 +81,7 @@ function integerOf(value: unknown): bigint {
   return typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value)) ? BigInt(value) : 0n;
 }
 
-function fold(value: bigint): bigint {
+function encodeZigZag(value: bigint): bigint {
   return value < 0n ? -2n * value - 1n : 2n * value;
 }
 

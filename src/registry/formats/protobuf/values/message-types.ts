@@ -47,8 +47,8 @@ export class MessageTypes {
 
   /** The name is full, without a leading dot. */
   find(fullName: string): MessageType | undefined {
-    const known = this.#types.get(fullName);
-    if (known) return known;
+    const cached = this.#types.get(fullName);
+    if (cached) return cached;
     const declaration = this.#linked.findType(`.${fullName}`, '');
     if (!declaration?.message) return undefined;
     return this.#create(fullName, declaration.message, featuresIn(this.#linked, declaration.file, fullName));

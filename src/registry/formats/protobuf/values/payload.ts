@@ -14,7 +14,7 @@
 import { attempt } from '../../../../base/errors.ts';
 import { ByteOutput } from '../../avro/output.ts';
 import { parseRecordJson } from '../../json-text.ts';
-import { join } from '../schema/linker.ts';
+import { qualify } from '../schema/linker.ts';
 import { isMapEntry, type Message, type ProtoFile } from '../schema/model.ts';
 import { JsonPrinter, type PrintOptions } from './json-printer.ts';
 import { JsonReader } from './json-reader.ts';
@@ -31,7 +31,7 @@ const MAX_LISTED = 20;
 
 /** The payload begins with Confluent's message indexes, which identify the message type within the schema. */
 export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, options?: PrintOptions): string {
-  const { name, length } = namedMessage(payload, file);
+  const { name, length } = readMessageType(payload, file);
   const type = types.get(name);
   return new JsonPrinter(types, options).printMessage(
     type.fullName,
@@ -40,7 +40,7 @@ export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTy
 }
 
 /** The full name of a payload's message type, and the length of its message indexes. */
-export function namedMessage(payload: Buffer, file: ProtoFile): { name: string; length: number } {
+export function readMessageType(payload: Buffer, file: ProtoFile): { name: string; length: number } {
   const { indexes, length } = readMessageIndexes(payload);
   return { name: findMessageName(file, indexes), length };
 }
@@ -50,56 +50,57 @@ export function encodePayload(
   text: string,
   file: ProtoFile,
   types: MessageTypes,
-  example?: Buffer,
-  named?: string,
+  original?: Buffer,
+  messageName?: string,
 ): Buffer {
   // The payload being replaced may not match the schema.
-  const earlier = example && attempt(() => namedMessage(example, file));
-  const chosen = named === undefined || named === earlier?.name ? undefined : findMessage(file, named);
-  const name = chosen?.name ?? earlier?.name ?? findMessageName(file, [0]);
+  const originalType = original && attempt(() => readMessageType(original, file));
+  const requestedType =
+    messageName === undefined || messageName === originalType?.name ? undefined : findMessage(file, messageName);
+  const name = requestedType?.name ?? originalType?.name ?? findMessageName(file, [0]);
   const type = types.get(name);
   const value = parseRecordJson(text);
   let bytes: Buffer;
   try {
     bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, value));
   } catch (error) {
-    const others = chosen || earlier ? [] : messagesIn(file.messages, file.package, []).slice(1);
-    const fitting = others.find((other) =>
+    const others = requestedType || originalType ? [] : messagesIn(file.messages, file.package, []).slice(1);
+    const matching = others.find((other) =>
       attempt(() => new JsonReader(types).readMessage(types.get(other.name), value)),
     );
-    if (fitting && error instanceof Error) error.message += `; the message ${fitting.name} would fit, if it is named`;
+    if (matching && error instanceof Error) error.message += `; the message ${matching.name} would fit, if it is named`;
     throw error;
   }
-  if (example === undefined || earlier?.name !== name)
-    return Buffer.concat([writeMessageIndexes(chosen?.indexes ?? [0]), bytes]);
-  const isReadable = attempt(() => decodePayload(example, file, types)) !== undefined;
-  const whole = isReadable ? withUnknownFields(types, type, bytes, example.subarray(earlier.length)) : bytes;
-  return Buffer.concat([example.subarray(0, earlier.length), whole]);
+  if (original === undefined || originalType?.name !== name)
+    return Buffer.concat([writeMessageIndexes(requestedType?.indexes ?? [0]), bytes]);
+  const isReadable = attempt(() => decodePayload(original, file, types)) !== undefined;
+  const merged = isReadable ? withUnknownFields(types, type, bytes, original.subarray(originalType.length)) : bytes;
+  return Buffer.concat([original.subarray(0, originalType.length), merged]);
 }
 
-interface PlacedMessage {
+interface IndexedMessage {
   readonly name: string;
   readonly indexes: readonly number[];
 }
 
-export function messagesIn(messages: readonly Message[], scope: string, outer: readonly number[]): PlacedMessage[] {
+export function messagesIn(messages: readonly Message[], scope: string, outer: readonly number[]): IndexedMessage[] {
   return messages.flatMap((message, index) => {
-    const placed = { name: join(scope, message.name), indexes: [...outer, index] };
-    return isMapEntry(message) ? [] : [placed, ...messagesIn(message.messages, placed.name, placed.indexes)];
+    const indexed = { name: qualify(scope, message.name), indexes: [...outer, index] };
+    return isMapEntry(message) ? [] : [indexed, ...messagesIn(message.messages, indexed.name, indexed.indexes)];
   });
 }
 
 /** Finds a message by its full name, or by a unique suffix. */
-function findMessage(file: ProtoFile, named: string): PlacedMessage {
+function findMessage(file: ProtoFile, messageName: string): IndexedMessage {
   const all = messagesIn(file.messages, file.package, []);
-  const alike = all.filter(({ name }) => name.endsWith(`.${named}`));
+  const suffixMatches = all.filter(({ name }) => name.endsWith(`.${messageName}`));
   const found =
-    all.find(({ name }) => name === named.replace(/^\./, '') || name === join(file.package, named)) ??
-    (alike.length === 1 ? alike[0] : undefined);
+    all.find(({ name }) => name === messageName.replace(/^\./, '') || name === qualify(file.package, messageName)) ??
+    (suffixMatches.length === 1 ? suffixMatches[0] : undefined);
   if (found) return found;
-  const names = (alike.length > 1 ? alike : all).slice(0, MAX_LISTED).map(({ name }) => name);
+  const names = (suffixMatches.length > 1 ? suffixMatches : all).slice(0, MAX_LISTED).map(({ name }) => name);
   throw new Error(
-    `The schema has ${alike.length > 1 ? 'more than one' : 'no'} message ${JSON.stringify(named)}; it has ${names.join(', ')}`,
+    `The schema has ${suffixMatches.length > 1 ? 'more than one' : 'no'} message ${JSON.stringify(messageName)}; it has ${names.join(', ')}`,
   );
 }
 
@@ -135,10 +136,10 @@ function findMessageName(file: ProtoFile, indexes: readonly number[]): string {
   let name = file.package;
   for (const index of indexes) {
     // Clients for JavaScript do not count the entries of maps, others do. Nobody sends an entry alone.
-    const counted = messages[index];
-    const message = counted && isMapEntry(counted) ? messages.filter((one) => !isMapEntry(one))[index] : counted;
+    const candidate = messages[index];
+    const message = candidate && isMapEntry(candidate) ? messages.filter((one) => !isMapEntry(one))[index] : candidate;
     if (!message) throw new Error(`The schema has no message with the indexes [${indexes.join(', ')}]`);
-    name = join(name, message.name);
+    name = qualify(name, message.name);
     messages = message.messages;
   }
   return name;

@@ -3,12 +3,12 @@ import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
 import { examplesText } from '../../../framework/options/examples.ts';
 import type { ParsingTool, ToolDeclaration } from '../../runner/tool.ts';
-import { WordReader } from '../added-options.ts';
+import { ArgReader } from '../added-options.ts';
 import type { OptionToken } from '../jopt-tokens.ts';
 import { type Action, exitCodeOf } from '../jopt-tool.ts';
 import { argparseHelp } from './help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText, MISSING_SUBCOMMAND, type ParsedArguments } from './parser.ts';
-import { type ArgumentDeclaration, type ArgumentParser, OUTPUT_ARGUMENT, SHOWN_OUTPUT_ARGUMENT } from './types.ts';
+import { type ArgumentDeclaration, type ArgumentParser, OUTPUT_ARGUMENT, VISIBLE_OUTPUT_ARGUMENT } from './types.ts';
 
 /** A tool with an argparse4j command line. */
 export interface ArgparseSpec extends ToolDeclaration {
@@ -27,8 +27,8 @@ export interface ArgparseSpec extends ToolDeclaration {
 
 function withOutputOption(parser: ArgumentParser, output: ArgumentDeclaration): ArgumentParser {
   const subcommands = parser.subcommands?.map((command) => ({ ...command, arguments: [...command.arguments, output] }));
-  const own = { ...parser, arguments: [...parser.arguments, output] };
-  return subcommands === undefined ? own : { ...own, subcommands };
+  const root = { ...parser, arguments: [...parser.arguments, output] };
+  return subcommands === undefined ? root : { ...root, subcommands };
 }
 
 function printHelp(
@@ -37,18 +37,18 @@ function printHelp(
   exitCode: number,
   io: CommandContext,
 ): number {
-  const isForPerson = io.terminal.stdout;
-  const parser = isForPerson
-    ? { ...withOutputOption(spec.parser, SHOWN_OUTPUT_ARGUMENT), subcommandsMetavar: 'COMMAND' }
+  const isTerminal = io.terminal.stdout;
+  const parser = isTerminal
+    ? { ...withOutputOption(spec.parser, VISIBLE_OUTPUT_ARGUMENT), subcommandsMetavar: 'COMMAND' }
     : spec.parser;
   const subcommand = parser.subcommands?.find(({ name }) => name === subcommandName);
   const text = argparseHelp(parser, subcommand);
-  io.stdout.write(isForPerson ? `${examplesText(spec.examples, io.calledAs)}\n${text}` : text);
-  return isForPerson ? 0 : exitCode;
+  io.stdout.write(isTerminal ? `${examplesText(spec.examples, io.calledAs)}\n${text}` : text);
+  return isTerminal ? 0 : exitCode;
 }
 
 /** The default terminal message for an invalid command line. */
-function usualReason(parser: ArgumentParser, error: ArgumentError): string {
+function defaultReason(parser: ArgumentParser, error: ArgumentError): string {
   const { message, subcommand, candidates, unknownFlag } = error;
   if (subcommand !== undefined && parser.arguments.some(({ flags }) => flags.includes(unknownFlag ?? '')))
     return `${unknownFlag} must come before ${subcommand.name}, and only once`;
@@ -75,22 +75,22 @@ export function argumentFailure(
     stderr: text ?? argumentErrorText(parser, error),
     reason: text ?? error.message.replace(/\s+/g, ' '),
   };
-  return new CommandError('USAGE_ERROR', message ?? usualReason(parser, error), { kafka });
+  return new CommandError('USAGE_ERROR', message ?? defaultReason(parser, error), { kafka });
 }
 
 const TARGET_OPTIONS = ['bootstrap-server', 'bootstrap-controller', 'command-config'];
 
 export function argparseTool(spec: ArgparseSpec, action: Action<ParsedArguments>): ParsingTool {
-  const parse: ParsingTool['parse'] = (argv, added, outer) => {
+  const parse: ParsingTool['parse'] = (argv, added, outerIo) => {
     const parser = withOutputOption(spec.parser, OUTPUT_ARGUMENT);
-    const line = new WordReader(argv, added);
-    const scan = new ArgumentScan(parser, line, outer.terminal.stdout || outer.calledAs.startsWith('ottla'));
-    const given = [...scan.values.given].flatMap(([name, values]) =>
+    const reader = new ArgReader(argv, added);
+    const scan = new ArgumentScan(parser, reader, outerIo.terminal.stdout || outerIo.calledAs.startsWith('ottla'));
+    const parsedOptions = [...scan.values.explicit].flatMap(([name, values]) =>
       values.length === 0 ? [{ name }] : values.map((value) => ({ name, value })),
     );
-    const version = /^(?:-v|--version)$/.test(line.words[0] ?? '') ? spec.version : undefined;
-    const run = async (filledIn: readonly OptionToken[], io: CommandContext): Promise<number> => {
-      if (line.words.length + filledIn.length === 0 && spec.helpWithoutArguments === true)
+    const version = /^(?:-v|--version)$/.test(reader.args[0] ?? '') ? spec.version : undefined;
+    const run = async (injectedOptions: readonly OptionToken[], io: CommandContext): Promise<number> => {
+      if (reader.args.length + injectedOptions.length === 0 && spec.helpWithoutArguments === true)
         return printHelp(spec, undefined, 0, io);
       if (version !== undefined) {
         io.stdout.write(`${version}\n`);
@@ -98,7 +98,7 @@ export function argparseTool(spec: ArgparseSpec, action: Action<ParsedArguments>
       }
       let parsed: ParsedArguments;
       try {
-        parsed = scan.finish([...line.options.filter(({ name }) => name === 'output'), ...filledIn]);
+        parsed = scan.finish([...reader.options.filter(({ name }) => name === 'output'), ...injectedOptions]);
       } catch (error) {
         if (!(error instanceof ArgumentError)) throw error;
         throw argumentFailure(parser, error, spec.errorText?.(error.message), spec.reasonFor?.(error));
@@ -107,13 +107,13 @@ export function argparseTool(spec: ArgparseSpec, action: Action<ParsedArguments>
         ? printHelp(spec, parsed.subcommand, spec.helpExitCode, io)
         : exitCodeOf(await action(parsed, io));
     };
-    const [isInvalid, needsNoAction] = [scan.error !== undefined, scan.values.help || version !== undefined];
+    const [isInvalid, isHelpOrVersion] = [scan.error !== undefined, scan.values.help || version !== undefined];
     return {
-      ...line,
-      options: [...given, ...line.options],
+      ...reader,
+      options: [...parsedOptions, ...reader.options],
       knownOptions: TARGET_OPTIONS,
       isInvalid,
-      needsNoAction,
+      isHelpOrVersion,
       run,
     };
   };

@@ -1,10 +1,10 @@
-import { breakPieces } from '../../java/line-breaks.ts';
+import { splitAtLineBreaks } from '../../java/line-breaks.ts';
 import {
   type ArgumentDeclaration,
   type ArgumentGroup,
   type ArgumentParser,
   membersOf,
-  type Part,
+  type ParserScope,
   type Subcommand,
 } from './types.ts';
 
@@ -25,11 +25,11 @@ function justify(line: string, width: number, usedWidth: number): string {
   if (gaps === 0) return text;
   const missing = width - (usedWidth - (line.length - text.length));
   const perGap = Math.trunc(missing / gaps);
-  const odd = missing % gaps;
-  const firstOdd = Math.trunc((gaps - odd + 1) / 2);
+  const remainder = missing % gaps;
+  const firstWideGap = Math.trunc((gaps - remainder + 1) / 2);
   let gap = 0;
   return text.replace(/ +/g, (blanks) => {
-    const more = perGap + (gap >= firstOdd && gap < firstOdd + odd ? 1 : 0);
+    const more = perGap + (gap >= firstWideGap && gap < firstWideGap + remainder ? 1 : 0);
     gap++;
     return blanks + ' '.repeat(Math.max(0, more));
   });
@@ -40,15 +40,15 @@ export function wrapJustified(text: string, startColumn = 0, indent = ''): strin
   let result = '';
   let line = '';
   let column = startColumn;
-  for (const piece of breakPieces(text)) {
-    column += piece.length;
+  for (const segment of splitAtLineBreaks(text)) {
+    column += segment.length;
     if (column > WIDTH) {
-      result += `${justify(line, WIDTH, column - piece.length)}\n${indent}`;
+      result += `${justify(line, WIDTH, column - segment.length)}\n${indent}`;
       line = '';
-      column = indent.length + piece.length;
+      column = indent.length + segment.length;
     }
-    line += piece;
-    if (piece.endsWith('\n')) {
+    line += segment;
+    if (segment.endsWith('\n')) {
       result += line + indent;
       line = '';
       column = indent.length;
@@ -65,17 +65,18 @@ function metavarOf({ metavar, many, choices }: ArgumentDeclaration): string {
 
 function helpEntry(title: string, help: string): string {
   if (help === '') return `  ${title}\n`;
-  const beside = title.length <= LONGEST_TITLE_BESIDE_HELP;
-  const lead = beside ? `  ${title}`.padEnd(HELP_COLUMN) : `  ${title}\n${' '.repeat(HELP_COLUMN)}`;
-  return `${lead}${wrapJustified(help, HELP_COLUMN, ' '.repeat(HELP_COLUMN))}\n`;
+  const isInline = title.length <= LONGEST_TITLE_BESIDE_HELP;
+  const prefix = isInline ? `  ${title}`.padEnd(HELP_COLUMN) : `  ${title}\n${' '.repeat(HELP_COLUMN)}`;
+  return `${prefix}${wrapJustified(help, HELP_COLUMN, ' '.repeat(HELP_COLUMN))}\n`;
 }
 
 function argumentHelp(argument: ArgumentDeclaration, showsDefaults: boolean): string {
   const metavar = metavarOf(argument);
   const title = argument.flags.map((flag) => (metavar === '' ? flag : `${flag} ${metavar}`)).join(', ');
   const isHelp = argument.flags.includes('--help');
-  const shown = argument.defaultValue ?? (argument.metavar === undefined && !isHelp ? 'false' : undefined);
-  const help = showsDefaults && shown !== undefined ? `${argument.help} (default: ${shown})` : argument.help;
+  const defaultText = argument.defaultValue ?? (argument.metavar === undefined && !isHelp ? 'false' : undefined);
+  const help =
+    showsDefaults && defaultText !== undefined ? `${argument.help} (default: ${defaultText})` : argument.help;
   return helpEntry(title, help.trimStart());
 }
 
@@ -89,18 +90,18 @@ function syntax(argument: ArgumentDeclaration): string {
   return argument.required === true ? bare : `[${bare}]`;
 }
 
-function visible(part: Part): ArgumentDeclaration[] {
-  return part.arguments.filter((argument) => argument.hidden !== true);
+function visible(scope: ParserScope): ArgumentDeclaration[] {
+  return scope.arguments.filter((argument) => argument.hidden !== true);
 }
 
-function isInExclusiveGroup(part: Part, argument: ArgumentDeclaration): boolean {
-  return (part.groups ?? []).some(
+function isInExclusiveGroup(scope: ParserScope, argument: ArgumentDeclaration): boolean {
+  return (scope.groups ?? []).some(
     (group) => group.exclusive === true && group.members.includes(argument.flags[0] ?? ''),
   );
 }
 
-function groupSyntax(part: Part, group: ArgumentGroup): string[] {
-  const words = membersOf(part, group).map(syntaxWithoutBrackets);
+function groupSyntax(scope: ParserScope, group: ArgumentGroup): string[] {
+  const words = membersOf(scope, group).map(syntaxWithoutBrackets);
   const [open, close] = group.required === true ? ['(', ')'] : ['[', ']'];
   return words.flatMap((word, i) => [
     ...(i > 0 ? ['|'] : []),
@@ -108,14 +109,14 @@ function groupSyntax(part: Part, group: ArgumentGroup): string[] {
   ]);
 }
 
-function partSyntax(part: Part, onlyRequired: boolean): string[] {
-  const flags = visible(part).filter(
-    (argument) => !isInExclusiveGroup(part, argument) && (!onlyRequired || argument.required === true),
+function scopeSyntax(scope: ParserScope, onlyRequired: boolean): string[] {
+  const flags = visible(scope).filter(
+    (argument) => !isInExclusiveGroup(scope, argument) && (!onlyRequired || argument.required === true),
   );
-  const groups = (part.groups ?? []).filter(
+  const groups = (scope.groups ?? []).filter(
     (group) => group.exclusive === true && (!onlyRequired || group.required === true),
   );
-  return [...flags.map(syntax), ...groups.flatMap((group) => groupSyntax(part, group))];
+  return [...flags.map(syntax), ...groups.flatMap((group) => groupSyntax(scope, group))];
 }
 
 function subcommandChoice(parser: ArgumentParser): string {
@@ -126,14 +127,14 @@ function subcommandChoice(parser: ArgumentParser): string {
 export function argparseUsage(parser: ArgumentParser, subcommand?: Subcommand): string {
   const words =
     subcommand === undefined
-      ? [...partSyntax(parser, false), ...(parser.subcommands === undefined ? [] : [subcommandChoice(parser), '...'])]
-      : [...partSyntax(parser, true), subcommand.name, ...partSyntax(subcommand, false)];
+      ? [...scopeSyntax(parser, false), ...(parser.subcommands === undefined ? [] : [subcommandChoice(parser), '...'])]
+      : [...scopeSyntax(parser, true), subcommand.name, ...scopeSyntax(subcommand, false)];
   const program = `usage: ${parser.prog}`;
-  const beside = program.length <= LONGEST_PROGRAM_BESIDE_ARGUMENTS;
-  const indent = ' '.repeat(beside ? program.length : 6);
-  let text = beside ? program : `${program}\n${indent}`;
+  const isInline = program.length <= LONGEST_PROGRAM_BESIDE_ARGUMENTS;
+  const indent = ' '.repeat(isInline ? program.length : 6);
+  let text = isInline ? program : `${program}\n${indent}`;
   // argparse4j counts the indent of the first line twice.
-  let column = beside ? indent.length : 2 * indent.length;
+  let column = isInline ? indent.length : 2 * indent.length;
   for (const [i, word] of words.entries()) {
     if (i > 0 && column + word.length + 1 > WIDTH) {
       text += `\n${indent} ${word}`;
@@ -150,21 +151,21 @@ function hasSeparateHelp(group: ArgumentGroup): boolean {
   return group.exclusive !== true || group.title !== undefined || group.description !== undefined;
 }
 
-function groupHelp(part: Part, group: ArgumentGroup, showsDefaults: boolean): string {
+function groupHelp(scope: ParserScope, group: ArgumentGroup, showsDefaults: boolean): string {
   const title = group.title === undefined ? '' : `${group.title}:\n`;
   const description = group.description === undefined ? '' : `  ${wrapJustified(group.description, 2, '  ')}\n\n`;
-  const members = membersOf(part, group).map((argument) => argumentHelp(argument, showsDefaults));
+  const members = membersOf(scope, group).map((argument) => argumentHelp(argument, showsDefaults));
   return `\n${title}${description}${members.join('')}`;
 }
 
 /** The whole help of a parser or of one of its subcommands. */
 export function argparseHelp(parser: ArgumentParser, subcommand?: Subcommand): string {
-  const part = subcommand ?? parser;
+  const scope = subcommand ?? parser;
   const showsDefaults = subcommand === undefined && parser.showsDefaults === true;
   let text = argparseUsage(parser, subcommand);
-  if (part.description !== undefined) text += `\n${wrapJustified(part.description)}\n`;
-  const separate = (part.groups ?? []).filter(hasSeparateHelp);
-  const inDefaultList = visible(part).filter(
+  if (scope.description !== undefined) text += `\n${wrapJustified(scope.description)}\n`;
+  const separate = (scope.groups ?? []).filter(hasSeparateHelp);
+  const inDefaultList = visible(scope).filter(
     (argument) => !separate.some((group) => group.members.includes(argument.flags[0] ?? '')),
   );
   const subcommands = subcommand === undefined ? (parser.subcommands ?? []) : [];
@@ -176,7 +177,7 @@ export function argparseHelp(parser: ArgumentParser, subcommand?: Subcommand): s
   if (subcommands.length > 0 && subcommandsTitle === undefined) text += `\npositional arguments:\n${subcommandList}`;
   text += `\noptional arguments:\n${inDefaultList.map((argument) => argumentHelp(argument, showsDefaults)).join('')}`;
   if (subcommandsTitle !== undefined) text += `\n${subcommandsTitle}:\n${subcommandList}`;
-  return text + separate.map((group) => groupHelp(part, group, showsDefaults)).join('');
+  return text + separate.map((group) => groupHelp(scope, group, showsDefaults)).join('');
 }
 
 function subcommandHelp(name: string, help: string): string {

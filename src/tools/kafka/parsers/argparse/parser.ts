@@ -1,5 +1,5 @@
 import { closest } from '../../../../base/text/closest.ts';
-import type { WordReader } from '../added-options.ts';
+import type { ArgReader } from '../added-options.ts';
 import type { OptionToken } from '../jopt-tokens.ts';
 import { argparseUsage, wrapJustified } from './help.ts';
 import {
@@ -9,7 +9,7 @@ import {
   HELP_ARGUMENT,
   membersOf,
   nameOf,
-  type Part,
+  type ParserScope,
   type Subcommand,
   textualName,
 } from './types.ts';
@@ -43,7 +43,7 @@ export class ParsedArguments {
   subcommand: string | undefined;
   /** True when help was requested; it is the help of the subcommand if there is one. */
   help = false;
-  readonly given = new Map<string, string[]>();
+  readonly explicit = new Map<string, string[]>();
   readonly defaults = new Map<string, string>();
 
   /** The format from `--output`, an option that ottla adds to every tool. */
@@ -52,16 +52,16 @@ export class ParsedArguments {
   }
 
   has(name: string): boolean {
-    return this.given.has(name);
+    return this.explicit.has(name);
   }
 
   /** The last value, or the default. */
   valueOf(name: string): string | undefined {
-    return this.given.get(name)?.at(-1) ?? this.defaults.get(name);
+    return this.explicit.get(name)?.at(-1) ?? this.defaults.get(name);
   }
 
   valuesOf(name: string): readonly string[] {
-    return this.given.get(name) ?? [];
+    return this.explicit.get(name) ?? [];
   }
 
   numberOf(name: string): number | undefined {
@@ -76,22 +76,22 @@ export class ArgumentScan {
   /** The first error. Later arguments are still read, because they may select JSON output. */
   error: ArgumentError | undefined;
   readonly #parser: ArgumentParser;
-  readonly #line: WordReader;
+  readonly #reader: ArgReader;
   readonly #acceptsLateOptions: boolean;
   #subcommand: Subcommand | undefined;
 
   /** @param acceptsLateOptions true when the tool's own options may also follow the subcommand */
-  constructor(parser: ArgumentParser, line: WordReader, acceptsLateOptions = false) {
+  constructor(parser: ArgumentParser, reader: ArgReader, acceptsLateOptions = false) {
     this.#parser = parser;
-    this.#line = line;
+    this.#reader = reader;
     this.#acceptsLateOptions = acceptsLateOptions;
     this.#scan(parser);
   }
 
   /** Adds options, and checks for missing ones. Throws {@link ArgumentError}. */
-  finish(filledIn: readonly OptionToken[] = []): ParsedArguments {
+  finish(injectedOptions: readonly OptionToken[] = []): ParsedArguments {
     if (this.error !== undefined) throw this.error;
-    for (const { name, value = '' } of filledIn) this.values.given.set(name, [value]);
+    for (const { name, value = '' } of injectedOptions) this.values.explicit.set(name, [value]);
     if (this.values.help) return this.values;
     this.#checkRequired(this.#parser, undefined);
     if (this.#subcommand !== undefined) this.#checkRequired(this.#subcommand, this.#subcommand);
@@ -103,75 +103,76 @@ export class ArgumentScan {
     return new ArgumentError(text, this.#subcommand);
   }
 
-  #scan(part: Part): void {
-    for (const argument of part.arguments) {
+  #scan(scope: ParserScope): void {
+    for (const argument of scope.arguments) {
       if (argument.defaultValue !== undefined) this.values.defaults.set(nameOf(argument), argument.defaultValue);
     }
-    const subcommands = part === this.#parser ? this.#parser.subcommands : undefined;
-    for (let word = this.#line.next(); word !== undefined; word = this.#line.next()) {
+    const subcommands = scope === this.#parser ? this.#parser.subcommands : undefined;
+    for (let arg = this.#reader.next(); arg !== undefined; arg = this.#reader.next()) {
       try {
-        if (isFlag(word)) this.#flag(part, word);
-        else if (subcommands !== undefined) this.#enter(subcommands, word);
-        else throw this.#fail(`unrecognized arguments: '${[word, ...this.#line.rest].join(' ')}'`);
+        if (isFlag(arg)) this.#flag(scope, arg);
+        else if (subcommands !== undefined) this.#enter(subcommands, arg);
+        else throw this.#fail(`unrecognized arguments: '${[arg, ...this.#reader.rest].join(' ')}'`);
       } catch (error) {
         if (!(error instanceof ArgumentError)) throw error;
         this.error ??= error;
-        if (isFlag(word)) this.#line.options.push({ name: word.replace(/^-+|=.*/gs, '') });
+        if (isFlag(arg)) this.#reader.options.push({ name: arg.replace(/^-+|=.*/gs, '') });
       }
       if (this.values.help || (subcommands !== undefined && this.#subcommand !== undefined)) return;
     }
     if (subcommands !== undefined) this.error ??= this.#fail(MISSING_SUBCOMMAND);
   }
 
-  #enter(subcommands: readonly Subcommand[], word: string): void {
-    const exact = subcommands.filter(({ name }) => name === word);
-    const matches = exact.length > 0 ? exact : subcommands.filter(({ name }) => name.startsWith(word));
+  #enter(subcommands: readonly Subcommand[], arg: string): void {
+    const exact = subcommands.filter(({ name }) => name === arg);
+    const matches = exact.length > 0 ? exact : subcommands.filter(({ name }) => name.startsWith(arg));
     const names = matches.map(({ name }) => name);
     if (matches.length > 1) {
-      throw this.#fail(`ambiguous command: ${word} could match ${names.sort().join(', ')}`);
+      throw this.#fail(`ambiguous command: ${arg} could match ${names.sort().join(', ')}`);
     }
     const subcommand = matches[0];
     if (subcommand === undefined) {
       const choices = subcommands.map(({ name }) => name);
       throw new ArgumentError(
-        `invalid choice: '${word}' (choose from ${choices.map((name) => `'${name}'`).join(', ')})`,
+        `invalid choice: '${arg}' (choose from ${choices.map((name) => `'${name}'`).join(', ')})`,
         undefined,
-        closest(word, choices),
+        closest(arg, choices),
       );
     }
     this.#subcommand = subcommand;
     this.values.subcommand = subcommand.name;
-    this.#line.options.push({ name: subcommand.name });
+    this.#reader.options.push({ name: subcommand.name });
     this.#scan(subcommand);
   }
 
-  #flag(current: Part, word: string): void {
-    const at = word.indexOf('=');
-    const flag = at < 0 ? word : word.slice(0, at);
-    const has = ({ arguments: all }: Part) => all.find(({ flags }) => flags.some((known) => known.startsWith(flag)));
+  #flag(current: ParserScope, arg: string): void {
+    const at = arg.indexOf('=');
+    const flag = at < 0 ? arg : arg.slice(0, at);
+    const has = ({ arguments: all }: ParserScope) =>
+      all.find(({ flags }) => flags.some((known) => known.startsWith(flag)));
     const late = this.#parser.arguments.find(({ flags, metavar }) => flags.includes(flag) && metavar !== undefined);
     const isLate = this.#acceptsLateOptions && late !== undefined && !has(current) && !this.#isGiven(late);
-    const part = isLate ? this.#parser : current;
-    const argument = this.#resolve(part, flag, word);
+    const scope = isLate ? this.#parser : current;
+    const argument = this.#resolve(scope, flag, arg);
     this.values.help = argument === HELP_ARGUMENT;
     if (this.values.help) return;
-    this.#checkExclusive(part, argument);
-    const attached = at < 0 ? undefined : word.slice(at + 1);
+    this.#checkExclusive(scope, argument);
+    const attached = at < 0 ? undefined : arg.slice(at + 1);
     if (argument.metavar === undefined) {
       if (attached !== undefined) throw this.#fail(`ignore implicit argument '${attached}'`, argument);
       this.#store(argument, []);
     } else this.#store(argument, this.#valuesFor(argument, attached));
   }
 
-  #resolve(part: Part, flag: string, word: string): ArgumentDeclaration {
-    const flags = part.arguments.flatMap((argument) => argument.flags);
+  #resolve(scope: ParserScope, flag: string, arg: string): ArgumentDeclaration {
+    const flags = scope.arguments.flatMap((argument) => argument.flags);
     const matches = flags.includes(flag) ? [flag] : flags.filter((candidate) => candidate.startsWith(flag));
     if (matches.length > 1) {
       throw this.#fail(`ambiguous option: ${flag} could match ${matches.sort().join(', ')}`);
     }
-    const found = part.arguments.find((argument) => argument.flags.includes(matches[0] ?? ''));
+    const found = scope.arguments.find((argument) => argument.flags.includes(matches[0] ?? ''));
     if (found !== undefined) return found;
-    const body = word.replace(/^-+/, '');
+    const body = arg.replace(/^-+/, '');
     const longFlags = flags.filter((candidate) => candidate.startsWith('--'));
     const candidates =
       body.length < 2
@@ -181,7 +182,7 @@ export class ArgumentScan {
             longFlags.map((candidate) => candidate.slice(2)),
           );
     throw new ArgumentError(
-      `unrecognized arguments: '${word}'`,
+      `unrecognized arguments: '${arg}'`,
       this.#subcommand,
       candidates.map((name) => `--${name}`),
       flag,
@@ -192,8 +193,8 @@ export class ArgumentScan {
     if (attached !== undefined) return [attached];
     const values: string[] = [];
     const atMost = argument.many === true ? Number.POSITIVE_INFINITY : 1;
-    while (values.length < atMost && this.#line.rest[0] !== undefined && !isFlag(this.#line.rest[0])) {
-      values.push(this.#line.take() ?? '');
+    while (values.length < atMost && this.#reader.rest[0] !== undefined && !isFlag(this.#reader.rest[0])) {
+      values.push(this.#reader.take() ?? '');
     }
     if (values.length === 0) {
       throw this.#fail(argument.many === true ? 'expected 1 argument(s)' : 'expected one argument', argument);
@@ -204,8 +205,8 @@ export class ArgumentScan {
   #store(argument: ArgumentDeclaration, values: string[]): void {
     for (const value of values) this.#checkValue(argument, value);
     const name = nameOf(argument);
-    const before = argument.repeatable === true ? (this.values.given.get(name) ?? []) : [];
-    this.values.given.set(name, [...before, ...values]);
+    const before = argument.repeatable === true ? (this.values.explicit.get(name) ?? []) : [];
+    this.values.explicit.set(name, [...before, ...values]);
   }
 
   #checkValue(argument: ArgumentDeclaration, value: string): void {
@@ -229,31 +230,31 @@ export class ArgumentScan {
     return this.values.has(nameOf(argument));
   }
 
-  #checkExclusive(part: Part, argument: ArgumentDeclaration): void {
-    for (const members of exclusiveGroups(part).map((group) => membersOf(part, group))) {
+  #checkExclusive(scope: ParserScope, argument: ArgumentDeclaration): void {
+    for (const members of exclusiveGroups(scope).map((group) => membersOf(scope, group))) {
       const other = members.find((member) => member !== argument && this.#isGiven(member));
       if (other !== undefined && members.includes(argument))
         throw this.#fail(`not allowed with argument ${textualName(other)}`, argument);
     }
   }
 
-  #checkRequired(part: Part, subcommand: Subcommand | undefined): void {
-    const missing = part.arguments.find((argument) => argument.required === true && !this.#isGiven(argument));
+  #checkRequired(scope: ParserScope, subcommand: Subcommand | undefined): void {
+    const missing = scope.arguments.find((argument) => argument.required === true && !this.#isGiven(argument));
     if (missing !== undefined) throw new ArgumentError(`argument ${textualName(missing)} is required`, subcommand);
-    for (const group of exclusiveGroups(part)) {
-      const members = membersOf(part, group);
+    for (const group of exclusiveGroups(scope)) {
+      const members = membersOf(scope, group);
       if (group.required !== true || members.some((member) => this.#isGiven(member))) continue;
       throw new ArgumentError(`one of the arguments ${members.map(textualName).join(' ')} is required`, subcommand);
     }
   }
 }
 
-function exclusiveGroups({ groups = [] }: Part): ArgumentGroup[] {
+function exclusiveGroups({ groups = [] }: ParserScope): ArgumentGroup[] {
   return groups.filter(({ exclusive }) => exclusive === true);
 }
 
-function isFlag(word: string): boolean {
-  return word.startsWith('-') && word.length > 1 && !/^-\d+$/.test(word);
+function isFlag(arg: string): boolean {
+  return arg.startsWith('-') && arg.length > 1 && !/^-\d+$/.test(arg);
 }
 
 /** The text that argparse4j prints on stderr for an error: usage, the wrapped message, and similar names. */

@@ -30,14 +30,14 @@ export interface ArgumentGroup {
 }
 
 /** The main parser, or one of its subcommands. */
-export interface Part {
+export interface ParserScope {
   readonly description?: string;
   readonly arguments: readonly ArgumentDeclaration[];
   readonly groups?: readonly ArgumentGroup[];
 }
 
 /** A command line by the rules of argparse4j, possibly with subcommands. */
-export interface ArgumentParser extends Part {
+export interface ArgumentParser extends ParserScope {
   readonly prog: string;
   /** True when the help shows defaults. */
   readonly showsDefaults?: true;
@@ -48,7 +48,7 @@ export interface ArgumentParser extends Part {
   readonly subcommandsMetavar?: string;
 }
 
-export interface Subcommand extends Part {
+export interface Subcommand extends ParserScope {
   readonly name: string;
   /** The line in the list of subcommands. */
   readonly help: string;
@@ -73,16 +73,16 @@ export function value(help: string, more: Partial<Details> = {}): Details {
 
 /** The help flag, then the given arguments. `separator` joins the words in the default name of a value. */
 export function argumentsOf(declared: DeclaredArguments, separator = '_'): ArgumentDeclaration[] {
-  const own = Object.entries(declared).map(([spellings, details]) => {
-    const argument = { ...details, flags: spellings.split(' ') };
+  const declarations = Object.entries(declared).map(([flagList, details]) => {
+    const argument = { ...details, flags: flagList.split(' ') };
     const metavar = nameOf(argument).toUpperCase().replaceAll('-', separator);
     return details.metavar === '' ? { ...argument, metavar } : argument;
   });
-  return [HELP_ARGUMENT, ...own];
+  return [HELP_ARGUMENT, ...declarations];
 }
 
 /** The option `--output`, which ottla adds to every tool, as the help at a terminal shows it. */
-export const SHOWN_OUTPUT_ARGUMENT: ArgumentDeclaration = {
+export const VISIBLE_OUTPUT_ARGUMENT: ArgumentDeclaration = {
   flags: ['--output'],
   metavar: '',
   choices: ['text', 'json'],
@@ -90,7 +90,7 @@ export const SHOWN_OUTPUT_ARGUMENT: ArgumentDeclaration = {
 };
 
 /** The same option for parsing. */
-export const OUTPUT_ARGUMENT: ArgumentDeclaration = { ...SHOWN_OUTPUT_ARGUMENT, metavar: 'OUTPUT', hidden: true };
+export const OUTPUT_ARGUMENT: ArgumentDeclaration = { ...VISIBLE_OUTPUT_ARGUMENT, metavar: 'OUTPUT', hidden: true };
 
 /** The name that identifies the value of an argument. */
 export function nameOf(argument: ArgumentDeclaration): string {
@@ -103,6 +103,6 @@ export function textualName(argument: ArgumentDeclaration): string {
   return argument.flags.join('/');
 }
 
-export function membersOf(part: Part, { members }: ArgumentGroup): ArgumentDeclaration[] {
-  return members.flatMap((member) => part.arguments.filter(({ flags }) => flags[0] === member));
+export function membersOf(scope: ParserScope, { members }: ArgumentGroup): ArgumentDeclaration[] {
+  return members.flatMap((member) => scope.arguments.filter(({ flags }) => flags[0] === member));
 }

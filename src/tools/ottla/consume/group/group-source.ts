@@ -3,14 +3,14 @@ import { listConsumerGroupOffsets } from '../../../../client/admin/groups/group-
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../../client/index.ts';
-import { allSucceeded } from '../../../../client/results.ts';
+import { unwrapResults } from '../../../../client/results.ts';
 import type { RangeLookup } from '../partitions/range-lookup.ts';
-import { StallLimit } from '../partitions/stall-limit.ts';
-import type { TopicWatch } from '../partitions/topic-watch.ts';
-import type { Source, VisitReadRecord } from '../sources.ts';
+import { StallTimeout } from '../partitions/stall-limit.ts';
+import type { TopicWatcher } from '../partitions/topic-watch.ts';
+import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
 
 /** An unbounded source for the partitions that a group assigns to this member. */
-export function followGroup(consumer: GroupConsumer): Source {
+export function followGroup(consumer: GroupConsumer): RecordSource {
   const record = new FetchedRecord();
   return {
     isAtEnd: () => false,
@@ -25,24 +25,24 @@ export function followGroup(consumer: GroupConsumer): Source {
  * another member of a stable group. This member's assignment alone is not enough: it is empty during a rebalance, and
  * stale when a member has just left.
  */
-export class GroupRangeSource implements Source {
+export class GroupRangeSource implements RecordSource {
   readonly #consumer: GroupConsumer;
   readonly #lookup: RangeLookup;
-  readonly #watch: TopicWatch;
-  readonly #stallLimit: StallLimit;
+  readonly #watcher: TopicWatcher;
+  readonly #stallTimeout: StallTimeout;
   readonly #record = new FetchedRecord();
   /** The finished partitions, and those assigned to other members at the last check. */
   readonly #finished = new Set<string>();
-  #heldByOthers = new Set<string>();
+  #assignedToOthers = new Set<string>();
   #isAtEnd = false;
   #needsCheck = false;
 
-  constructor(consumer: GroupConsumer, lookup: RangeLookup, watch: TopicWatch) {
+  constructor(consumer: GroupConsumer, lookup: RangeLookup, watcher: TopicWatcher) {
     this.#consumer = consumer;
     this.#lookup = lookup;
-    this.#watch = watch;
+    this.#watcher = watcher;
     // The stall timeout does not apply to a rebalance, which the coordinator already bounds.
-    this.#stallLimit = new StallLimit(consumer.client, () =>
+    this.#stallTimeout = new StallTimeout(consumer.client, () =>
       consumer.hasCoordinator && this.#isAssignmentFinished()
         ? Number.NaN
         : consumer.owned.reduce((sum, owned) => sum + this.#positionOf(owned), 0),
@@ -53,7 +53,7 @@ export class GroupRangeSource implements Source {
   get unfinished(): string[] {
     const { ranges, pending } = this.#lookup;
     return [...ranges, ...pending].flatMap(([name, { topic }]) =>
-      this.#finished.has(name) || this.#heldByOthers.has(name) || !this.#watch.shapes.has(topic) ? [] : name,
+      this.#finished.has(name) || this.#assignedToOthers.has(name) || !this.#watcher.layouts.has(topic) ? [] : name,
     );
   }
 
@@ -61,19 +61,19 @@ export class GroupRangeSource implements Source {
     return this.#isAtEnd;
   }
 
-  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
+  async poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
     const consumer = this.#consumer;
     this.#lookup.take();
     // The check runs in a separate poll, so that it delays no record.
     if (this.#needsCheck) await this.#checkOthers();
-    else await this.#stallLimit.during(this.#pollRecords(timeoutMs, visit));
+    else await this.#stallTimeout.awaitPoll(this.#pollRecords(timeoutMs, visit));
     const isIdle = consumer.isAssigned && this.#isAssignmentFinished();
     this.#isAtEnd = isIdle && this.unfinished.length === 0;
     this.#needsCheck = isIdle && !this.#needsCheck;
-    if (!isIdle) this.#heldByOthers.clear();
+    if (!isIdle) this.#assignedToOthers.clear();
   }
 
-  #pollRecords(timeoutMs: number, visit: VisitReadRecord): Promise<number> {
+  #pollRecords(timeoutMs: number, visit: DisplayRecordVisitor): Promise<number> {
     const record = this.#record;
     let end: number | undefined;
     return this.#consumer.poll(timeoutMs, (cursor, topic, partition) => {
@@ -96,26 +96,26 @@ export class GroupRangeSource implements Source {
   }
 
   #isAssignmentFinished(): boolean {
-    const open = this.#consumer.owned.filter((owned) => {
+    const remaining = this.#consumer.owned.filter((owned) => {
       const name = partitionName(owned.topic, owned.partition);
       if (this.#positionOf(owned) >= this.#endOf(name)) this.#finished.add(name);
       else this.#finished.delete(name);
       return !this.#finished.has(name);
     });
-    return open.length === 0;
+    return remaining.length === 0;
   }
 
   async #checkOthers(): Promise<void> {
     const { groupId, memberId, client } = this.#consumer;
     const [descriptions, offsets] = await Promise.all([
-      describeConsumerGroups(client.apart, [groupId]).then(allSucceeded),
-      listConsumerGroupOffsets(client.apart, new Map([[groupId, undefined]])).then(allSucceeded),
+      describeConsumerGroups(client.auxiliary, [groupId]).then(unwrapResults),
+      listConsumerGroupOffsets(client.auxiliary, new Map([[groupId, undefined]])).then(unwrapResults),
     ]);
     for (const [name, { committed }] of offsets.get(groupId) ?? [])
       if (committed !== null && committed.offset >= this.#endOf(name)) this.#finished.add(name);
     const { state, members = [] } = descriptions.get(groupId) ?? {};
     const others = state === 'Stable' ? members.filter((member) => member.memberId !== memberId) : [];
-    const held = others.flatMap(({ assignment }) => assignment);
-    this.#heldByOthers = new Set(held.map(nameOfPartition));
+    const assigned = others.flatMap(({ assignment }) => assignment);
+    this.#assignedToOthers = new Set(assigned.map(nameOfPartition));
   }
 }

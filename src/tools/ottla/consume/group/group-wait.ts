@@ -3,11 +3,11 @@ import { KafkaError } from '../../../../base/kafka-error.ts';
 import { safeLine } from '../../../../base/text/escape.ts';
 import { describeConsumerGroups } from '../../../../client/admin/groups/describe-groups.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
-import { withOwnDefaults } from '../../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../../client/own-defaults.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 
 /** The time that a group may take to assign partitions before the user gets an explanation. */
-const PATIENCE_MS = 1500;
+const NOTICE_DELAY_MS = 1500;
 
 /** The session timeout is shorter than that of Kafka's consumers, because a person often restarts this command. */
 const SESSION_TIMEOUT_MS = 10_000;
@@ -28,11 +28,11 @@ export async function withGroupDefaults(
   read: (settings: ReadonlyMap<string, string>) => Promise<void>,
 ): Promise<void> {
   try {
-    await read(withOwnDefaults([...INTERVALS, ['session.timeout.ms', `${SESSION_TIMEOUT_MS}`]], settings));
+    await read(withClientDefaults([...INTERVALS, ['session.timeout.ms', `${SESSION_TIMEOUT_MS}`]], settings));
   } catch (error) {
     const isRejected = error instanceof KafkaError && error.errorName === 'INVALID_SESSION_TIMEOUT';
     if (!isRejected || settings.has('session.timeout.ms')) throw error;
-    await read(withOwnDefaults(INTERVALS, settings));
+    await read(withClientDefaults(INTERVALS, settings));
   }
 }
 
@@ -40,7 +40,11 @@ export async function withGroupDefaults(
  * Explains on a terminal why a consumer has no partitions: other members have not rejoined and may be dead. Returns a
  * setter for whether the consumer is waiting for an assignment.
  */
-export function assignmentWatch(group: string, client: KafkaClient, io: CommandContext): (isWaiting: boolean) => void {
+export function createAssignmentNotifier(
+  group: string,
+  client: KafkaClient,
+  io: CommandContext,
+): (isWaiting: boolean) => void {
   let timer: Timer | undefined;
   const explain = async (): Promise<void> => {
     const fired = timer;
@@ -55,6 +59,7 @@ export function assignmentWatch(group: string, client: KafkaClient, io: CommandC
   };
   return (isWaiting) => {
     timer?.cancel();
-    timer = isWaiting && io.terminal.stderr ? io.clock.schedule(PATIENCE_MS, () => void explain(), true) : undefined;
+    timer =
+      isWaiting && io.terminal.stderr ? io.clock.schedule(NOTICE_DELAY_MS, () => void explain(), true) : undefined;
   };
 }

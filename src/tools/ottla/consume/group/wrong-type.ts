@@ -18,8 +18,8 @@ export async function wrongGroupTypeError(
 ): Promise<CommandError | undefined> {
   if (!(error instanceof KafkaError) || !WRONG_TYPE_ERRORS.includes(error.errorName)) return undefined;
   const { listGroups } = await import('../../../../client/admin/groups/list-groups.ts');
-  const listed = await listGroups(client, { timeoutMs: 2000 }).catch(() => undefined);
-  const listing = listed?.groups.find(({ groupId }) => groupId === group);
+  const result = await listGroups(client, { timeoutMs: 2000 }).catch(() => undefined);
+  const listing = result?.groups.find(({ groupId }) => groupId === group);
   const kind = listing && kindOf(listing);
   if (kind !== 'streams' && kind !== 'share') return undefined;
   const command = suggestOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);

@@ -2,26 +2,26 @@ import type { Assignment } from '../../../../client/consumer/fetch-partition.ts'
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../client/index.ts';
-import type { Source, VisitReadRecord } from '../sources.ts';
+import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
 import type { TopicRange } from './range-source.ts';
-import type { TopicShapes, TopicWatch } from './topic-watch.ts';
+import type { TopicLayouts, TopicWatcher } from './topic-watch.ts';
 
 /** An unbounded source with manual assignment. Partitions and topics that appear later are read from the beginning. */
-export class FollowingSource implements Source {
+export class FollowingSource implements RecordSource {
   readonly #fetcher: Fetcher;
-  readonly #watch: TopicWatch;
+  readonly #watcher: TopicWatcher;
   readonly #record = new FetchedRecord();
   /** The topics that the assignment was made for. */
-  #shapes: TopicShapes;
+  #layouts: TopicLayouts;
   /** The initial partitions that have not been added yet. */
-  readonly #waiting: Set<string>;
+  readonly #pendingPartitions: Set<string>;
 
-  constructor(fetcher: Fetcher, watch: TopicWatch) {
+  constructor(fetcher: Fetcher, watcher: TopicWatcher) {
     this.#fetcher = fetcher;
-    this.#watch = watch;
-    this.#shapes = watch.first;
-    this.#waiting = new Set(
-      [...watch.first].flatMap(([topic, { partitions }]) =>
+    this.#watcher = watcher;
+    this.#layouts = watcher.initialLayouts;
+    this.#pendingPartitions = new Set(
+      [...watcher.initialLayouts].flatMap(([topic, { partitions }]) =>
         partitions.map((partition) => partitionName(topic, partition)),
       ),
     );
@@ -29,31 +29,31 @@ export class FollowingSource implements Source {
 
   /** @param ranges the start offsets, in the topics as they were when the watcher started */
   add(ranges: readonly TopicRange[]): void {
-    const current = ranges.filter(({ topic, topicId }) => this.#shapes.get(topic)?.topicId === topicId);
-    for (const { topic, partition } of current) this.#waiting.delete(partitionName(topic, partition));
-    this.#assign(this.#shapes);
+    const current = ranges.filter(({ topic, topicId }) => this.#layouts.get(topic)?.topicId === topicId);
+    for (const { topic, partition } of current) this.#pendingPartitions.delete(partitionName(topic, partition));
+    this.#assign(this.#layouts);
     for (const { topic, partition, from } of current) this.#fetcher.seek(topic, partition, from);
     this.#fetcher.resume(current);
   }
 
-  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    if (this.#watch.shapes !== this.#shapes && !this.#fetcher.isFailing) this.#assign(this.#watch.shapes);
+  async poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
+    if (this.#watcher.layouts !== this.#layouts && !this.#fetcher.isFailing) this.#assign(this.#watcher.layouts);
     const record = this.#record;
     await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
   }
 
-  #assign(shapes: TopicShapes): void {
-    const assignments = [...shapes].flatMap(([topic, { topicId, partitions }]) => {
-      const before = this.#shapes.get(topic);
+  #assign(layouts: TopicLayouts): void {
+    const assignments = [...layouts].flatMap(([topic, { topicId, partitions }]) => {
+      const before = this.#layouts.get(topic);
       const known = new Set(before?.topicId === topicId ? before.partitions : []);
-      const isOriginal = this.#watch.first.get(topic)?.topicId === topicId;
+      const isOriginal = this.#watcher.initialLayouts.get(topic)?.topicId === topicId;
       const available = partitions.filter(
-        (partition) => !isOriginal || !this.#waiting.has(partitionName(topic, partition)),
+        (partition) => !isOriginal || !this.#pendingPartitions.has(partitionName(topic, partition)),
       );
       const offsetOf = (partition: number) => (known.has(partition) ? undefined : 'earliest');
       return available.map((partition): Assignment => ({ topic, partition, topicId, offset: offsetOf(partition) }));
     });
-    this.#shapes = shapes;
+    this.#layouts = layouts;
     this.#fetcher.assign(assignments);
   }
 

@@ -2,7 +2,7 @@ import { KafkaError } from '../../../../base/kafka-error.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../../client/admin/topics/offsets.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { type KafkaClient, partitionName } from '../../../../client/index.ts';
-import { Pause } from '../../../../client/timers.ts';
+import { InterruptibleSleep } from '../../../../client/timers.ts';
 import { isRetriable } from '../../../../network/errors.ts';
 import type { TopicRange } from './range-source.ts';
 
@@ -18,26 +18,26 @@ export class RangeLookup {
   /** The ranges that were found, by name. */
   readonly ranges = new Map<string, TopicRange>();
   /** The last timeout, after which the lookup has started again. */
-  timeout: KafkaError | undefined;
+  lastTimeoutError: KafkaError | undefined;
   /** The partitions that {@link takeFirst} has left out. */
-  late: ReadonlySet<string> = new Set();
+  latePartitions: ReadonlySet<string> = new Set();
   readonly startMs: number;
   readonly #client: KafkaClient;
-  readonly #change: Pause;
-  readonly #untaken: TopicRange[] = [];
+  readonly #wakeup: InterruptibleSleep;
+  readonly #newRanges: TopicRange[] = [];
   #failure: { readonly error: unknown } | undefined;
 
   constructor({ client, config }: Fetcher, partitions: readonly Partition[]) {
     this.#client = client;
     this.startMs = client.environment.clock.nowMs();
-    this.#change = new Pause(client.environment.clock);
+    this.#wakeup = new InterruptibleSleep(client.environment.clock);
     this.pending = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
     this.#run(config.isReadCommitted).catch((error: unknown) => this.#fail(error));
   }
 
   #fail(error: unknown): void {
     this.#failure ??= { error };
-    this.#change.wake();
+    this.#wakeup.wake();
   }
 
   async #run(readCommitted: boolean): Promise<void> {
@@ -50,9 +50,9 @@ export class RangeLookup {
             if (!(result instanceof KafkaError)) {
               offsets.set(name, { ...offsets.get(name), [bound]: result.offset });
               this.#add(name, offsets.get(name) ?? {});
-            } else if (isRetriable(result)) this.timeout = result;
+            } else if (isRetriable(result)) this.lastTimeoutError = result;
             else this.#fail(result);
-            this.#change.wake();
+            this.#wakeup.wake();
           },
         });
       await Promise.all([lookUp('from', OffsetSpec.EARLIEST), lookUp('to', OffsetSpec.LATEST)]);
@@ -66,7 +66,7 @@ export class RangeLookup {
     const range = { ...partition, from, to: Math.max(from, to) };
     this.pending.delete(name);
     this.ranges.set(name, range);
-    this.#untaken.push(range);
+    this.#newRanges.push(range);
   }
 
   /** Waits for all ranges, but only for `graceMs` once there are some, and not beyond a timeout. Returns them in the given order. */
@@ -74,25 +74,25 @@ export class RangeLookup {
     const { clock } = this.#client.environment;
     const names = [...this.pending.keys()];
     let deadlineMs: number | undefined;
-    while (this.pending.size > 0 && this.#failure === undefined && this.timeout === undefined) {
+    while (this.pending.size > 0 && this.#failure === undefined && this.lastTimeoutError === undefined) {
       if (this.ranges.size > 0) deadlineMs ??= clock.monotonicMs() + graceMs;
-      const leftMs = deadlineMs === undefined ? graceMs : deadlineMs - clock.monotonicMs();
-      if (leftMs <= 0) break;
-      await this.#change.wait(leftMs);
+      const remainingMs = deadlineMs === undefined ? graceMs : deadlineMs - clock.monotonicMs();
+      if (remainingMs <= 0) break;
+      await this.#wakeup.wait(remainingMs);
     }
     this.take();
-    this.late = new Set(this.pending.keys());
+    this.latePartitions = new Set(this.pending.keys());
     return names.flatMap((name) => this.ranges.get(name) ?? []);
   }
 
   /** True when {@link take} has something. */
   get hasNew(): boolean {
-    return this.#untaken.length > 0 || this.#failure !== undefined;
+    return this.#newRanges.length > 0 || this.#failure !== undefined;
   }
 
   /** The ranges that have arrived since the last call. Throws if the lookup hit a non-retriable error. */
   take(): TopicRange[] {
     if (this.#failure !== undefined) throw this.#failure.error;
-    return this.#untaken.splice(0);
+    return this.#newRanges.splice(0);
   }
 }

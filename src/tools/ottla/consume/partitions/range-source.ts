@@ -3,8 +3,8 @@ import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { nameOfPartition, partitionName } from '../../../../client/index.ts';
 import type { OffsetRange } from '../../../records/offset-ranges.ts';
-import type { Source, VisitReadRecord } from '../sources.ts';
-import { StallLimit } from './stall-limit.ts';
+import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
+import { StallTimeout } from './stall-limit.ts';
 
 /** An offset range tied to a topic ID. It is not valid for a re-created topic of the same name. */
 export interface TopicRange extends OffsetRange {
@@ -12,9 +12,9 @@ export interface TopicRange extends OffsetRange {
 }
 
 /** Partitions that are read without a group, each up to the end of its range. */
-export class RangeSource implements Source {
+export class RangeSource implements RecordSource {
   readonly #fetcher: Fetcher;
-  readonly #stallLimit: StallLimit;
+  readonly #stallTimeout: StallTimeout;
   /** The ranges that are not finished. */
   #ranges: readonly TopicRange[] = [];
   readonly #ends = new Map<string, number>();
@@ -24,7 +24,7 @@ export class RangeSource implements Source {
 
   constructor(fetcher: Fetcher) {
     this.#fetcher = fetcher;
-    this.#stallLimit = new StallLimit(fetcher.client, () =>
+    this.#stallTimeout = new StallTimeout(fetcher.client, () =>
       this.#ranges.reduce((sum, { topic, partition }) => sum + (fetcher.position(topic, partition) ?? 0), 0),
     );
   }
@@ -44,7 +44,7 @@ export class RangeSource implements Source {
     return this.#ranges.map(nameOfPartition);
   }
 
-  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
+  async poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void> {
     const record = this.#record;
     const polling = this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
       if (partition !== record.partition || topic !== record.topic)
@@ -52,7 +52,7 @@ export class RangeSource implements Source {
       record.at(cursor, topic, partition);
       return cursor.offset >= this.#end || visit(record);
     });
-    await this.#stallLimit.during(polling);
+    await this.#stallTimeout.awaitPoll(polling);
     const done = new Set(this.#ranges.filter((range) => this.#isDone(range)));
     // Pauses finished partitions, so that their later records are not fetched.
     this.#fetcher.pause([...done]);
@@ -60,7 +60,7 @@ export class RangeSource implements Source {
   }
 
   #isDone({ topic, partition, to }: OffsetRange): boolean {
-    return (this.#fetcher.position(topic, partition) ?? -1) >= to || this.#fetcher.wasCutBack(topic, partition);
+    return (this.#fetcher.position(topic, partition) ?? -1) >= to || this.#fetcher.wasTruncated(topic, partition);
   }
 
   isAtEnd(): boolean {

@@ -1,50 +1,50 @@
 import { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../client/index.ts';
-import { cutRanges, type Start } from '../../../records/offset-ranges.ts';
+import { type StartPosition, trimRanges } from '../../../records/offset-ranges.ts';
 import { warnOfRanges } from '../introduction.ts';
 import { newestRecords } from '../newest.ts';
-import { isEnding, startOf } from '../options.ts';
+import { isBounded, startOf } from '../options.ts';
 import type { ConsumeSession } from '../session.ts';
 import { FollowingSource } from './following-source.ts';
 import { RangeSource, type TopicRange } from './range-source.ts';
 
 /** Prints the newest records of the ranges. */
 async function printTail(
-  { options, reading, decoded }: ConsumeSession,
+  { options, loop, wrapSource }: ConsumeSession,
   fetcher: Fetcher,
   ranges: readonly TopicRange[],
 ): Promise<void> {
-  const count = Math.min(options.tail ?? 0, reading.remainingCount);
-  const records = await newestRecords(fetcher, ranges, count, reading.matches, (source, visit) =>
-    reading.readToEnd(decoded(source), visit),
+  const count = Math.min(options.tail ?? 0, loop.remainingCount);
+  const records = await newestRecords(fetcher, ranges, count, loop.matches, (source, visit) =>
+    loop.readToEnd(wrapSource(source), visit),
   );
-  if (reading.isStopped) return;
-  for (const record of records) reading.print(record);
-  reading.output.buffer.flush();
+  if (loop.isStopped) return;
+  for (const record of records) loop.print(record);
+  loop.output.buffer.flush();
 }
 
 /**
  * Applies the start options to partitions that have become available, and returns the ranges that are left to read.
  * @param lateSinceMs the start of the command, for partitions that were unavailable then. Their later records count as new.
  */
-async function begin(
+async function applyStartPosition(
   session: ConsumeSession,
-  whole: readonly TopicRange[],
+  logRanges: readonly TopicRange[],
   lateSinceMs?: number,
 ): Promise<TopicRange[]> {
-  const { options, fetcher, fetching } = session;
+  const { options, fetcher, fetcherOptions } = session;
   const start = startOf(options);
-  const isFollowingLate = lateSinceMs !== undefined && !isEnding(options);
-  const end: Start = isFollowingLate ? { kind: 'time', timestampMs: lateSinceMs } : { kind: 'end' };
-  const ranges = await cutRanges(fetcher.client, whole, start.kind === 'end' ? end : start);
+  const isFollowingLate = lateSinceMs !== undefined && !isBounded(options);
+  const end: StartPosition = isFollowingLate ? { kind: 'time', timestampMs: lateSinceMs } : { kind: 'end' };
+  const ranges = await trimRanges(fetcher.client, logRanges, start.kind === 'end' ? end : start);
   if (options.tail === undefined) return ranges;
-  const newer = await cutRanges(fetcher.client, ranges, end);
+  const newer = await trimRanges(fetcher.client, ranges, end);
   const older = ranges.map((range, i) => ({ ...range, to: newer[i]?.from ?? range.to }));
   if (lateSinceMs === undefined) await printTail(session, fetcher, older);
   else {
     // The other partitions keep their positions in the first fetcher.
-    const second = new Fetcher(fetcher.client.another(), { ...fetching, staysNear: true });
-    await printTail(session, second, older).finally(() => second.close());
+    const tailFetcher = new Fetcher(fetcher.client.createSibling(), { ...fetcherOptions, resetsToNearest: true });
+    await printTail(session, tailFetcher, older).finally(() => tailFetcher.close());
   }
   return newer;
 }
@@ -52,25 +52,27 @@ async function begin(
 /**
  * Prints records with manual assignment. Partitions missing from `initialRanges` are added when their leaders respond.
  */
-export async function readPartitions(session: ConsumeSession, first: readonly TopicRange[]): Promise<void> {
-  const { options, fetcher, watch, lookup, reading } = session;
-  const ending = isEnding(options) ? new RangeSource(fetcher) : undefined;
-  const source = ending ?? new FollowingSource(fetcher, watch);
-  const waiting = new Set([...lookup.ranges.keys(), ...lookup.pending.keys()]);
-  if (ending !== undefined) reading.track(() => [...ending.unfinished, ...waiting]);
-  const untilChange = session.decoded({
+export async function readPartitions(session: ConsumeSession, initialRanges: readonly TopicRange[]): Promise<void> {
+  const { options, fetcher, watcher, lookup, loop } = session;
+  const boundedSource = isBounded(options) ? new RangeSource(fetcher) : undefined;
+  const source = boundedSource ?? new FollowingSource(fetcher, watcher);
+  const pendingPartitions = new Set([...lookup.ranges.keys(), ...lookup.pending.keys()]);
+  if (boundedSource !== undefined) loop.trackUnfinished(() => [...boundedSource.unfinished, ...pendingPartitions]);
+  const untilNewRanges = session.wrapSource({
     poll: (timeoutMs, visit) => source.poll(timeoutMs, visit),
-    isAtEnd: () => lookup.hasNew || (waiting.size === 0 && source.isAtEnd()),
+    isAtEnd: () => lookup.hasNew || (pendingPartitions.size === 0 && source.isAtEnd()),
   });
-  for (let found = first; ; ) {
-    const ranges = await reading.unlessStopped(begin(session, found, found === first ? undefined : lookup.startMs));
+  for (let available = initialRanges; ; ) {
+    const ranges = await loop.unlessStopped(
+      applyStartPosition(session, available, available === initialRanges ? undefined : lookup.startMs),
+    );
     if (ranges === undefined) return;
     source.add(ranges);
-    for (const { topic, partition } of ranges) waiting.delete(partitionName(topic, partition));
-    reading.isFollowing = ending === undefined;
-    await reading.printAll(untilChange);
-    if (reading.isOver || !lookup.hasNew) return;
-    found = lookup.take();
-    await reading.unlessStopped(warnOfRanges(session, found));
+    for (const { topic, partition } of ranges) pendingPartitions.delete(partitionName(topic, partition));
+    loop.isFollowing = boundedSource === undefined;
+    await loop.printAll(untilNewRanges);
+    if (loop.isDone || !lookup.hasNew) return;
+    available = lookup.take();
+    await loop.unlessStopped(warnOfRanges(session, available));
   }
 }

@@ -48,7 +48,7 @@ export function rackWarningText(
 }
 
 /** One line for each role in which a broker has begun to serve partitions. */
-export function servedText(brokerId: number, partitions: readonly ServedPartition[]): string {
+export function fetchSourceText(brokerId: number, partitions: readonly ServedPartition[]): string {
   const namesByRole = new Map<string, string[]>();
   for (const { topic, partition, isLeader } of partitions)
     getOrInsert(namesByRole, isLeader ? 'leader' : 'follower', () => []).push(partitionName(topic, partition));

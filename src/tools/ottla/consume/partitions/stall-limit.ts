@@ -5,7 +5,7 @@ import type { KafkaClient } from '../../../../client/index.ts';
 const MAX_POLL_MS = 1000;
 
 /** Fails a bounded read when no partition has advanced for `default.api.timeout.ms`. Only time spent polling counts. */
-export class StallLimit {
+export class StallTimeout {
   readonly #client: KafkaClient;
   readonly #progress: () => number;
   #lastProgress = Number.NaN;
@@ -18,7 +18,7 @@ export class StallLimit {
   }
 
   /** Awaits a poll, which resolves to its number of records. Rejects when the limit is reached. */
-  async during(poll: Promise<number>): Promise<void> {
+  async awaitPoll(poll: Promise<number>): Promise<void> {
     const { environment, config, waits } = this.#client;
     const startMs = environment.clock.monotonicMs();
     // Aborted records and markers advance a partition, although no poll returns them.

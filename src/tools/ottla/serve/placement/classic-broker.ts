@@ -8,12 +8,12 @@ import { type RecentProcess, recentProcesses } from '../../../../base/system/pro
 import { pollUntil } from '../../../../base/waiting/deadline.ts';
 import { listOf } from '../../../../configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
-import { holdsCluster } from '../../../../instances/instance-records.ts';
+import { containsClusterData } from '../../../../instances/instance-records.ts';
 import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
 import {
+  addressKey,
   addressOf,
   hostAndPort,
-  keyOf,
   parseConnect,
   resolvesToThisMachine,
 } from '../../../../instances/node-addresses.ts';
@@ -22,8 +22,8 @@ import {
   brokerListenersOf,
   CONTROLLER_ID,
   CONTROLLER_LISTENER,
-  configProblem,
   hasOptionalZooKeeper,
+  invalidConfigError,
   withoutKraft,
   ZOOKEEPER_ERA_PROPERTY,
 } from '../../../../instances/options/zookeeper-files.ts';
@@ -32,26 +32,26 @@ import { isThisMachine } from '../../../../network/this-machine.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { shareSettings } from './classic-controller.ts';
 import {
-  dataOf,
   type LocalNode,
   lastPropertiesOf,
+  nodeStorageOf,
   otherNodes,
   type Placement,
   type Properties,
-  type Start,
+  type StartContext,
 } from './local-nodes.ts';
 
 /** Kafka's default of zookeeper.connection.timeout.ms. */
 const CONNECT_TIMEOUT_MS = 18_000;
 /** The wait for a controller on systems where processes cannot be listed. */
-const BLIND_WAIT_MS = 1000;
+const FALLBACK_WAIT_MS = 1000;
 const POLL_MS = 50;
 /** ZooKeeper numbered brokers without an id from reserved.broker.max.id + 1. */
 const RESERVED_MAX_ID = 1000;
 const REPLICA_COUNTS = ['default.replication.factor', 'offsets.topic.replication.factor', 'min.insync.replicas'];
 const START_CONTROLLER = 'zookeeper-server-start -daemon zookeeper.properties';
 
-interface ClassicStart extends Start {
+interface ClassicStartContext extends StartContext {
   readonly connect: ZooKeeperConnect;
   /** The value of `zookeeper.connect`. */
   readonly connectText: string;
@@ -79,29 +79,30 @@ async function runningController(
  * The script name follows at most an interpreter and `ottla`, or `npm exec`. Later arguments may be the text of a whole
  * script.
  */
-function isStartScript({ words }: RecentProcess): boolean {
-  const first = words.length <= 2 || words[1] === '' ? (words[0] ?? '').split(' ') : words;
-  return first.slice(0, 4).some((word) => /^zookeeper-server-start(?:\.sh)?$/.test(basename(word)));
+function isStartScript({ argv }: RecentProcess): boolean {
+  const first = argv.length <= 2 || argv[1] === '' ? (argv[0] ?? '').split(' ') : argv;
+  return first.slice(0, 4).some((arg) => /^zookeeper-server-start(?:\.sh)?$/.test(basename(arg)));
 }
 
 /** Waits only while a `zookeeper-server-start` process is starting, as after `&` in a script. */
-async function awaitController({ connect, io }: ClassicStart): Promise<RunningNode | undefined> {
+async function awaitController({ connect, io }: ClassicStartContext): Promise<RunningNode | undefined> {
   const outcome = await pollUntil(
     { clock: io.clock, timeoutMs: CONNECT_TIMEOUT_MS, pauseMs: POLL_MS },
-    async (leftMs) => {
+    async (remainingMs) => {
       // The processes are read first, because the launcher of -daemon ends when its controller runs.
       const scripts = recentProcesses(CONNECT_TIMEOUT_MS)?.filter(isStartScript);
       const started = startedNodes(io.env).map(({ pid }) => pid);
       const controller = await runningController(connect, io);
-      const mayCome = scripts?.some(({ pid }) => !started.includes(pid)) ?? leftMs > CONNECT_TIMEOUT_MS - BLIND_WAIT_MS;
-      return (controller !== undefined || !mayCome) && { controller };
+      const mayBeStarting =
+        scripts?.some(({ pid }) => !started.includes(pid)) ?? remainingMs > CONNECT_TIMEOUT_MS - FALLBACK_WAIT_MS;
+      return (controller !== undefined || !mayBeStarting) && { controller };
     },
   );
   return outcome?.controller;
 }
 
 /** The brokers that a real ZooKeeper would have put into one cluster with this one. */
-function withSameConnect({ connect }: ClassicStart, others: readonly LocalNode[]): LocalNode[] {
+function withSameConnect({ connect }: ClassicStartContext, others: readonly LocalNode[]): LocalNode[] {
   const keysOf = (other: LocalNode): readonly string[] => {
     if (other.node.zooKeeper !== undefined) return other.node.zooKeeper;
     const last = lastPropertiesOf(other);
@@ -112,7 +113,7 @@ function withSameConnect({ connect }: ClassicStart, others: readonly LocalNode[]
   return others.filter((other) => keysOf(other).some((key) => connect.keys.includes(key)));
 }
 
-function warnOfSeparateClusters(start: ClassicStart, clusterId?: string): void {
+function warnOfSeparateClusters(start: ClassicStartContext, clusterId?: string): void {
   const others = otherNodes(start.directory, start.io.env).filter(
     (other) => other.isRunning && other.clusterId !== clusterId,
   );
@@ -125,26 +126,29 @@ function warnOfSeparateClusters(start: ClassicStart, clusterId?: string): void {
  * in the same directory or requires several replicas. The same zookeeper.connect proves nothing, because all tutorials
  * use port 2181.
  */
-function isMeantFor({ id, node, options, io }: ClassicStart, { isRunning, node: other }: LocalNode): boolean {
+function isIntendedPeer(
+  { id, node, options, io }: ClassicStartContext,
+  { isRunning, node: other }: LocalNode,
+): boolean {
   if (id === String(other.nodeId)) return false;
   const file = realDirectory(resolve(io.cwd, options.configFile ?? ''));
-  const isBeside = other.configFile !== undefined && dirname(other.configFile) === dirname(file);
-  if (!isRunning) return isBeside && other.configFile !== file;
-  return isBeside || REPLICA_COUNTS.some((name) => Number(node.properties.get(name)) > 1);
+  const isSameDirectory = other.configFile !== undefined && dirname(other.configFile) === dirname(file);
+  if (!isRunning) return isSameDirectory && other.configFile !== file;
+  return isSameDirectory || REPLICA_COUNTS.some((name) => Number(node.properties.get(name)) > 1);
 }
 
 /** Rejects a new broker that would run standalone although it is intended for a multi-broker cluster. */
-function checkIsAlone(start: ClassicStart): void {
+function checkCanRunStandalone(start: ClassicStartContext): void {
   const { connect, connectText, directory, io } = start;
-  const others = withSameConnect(start, otherNodes(directory, io.env)).filter((other) => isMeantFor(start, other));
+  const others = withSameConnect(start, otherNodes(directory, io.env)).filter((other) => isIntendedPeer(start, other));
   const [{ host, port } = { host: '', port: 0 }] = connect.servers;
-  const startIt = `${START_CONTROLLER}    (with a dataDir, and clientPort=${port})`;
-  const alone = 'For a separate broker, remove zookeeper.connect from its file.';
+  const startCommand = `${START_CONTROLLER}    (with a dataDir, and clientPort=${port})`;
+  const standaloneHint = 'For a separate broker, remove zookeeper.connect from its file.';
   const member = others.find(({ clusterId }) => isClassicClusterId(clusterId));
   if (member !== undefined) {
-    throw configProblem(
+    throw invalidConfigError(
       `no controller runs at zookeeper.connect=${connectText}, so this broker cannot join the cluster of broker "${member.name}"`,
-      `Start the controller first:\n  ${startIt}\n${alone}`,
+      `Start the controller first:\n  ${startCommand}\n${standaloneHint}`,
     );
   }
   const [first] = others;
@@ -153,62 +157,67 @@ function checkIsAlone(start: ClassicStart): void {
   const steps = [
     ...(isThisMachine(host) ? [] : [`set zookeeper.connect=localhost:${port} in all files`]),
     `ottla purge ${names}    (deletes its topics; or stop it, and give it new log.dirs)`,
-    startIt,
+    startCommand,
     'kafka-server-start -daemon FILE    (for each broker)',
   ];
-  throw configProblem(
+  throw invalidConfigError(
     `broker "${first.name}" also has zookeeper.connect=${connectText}, but no controller runs there, so they would be separate clusters`,
-    `To make one cluster of them:\n${steps.map((step) => `  ${step}\n`).join('')}${alone}`,
+    `To make one cluster of them:\n${steps.map((step) => `  ${step}\n`).join('')}${standaloneHint}`,
   );
 }
 
-function standalone(start: ClassicStart, why: string): Placement {
+function standalonePlacement(start: ClassicStartContext, reason: string): Placement {
   const { node, connect, id, warn } = start;
-  warn(`this broker is standalone: ${why}`);
+  warn(`this broker is standalone: ${reason}`);
   warnOfSeparateClusters(start);
   for (const name of node.properties.keys())
     if (ZOOKEEPER_ERA_PROPERTY.test(name) && !name.startsWith('zookeeper.'))
       warn(`the property ${name} was removed in Kafka 4.0, and has no effect on a standalone broker`);
   const properties = new Map([...node.properties].filter(([name]) => name !== 'broker.id' || id !== undefined));
-  return { node: { properties }, note: { zooKeeper: connect.keys } };
+  return { node: { properties }, discovery: { zooKeeper: connect.keys } };
 }
 
 /**
  * Translates the legacy `port`, `host.name` and their advertised forms, which apply only when the file has no
  * listeners.
  */
-function oldListeners({ node: { properties }, options, io }: ClassicStart): [string, string][] {
+function legacyListeners({ node: { properties }, options, io }: ClassicStartContext): [string, string][] {
   const get = (name: string): string | undefined => properties.get(name)?.trim() || undefined;
-  const isChosen =
+  const hasExplicitListeners =
     options.port !== undefined || options.host !== undefined || brokerProperties(options, io).hasListeners;
   const [name, advertisedPort] = [get('advertised.host.name'), get('advertised.port')];
   const host = get('host.name') ?? (name === undefined || name === 'localhost' ? DEFAULT_HOST : '');
   const port = get('port') ?? DEFAULT_PORT;
-  if (isChosen) return [];
+  if (hasExplicitListeners) return [];
   const listeners: [string, string] = ['listeners', `PLAINTEXT://${hostAndPort(host, port)}`];
   if (get('advertised.listeners') !== undefined || (name ?? advertisedPort) === undefined) return [listeners];
   return [listeners, ['advertised.listeners', `PLAINTEXT://${hostAndPort(name ?? host, advertisedPort ?? port)}`]];
 }
 
-function nodeIdOf({ id, meta, node }: ClassicStart, members: readonly LocalNode[]): string {
-  const own = id ?? meta?.get('node.id');
+function nodeIdOf({ id, meta, node }: ClassicStartContext, members: readonly LocalNode[]): string {
+  const existingId = id ?? meta?.get('node.id');
   // A stopped broker may be replaced by a new one with its id.
-  const twin = members.find((other) => other.isRunning && String(other.node.nodeId) === own);
-  if (twin !== undefined) {
-    const holder = isZooKeeperNode(twin.node) ? 'the controller' : `broker "${twin.name}" on ${twin.bootstrapServers}`;
-    throw configProblem(`broker.id ${own} is already in use by ${holder}`, 'Give each broker its own broker.id.');
+  const duplicate = members.find((other) => other.isRunning && String(other.node.nodeId) === existingId);
+  if (duplicate !== undefined) {
+    const holder = isZooKeeperNode(duplicate.node)
+      ? 'the controller'
+      : `broker "${duplicate.name}" on ${duplicate.bootstrapServers}`;
+    throw invalidConfigError(
+      `broker.id ${existingId} is already in use by ${holder}`,
+      'Give each broker its own broker.id.',
+    );
   }
   const reserved = Number(node.properties.get('reserved.broker.max.id')) || RESERVED_MAX_ID;
   const used = members.map((other) => other.node.nodeId).filter((other) => other !== CONTROLLER_ID);
-  if (own !== undefined) return own;
+  if (existingId !== undefined) return existingId;
   if (!hasOptionalZooKeeper(node.properties)) return String(Math.max(reserved, ...used) + 1);
   // Tutorials expect the unedited file to be broker 0, also when its copies start first.
   return String(used.includes(0) ? Math.max(...used) + 1 : 0);
 }
 
-function checkCanJoin({ node, connect }: ClassicStart, members: readonly LocalNode[]): void {
+function checkCanJoin({ node, connect }: ClassicStartContext, members: readonly LocalNode[]): void {
   if (node.properties.get('authorizer.class.name')?.trim() || node.security.choice.acls) {
-    throw configProblem(
+    throw invalidConfigError(
       "the controller in ZooKeeper's place cannot check ACLs, so a broker with an authorizer cannot join it",
       'Remove authorizer.class.name, or start a cluster with ACLs: ottla cluster start --user NAME --acls',
     );
@@ -216,28 +225,28 @@ function checkCanJoin({ node, connect }: ClassicStart, members: readonly LocalNo
   const chrootOf = ({ node: { zooKeeper } }: LocalNode) => zooKeeper?.[0]?.replace(/^[^/]*/, '') ?? connect.chroot;
   const other = members.find((member) => member.isRunning && chrootOf(member) !== connect.chroot);
   if (other === undefined) return;
-  throw configProblem(
+  throw invalidConfigError(
     `zookeeper.connect has the chroot ${connect.chroot || '/'}, but broker "${other.name}" has ${chrootOf(other) || '/'}, and one controller serves one cluster`,
     'Use the same chroot, or run a second zookeeper-server-start with its own clientPort and dataDir.',
   );
 }
 
-function member(start: ClassicStart, clusterId: string, running: RunningNode | undefined): Placement {
+function memberPlacement(start: ClassicStartContext, clusterId: string, running: RunningNode | undefined): Placement {
   const { node, connect, directory, meta, warn, io } = start;
   const members = otherNodes(directory, io.env).filter((other) => other.clusterId === clusterId);
   checkCanJoin(start, members);
   const nodeId = nodeIdOf(start, members);
   warnOfSeparateClusters(start, clusterId);
   const controller = running ?? members.map((other) => other.node).find(isZooKeeperNode);
-  const [named = { host: '', port: 0 }] = connect.servers;
-  const address = controller?.bootstrapServers ?? keyOf(named);
+  const [firstServer = { host: '', port: 0 }] = connect.servers;
+  const address = controller?.bootstrapServers ?? addressKey(firstServer);
   if (running === undefined) warn(`no controller runs at ${address} yet; this broker waits for: ${START_CONTROLLER}`);
   else if (meta === undefined) warn(`this broker joins the cluster of the controller at ${address}`);
-  const kept = [...node.properties].filter(([name]) => !ZOOKEEPER_ERA_PROPERTY.test(name) && name !== 'broker.id');
+  const retained = [...node.properties].filter(([name]) => !ZOOKEEPER_ERA_PROPERTY.test(name) && name !== 'broker.id');
   const properties = new Map([
     ['broker.heartbeat.interval.ms', '500'],
-    ...kept,
-    ...oldListeners(start),
+    ...retained,
+    ...legacyListeners(start),
     ['process.roles', 'broker'],
     ['node.id', nodeId],
     ['controller.listener.names', CONTROLLER_LISTENER],
@@ -246,17 +255,20 @@ function member(start: ClassicStart, clusterId: string, running: RunningNode | u
   const onOpened = (): void => {
     if (running?.dataDir !== undefined) shareSettings(properties, running.dataDir);
   };
-  return { node: { properties, clusterId: node.clusterId ?? clusterId, onOpened }, note: { zooKeeper: connect.keys } };
+  return {
+    node: { properties, clusterId: node.clusterId ?? clusterId, onOpened },
+    discovery: { zooKeeper: connect.keys },
+  };
 }
 
-function classicStartOf(given: Start, properties: Properties): ClassicStart {
+function classicStartOf(context: StartContext, properties: Properties): ClassicStartContext {
   const connectText = properties.get('zookeeper.connect')?.trim() ?? '';
   const configured = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
   const id = configured === '-1' || configured === '' ? undefined : configured;
   return {
-    ...given,
-    node: { ...given.node, properties },
-    ...dataOf(given),
+    ...context,
+    node: { ...context.node, properties },
+    ...nodeStorageOf(context),
     connectText,
     connect: parseConnect(connectText),
     id,
@@ -267,7 +279,7 @@ function classicStartOf(given: Start, properties: Properties): ClassicStart {
  * Decides between KRaft and ZooKeeper mode for a file that supports both: by the existing data, else by the user's
  * edits, else by whether a controller is running.
  */
-async function staysKraft(start: ClassicStart, properties: Properties): Promise<boolean> {
+async function staysKraft(start: ClassicStartContext, properties: Properties): Promise<boolean> {
   const { meta, id, directory, connect, connectText, io } = start;
   if (meta?.get('version') === '0' || isClassicClusterId(meta?.get('cluster.id'))) return false;
   const roles = listOf(properties.get('process.roles'));
@@ -286,42 +298,45 @@ async function staysKraft(start: ClassicStart, properties: Properties): Promise<
  * Resolves to undefined for a KRaft node. Throws CommandError, before anything is written, when the broker would end up
  * in a different cluster than its config intends.
  */
-export async function placeClassicBroker(given: Start): Promise<Placement | undefined> {
-  const { properties } = given.node;
+export async function placeClassicBroker(context: StartContext): Promise<Placement | undefined> {
+  const { properties } = context.node;
   const isOptional = hasOptionalZooKeeper(properties);
-  const start = classicStartOf(given, isOptional ? withoutKraft(properties) : properties);
+  const start = classicStartOf(context, isOptional ? withoutKraft(properties) : properties);
   if (isOptional && (await staysKraft(start, properties))) return undefined;
   const { directory, meta, connectText, io } = start;
   if (meta?.get('version') === '0') {
-    throw configProblem(
+    throw invalidConfigError(
       `${directory} holds the data of a Kafka broker that used ZooKeeper, which ottla cannot read`,
       'Choose other log.dirs, or move that directory away.',
     );
   }
   const clusterId = meta?.get('cluster.id');
   if (clusterId !== undefined && !isClassicClusterId(clusterId)) {
-    const isBesideController = (await runningController(start.connect, io)) !== undefined;
-    const remedy = isBesideController ? `. To join the controller at ${connectText}, give it new log.dirs` : '';
-    return standalone(start, `${directory} holds a cluster of its own, so zookeeper.connect has no effect${remedy}`);
+    const hasController = (await runningController(start.connect, io)) !== undefined;
+    const hint = hasController ? `. To join the controller at ${connectText}, give it new log.dirs` : '';
+    return standalonePlacement(
+      start,
+      `${directory} holds a cluster of its own, so zookeeper.connect has no effect${hint}`,
+    );
   }
   const controller = await awaitController(start);
   if (clusterId !== undefined && controller !== undefined && controller.clusterId !== clusterId) {
-    throw configProblem(
+    throw invalidConfigError(
       `${directory} belongs to cluster ${clusterId}, but the controller at ${connectText} has cluster ${controller.clusterId}; its dataDir was deleted or changed`,
       "Start the controller with its former dataDir. Or delete the broker's log.dirs, with all topics, to join the new cluster.",
     );
   }
-  if (controller !== undefined && !holdsCluster(controller.dataDir ?? '', controller.clusterId)) {
-    throw configProblem(
+  if (controller !== undefined && !containsClusterData(controller.dataDir ?? '', controller.clusterId)) {
+    throw invalidConfigError(
       `the data of the controller at ${connectText} was deleted while it ran (${controller.dataDir})`,
       `Run zookeeper-server-stop, and then: ${START_CONTROLLER}`,
     );
   }
   await start.lock();
-  const joined = clusterId ?? controller?.clusterId;
-  if (joined !== undefined) return member(start, joined, controller);
-  checkIsAlone(start);
-  return standalone(
+  const joinedClusterId = clusterId ?? controller?.clusterId;
+  if (joinedClusterId !== undefined) return memberPlacement(start, joinedClusterId, controller);
+  checkCanRunStandalone(start);
+  return standalonePlacement(
     start,
     `no controller runs at zookeeper.connect=${connectText}. For several brokers, run zookeeper-server-start first`,
   );

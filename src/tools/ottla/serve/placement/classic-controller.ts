@@ -7,8 +7,8 @@ import { BROKER_SETTINGS_FILE_NAME, OWNER_ONLY } from '../../../../base/system/f
 import { BOOTSTRAP_FEATURE_LEVELS, ELR_VERSION } from '../../../../configs/features.ts';
 import { propertiesText, readPropertiesFile } from '../../../../configs/properties.ts';
 import { isClassicClusterId, newClassicClusterId } from '../../../../instances/classic-clusters.ts';
-import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
-import { dataOf, otherNodes, type Placement, type Properties, type Start } from './local-nodes.ts';
+import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
+import { nodeStorageOf, otherNodes, type Placement, type Properties, type StartContext } from './local-nodes.ts';
 
 /** The properties that a KRaft controller reads. With ZooKeeper, a broker was the controller, so they are in the brokers' files. */
 const CONTROLLER_PROPERTY =
@@ -21,9 +21,10 @@ export function shareSettings(properties: Properties, controllerDirectory: strin
   nodeFileSystem.writeFileAtomically(path, propertiesText(shared), OWNER_ONLY);
 }
 
-function warnOfNewCluster({ node, warn, io }: Start, directory: string): void {
-  const real = join(dirname(directory), 'version-2');
-  if (existsSync(real)) warn(`${real} holds the data of a real ZooKeeper, which is neither read nor changed`);
+function warnOfNewCluster({ node, warn, io }: StartContext, directory: string): void {
+  const zooKeeperDataDir = join(dirname(directory), 'version-2');
+  if (existsSync(zooKeeperDataDir))
+    warn(`${zooKeeperDataDir} holds the data of a real ZooKeeper, which is neither read nor changed`);
   const port = node.properties.get('controller.quorum.voters')?.replace(/^.*:/, '');
   const brokers = otherNodes(directory, io.env).filter(
     (other) => other.isRunning && other.node.zooKeeper?.some((key) => key.split('/')[0] === `localhost:${port}`),
@@ -33,19 +34,19 @@ function warnOfNewCluster({ node, warn, io }: Start, directory: string): void {
   warn(`this controller begins a new cluster, which these running brokers are not part of: ${names}`);
 }
 
-export function placeController(start: Start): Placement {
+export function placeController(start: StartContext): Placement {
   const { io } = start;
-  const { directory, meta } = dataOf(start);
+  const { directory, meta } = nodeStorageOf(start);
   if (meta === undefined) warnOfNewCluster(start, directory);
   else if (meta.has('cluster.id') && !isClassicClusterId(meta.get('cluster.id')))
-    throw configProblem(`${directory} holds the data of another node`, 'Choose another dataDir.');
+    throw invalidConfigError(`${directory} holds the data of another node`, 'Choose another dataDir.');
   let readSettings = (): void => {};
   return {
     node: {
       clusterId: meta === undefined ? newClassicClusterId(io.random) : undefined,
       // With eligible leader replicas, the controller's min.insync.replicas would override that of the brokers' files (KIP-966).
       featureLevels: new Map([...BOOTSTRAP_FEATURE_LEVELS].filter(([name]) => name !== ELR_VERSION)),
-      answersFourLetterCommands: true,
+      servesFourLetterCommands: true,
       // A broker shares its settings before it connects, so they are in effect before its first request.
       onConnection: () => readSettings(),
       onOpened({ config }) {

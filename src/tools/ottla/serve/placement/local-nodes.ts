@@ -5,7 +5,7 @@ import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { dataDirsOf, metaPropertiesIn } from '../../../../configs/log-dirs.ts';
 import { readPropertiesFile } from '../../../../configs/properties.ts';
 import type { LocalInstance } from '../../../../instances/instance.ts';
-import { isGone, withMembers } from '../../../../instances/instance.ts';
+import { isStaleInstance, withNamedNodes } from '../../../../instances/instance.ts';
 import { localInstances } from '../../../../instances/instances.ts';
 import type { ServeOptions } from '../../../../instances/options/broker-options.ts';
 import type { RunningNode } from '../../../../instances/running-nodes.ts';
@@ -15,7 +15,7 @@ import type { CommandContext } from '../../../framework/context.ts';
 export type Properties = ReadonlyMap<string, string>;
 
 /** The context of a starting node, before its cluster is known. */
-export interface Start {
+export interface StartContext {
   readonly node: NodeOptions;
   readonly options: ServeOptions;
   readonly io: CommandContext;
@@ -30,7 +30,7 @@ export interface Placement {
   /** The options that put the node into its cluster. `onOpened` is called in addition to the node's own. */
   readonly node?: Partial<NodeOptions>;
   /** The fields by which later nodes find this one. */
-  readonly note?: Pick<RunningNode, 'zooKeeper' | 'quorum'>;
+  readonly discovery?: Pick<RunningNode, 'zooKeeper' | 'quorum'>;
 }
 
 export interface LocalNode extends LocalInstance {
@@ -38,7 +38,10 @@ export interface LocalNode extends LocalInstance {
 }
 
 /** The real path of a node's first data directory, and the meta.properties of its first formatted one. */
-export function dataOf({ node: { properties }, io }: Start): { directory: string; meta: Properties | undefined } {
+export function nodeStorageOf({ node: { properties }, io }: StartContext): {
+  directory: string;
+  meta: Properties | undefined;
+} {
   const paths = [...dataDirsOf(properties), properties.get('metadata.log.dir') || []].flat();
   const directories = paths.map((path) => realDirectory(resolve(io.cwd, path)));
   return { directory: directories[0] ?? '', meta: directories.map(metaPropertiesIn).find(Boolean) };
@@ -46,8 +49,8 @@ export function dataOf({ node: { properties }, io }: Start): { directory: string
 
 /** The nodes that run or have data, apart from the one in `directory`. Running ones come first, and then the latest. */
 export function otherNodes(directory: string, env: NodeJS.ProcessEnv): LocalNode[] {
-  return withMembers(localInstances(env))
-    .filter((other) => other.kind === 'broker' && other.directory !== directory && !isGone(other))
+  return withNamedNodes(localInstances(env))
+    .filter((other) => other.kind === 'broker' && other.directory !== directory && !isStaleInstance(other))
     .flatMap((other) => other.nodes.flatMap(({ entry }) => (entry ? { ...other, node: entry } : [])))
     .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || b.node.startedAtMs - a.node.startedAtMs);
 }

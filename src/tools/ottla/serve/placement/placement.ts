@@ -3,7 +3,7 @@ import type { Logger } from '../../../../base/logger.ts';
 import { defaultDirectory } from '../../../../base/system/files/user-directories.ts';
 import { takeLauncherLock } from '../../../../cluster/processes/launcher-lock.ts';
 import { listOf } from '../../../../configs/properties.ts';
-import { portIn } from '../../../../instances/nodes.ts';
+import { portOfAddress } from '../../../../instances/nodes.ts';
 import type { ServeOptions } from '../../../../instances/options/broker-options.ts';
 import { isClassicBroker } from '../../../../instances/options/zookeeper-files.ts';
 import { checkNotReserved } from '../../../../instances/ports.ts';
@@ -11,9 +11,9 @@ import { startedNodes } from '../../../../instances/running-nodes.ts';
 import { dryRunNode } from '../../../../node/dry-run.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
-import type { Placement, Start } from './local-nodes.ts';
+import type { Placement, StartContext } from './local-nodes.ts';
 
-async function placementOf(start: Start): Promise<Placement> {
+async function placementOf(start: StartContext): Promise<Placement> {
   const { node, options } = start;
   if (options.isZooKeeper === true) return (await import('./classic-controller.ts')).placeController(start);
   if (isClassicBroker(node.properties, options)) {
@@ -26,20 +26,20 @@ async function placementOf(start: Start): Promise<Placement> {
   return (await import('./quorum.ts')).placeInQuorum(start);
 }
 
-async function place(start: Start): Promise<Placement> {
+async function resolvePlacement(start: StartContext): Promise<Placement> {
   const placement = await placementOf(start);
   const { env } = start.io;
   // The launcher of a cluster checks its ports itself.
   if (start.options.clusterDir !== undefined || startedNodes(env).length === 0) return placement;
   const { properties, clusterId, http } = { ...start.node, ...placement.node };
   const ports = [
-    ...listOf(properties.get('listeners')).map(portIn),
+    ...listOf(properties.get('listeners')).map(portOfAddress),
     ...(http?.registryPorts ?? []).map(({ port }) => port),
   ];
-  const { directory, meta } = (await import('./local-nodes.ts')).dataOf(start);
+  const { directory, meta } = (await import('./local-nodes.ts')).nodeStorageOf(start);
   checkNotReserved(
     ports.flatMap((port) => port || []),
-    { clusterId: placement.note && (meta?.get('cluster.id') ?? clusterId), directory },
+    { clusterId: placement.discovery && (meta?.get('cluster.id') ?? clusterId), directory },
     env,
   );
   return placement;
@@ -47,15 +47,15 @@ async function place(start: Start): Promise<Placement> {
 
 /** A dry run of {@link startInCluster}: throws the errors that can be detected in advance. */
 export async function checkInCluster(node: NodeOptions, options: ServeOptions, io: CommandContext): Promise<void> {
-  const placement = await place({ node, options, io, lock: async () => {}, warn: () => {} });
+  const placement = await resolvePlacement({ node, options, io, lock: async () => {}, warn: () => {} });
   await dryRunNode({ ...node, ...placement.node }, options.dryRun?.ownPorts ?? []);
 }
 
 /** @param setDiscovery receives the fields by which later nodes find this one, before the node is open */
 export async function startInCluster(
   node: NodeOptions,
-  context: Pick<Start, 'options' | 'io'> & { readonly logger: Logger },
-  describe: (note: Placement['note']) => void,
+  context: Pick<StartContext, 'options' | 'io'> & { readonly logger: Logger },
+  setDiscovery: (discovery: Placement['discovery']) => void,
 ): Promise<StartedNode> {
   let release = (): void => {};
   const lock = async (): Promise<void> => {
@@ -67,8 +67,8 @@ export async function startInCluster(
   };
   try {
     const warnings: string[] = [];
-    const placement = await place({ ...context, node, lock, warn: (message) => warnings.push(message) });
-    describe(placement.note);
+    const placement = await resolvePlacement({ ...context, node, lock, warn: (message) => warnings.push(message) });
+    setDiscovery(placement.discovery);
     const onOpened: NodeOptions['onOpened'] = (opened) => {
       for (const message of warnings) context.logger.warn(message);
       node.onOpened?.(opened);

@@ -4,22 +4,22 @@ import type { Clock } from '../../../../base/clock.ts';
 import { hasMetadataRecords } from '../../../../configs/log-dirs.ts';
 import { listOf } from '../../../../configs/properties.ts';
 import type { Address } from '../../../../instances/node-addresses.ts';
-import { addressOf, keyOf } from '../../../../instances/node-addresses.ts';
-import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
+import { addressKey, addressOf } from '../../../../instances/node-addresses.ts';
+import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
 import { tcpConnector } from '../../../../network/connector.ts';
 import { PeerConnection } from '../../../../network/peer-connection.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../../../protocol/messages/60-describe-cluster.ts';
 import {
-  dataOf,
   type LocalNode,
   lastPropertiesOf,
+  nodeStorageOf,
   otherNodes,
   type Placement,
   type Properties,
-  type Start,
+  type StartContext,
 } from './local-nodes.ts';
 
-const ASK_TIMEOUT_MS = 1000;
+const DESCRIBE_TIMEOUT_MS = 1000;
 const CONTROLLER_ENDPOINT = 2;
 
 function controllersIn(properties: Properties): Address[] {
@@ -38,7 +38,7 @@ function derivedId(keys: readonly string[]): string {
 }
 
 /** The cluster id of a running controller, possibly Apache Kafka's; undefined when it returns none. */
-function askController({ host, port }: Address, clock: Clock): Promise<string | undefined> {
+function fetchClusterId({ host, port }: Address, clock: Clock): Promise<string | undefined> {
   const connection = new PeerConnection({ host, port, clientId: 'ottla', connector: tcpConnector, clock });
   return new Promise((resolve) => {
     const body = { endpointType: CONTROLLER_ENDPOINT };
@@ -46,7 +46,7 @@ function askController({ host, port }: Address, clock: Clock): Promise<string | 
       describeClusterRequest,
       describeClusterResponse,
       body,
-      ASK_TIMEOUT_MS,
+      DESCRIBE_TIMEOUT_MS,
       ({ response }) => {
         connection.close();
         resolve(response?.clusterId || undefined);
@@ -57,11 +57,16 @@ function askController({ host, port }: Address, clock: Clock): Promise<string | 
 }
 
 /** The address keys of a node's configured controllers, and of its own controller listeners. */
-function quorumKeys(properties: Properties): { named: string[]; own: string[] } {
+function quorumKeys(properties: Properties): { configured: string[]; local: string[] } {
   const names = listOf(properties.get('controller.listener.names')?.toUpperCase());
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
-  const own = listeners.filter((listener) => names.includes(listener.replace(/:.*/s, '').toUpperCase()));
-  return { named: controllersIn(properties).map(keyOf), own: own.map((listener) => keyOf(addressOf(listener))) };
+  const controllerListeners = listeners.filter((listener) =>
+    names.includes(listener.replace(/:.*/s, '').toUpperCase()),
+  );
+  return {
+    configured: controllersIn(properties).map(addressKey),
+    local: controllerListeners.map((listener) => addressKey(addressOf(listener))),
+  };
 }
 
 /**
@@ -69,27 +74,27 @@ function quorumKeys(properties: Properties): { named: string[]; own: string[] } 
  * broker with metadata does not count: new controllers with its id would make it delete its partitions.
  */
 function knownId(peers: readonly LocalNode[], nodeId: string, isOnlyVoter: boolean): string | undefined {
-  const isComplete = ({ clusterId }: LocalNode): boolean =>
+  const hasOurNodeId = ({ clusterId }: LocalNode): boolean =>
     peers.some((other) => other.clusterId === clusterId && String(other.node.nodeId) === nodeId);
-  const counts = (peer: LocalNode): boolean =>
-    (peer.isRunning || !isComplete(peer)) &&
+  const isEligible = (peer: LocalNode): boolean =>
+    (peer.isRunning || !hasOurNodeId(peer)) &&
     (peer.node.roles.includes('controller') ? !isOnlyVoter : !peer.dataDirs.some(hasMetadataRecords));
-  return peers.find(counts)?.clusterId;
+  return peers.find(isEligible)?.clusterId;
 }
 
-export async function placeInQuorum(start: Start): Promise<Placement> {
+export async function placeInQuorum(start: StartContext): Promise<Placement> {
   const { node, options, io } = start;
   const { properties, initialControllers } = node;
-  const { named, own } = quorumKeys(properties);
-  const note = { quorum: [...new Set([...named, ...own])] };
-  const { directory, meta } = dataOf(start);
-  if (meta !== undefined || node.clusterId !== undefined) return { note };
+  const { configured, local } = quorumKeys(properties);
+  const discovery = { quorum: [...new Set([...configured, ...local])] };
+  const { directory, meta } = nodeStorageOf(start);
+  if (meta !== undefined || node.clusterId !== undefined) return { discovery };
   const roles = listOf(properties.get('process.roles') ?? 'broker,controller');
   const nodeId = properties.get('node.id') ?? properties.get('broker.id') ?? '1';
-  const voters = initialControllers?.map(keyOf) ?? named;
+  const voters = initialControllers?.map(addressKey) ?? configured;
   const isStatic = initialControllers !== undefined || Boolean(properties.get('controller.quorum.voters'));
   const isOnlyVoter =
-    roles.includes('controller') && (isStatic ? voters.length === 1 : named.every((key) => own.includes(key)));
+    roles.includes('controller') && (isStatic ? voters.length === 1 : configured.every((key) => local.includes(key)));
   await start.lock();
   const keysOf = (other: LocalNode) => other.node.quorum ?? Object.values(quorumKeys(lastPropertiesOf(other))).flat();
   const peers = otherNodes(directory, io.env).filter((other) => keysOf(other).some((key) => voters.includes(key)));
@@ -97,21 +102,28 @@ export async function placeInQuorum(start: Start): Promise<Placement> {
   // Nearly all single nodes name the same voter, and two clusters on this machine must not share an id.
   const isTaken = (isOnlyVoter && roles.includes('broker')) || peers.some(({ clusterId }) => clusterId === derived);
   const newId = isTaken ? undefined : derived;
-  if (isOnlyVoter) return { node: { clusterId: knownId(peers, nodeId, true) ?? newId }, note };
-  const ask = async (): Promise<string | undefined> => {
+  if (isOnlyVoter) return { node: { clusterId: knownId(peers, nodeId, true) ?? newId }, discovery };
+  const queryControllers = async (): Promise<string | undefined> => {
     const name = listOf(properties.get('controller.listener.names'))[0] ?? 'CONTROLLER';
-    const isProtected = listOf(properties.get('listener.security.protocol.map')).some((pair) =>
+    const isSecured = listOf(properties.get('listener.security.protocol.map')).some((pair) =>
       pair.startsWith(`${name}:S`),
     );
-    const controllers = isProtected ? [] : controllersIn(properties).filter((address) => !own.includes(keyOf(address)));
-    return (await Promise.all(controllers.map((address) => askController(address, io.clock)))).find(Boolean);
+    const controllers = isSecured
+      ? []
+      : controllersIn(properties).filter((address) => !local.includes(addressKey(address)));
+    return (await Promise.all(controllers.map((address) => fetchClusterId(address, io.clock)))).find(Boolean);
   };
-  const found = (await ask()) ?? knownId(peers, nodeId, false);
-  if (found === undefined && roles.includes('controller') && !isStatic && named.some((key) => own.includes(key))) {
-    throw configProblem(
+  const found = (await queryControllers()) ?? knownId(peers, nodeId, false);
+  if (
+    found === undefined &&
+    roles.includes('controller') &&
+    !isStatic &&
+    configured.some((key) => local.includes(key))
+  ) {
+    throw invalidConfigError(
       `${directory} is not formatted, and controller.quorum.bootstrap.servers does not tell the first voters of a new cluster`,
       `List them in controller.quorum.voters, as ID@HOST:PORT. Or format each node with one cluster id:\n  kafka-storage format -t ID -c ${options.configFile ?? 'FILE'} --initial-controllers ...`,
     );
   }
-  return { node: { clusterId: found ?? newId }, note };
+  return { node: { clusterId: found ?? newId }, discovery };
 }

@@ -8,11 +8,11 @@ import { tool as start } from '../../../../../src/tools/kafka/server-start/comma
 import { tool as stop } from '../../../../../src/tools/kafka/server-stop/command.ts';
 import {
   BackgroundProcess,
+  createTempDir,
   freePort,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
 
@@ -20,13 +20,13 @@ let folder: string;
 let env: NodeJS.ProcessEnv;
 let port: number;
 beforeEach(async () => {
-  folder = temporaryFolder();
+  folder = createTempDir();
   env = { ...process.env, XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder, LOG_DIR: undefined };
   port = await freePort();
 });
 afterEach(async () => {
   await runCaptured(stop, [], { env });
-  removeFolder(folder);
+  removeTempDir(folder);
 });
 
 function properties(...more: string[]): string {

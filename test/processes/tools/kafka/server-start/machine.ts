@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { localInstances } from '../../../../../src/instances/instances.ts';
-import { ottla, removeFolder, temporaryFolder } from '../../../../support/processes.ts';
+import { createTempDir, ottla, removeTempDir } from '../../../../support/processes.ts';
 
 export function newMachine() {
-  const cwd = temporaryFolder();
+  const cwd = createTempDir();
   const env = { ...process.env, XDG_DATA_HOME: cwd, LOCALAPPDATA: cwd, TMPDIR: cwd, LOG_DIR: undefined };
   const attempt = (line: string, input = '') => {
     const [tool = '', ...args] = line.split(' ');
@@ -15,7 +15,7 @@ export function newMachine() {
   onTestFinished(async () => {
     await attempt('kafka-server-stop');
     await attempt('zookeeper-server-stop');
-    removeFolder(cwd);
+    removeTempDir(cwd);
   });
   return {
     cwd,

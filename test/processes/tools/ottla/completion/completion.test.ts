@@ -3,22 +3,22 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { candidatesFor } from '../../../../../src/tools/ottla/completion/candidates.ts';
 import { command as groups } from '../../../../../src/tools/ottla/groups/command.ts';
 import {
+  createTempDir,
   isInstalled,
   ottla,
-  removeFolder,
+  removeTempDir,
   repository,
   run,
   type ServedBroker,
   serve,
-  temporaryFolder,
 } from '../../../../support/processes.ts';
-import { IS_WINDOWS, withOwnInstances } from '../../../../support/system.ts';
+import { IS_WINDOWS, isolatedInstancesEnv } from '../../../../support/system.ts';
 import { runCaptured, TestIo } from '../../../../support/tool-io.ts';
 
 let broker: ServedBroker;
 let env: Record<string, string>;
 beforeAll(async () => {
-  env = withOwnInstances(temporaryFolder());
+  env = isolatedInstancesEnv(createTempDir());
   broker = await serve(['--topic', 'orders', '--topic', 'audit'], { env });
   // The second name must never reach a command line.
   for (const group of ['billing', 'b; $(date)']) {
@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await broker.stop();
-  removeFolder(env['TMPDIR'] ?? '');
+  removeTempDir(env['TMPDIR'] ?? '');
 });
 
 async function wordsFor(...line: string[]): Promise<string[]> {

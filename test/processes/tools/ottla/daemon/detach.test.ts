@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandLineOf } from '../../../../../src/base/system/processes/proc-files.ts';
-import { readRecords, writeRecord } from '../../../../../src/instances/instance-records.ts';
+import { readInstanceRecords, writeInstanceRecord } from '../../../../../src/instances/instance-records.ts';
 import { command as serve } from '../../../../../src/tools/ottla/serve/command.ts';
 import { BackgroundProcess, freePort, repository } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
@@ -66,7 +66,7 @@ test('a start says that it cannot write its log or its lock', async () => {
 
 test('a broker of an earlier release is not offered a start by name, which would lack its options', async () => {
   await user.detach('--name', 'shop');
-  for (const record of readRecords(user.env)) writeRecord({ ...record, start: undefined }, user.env);
+  for (const record of readInstanceRecords(user.env)) writeInstanceRecord({ ...record, start: undefined }, user.env);
   expect((await user.run('stop')).stdout).toContain('repeat its command line');
 });
 

@@ -3,11 +3,11 @@ import { afterEach, beforeEach, expect } from 'vitest';
 import { ottlaWith } from '../../../../support/ottla.ts';
 import {
   BackgroundProcess,
-  type Finished,
+  createTempDir,
   ottla,
-  removeFolder,
+  type ProcessResult,
+  removeTempDir,
   repository,
-  temporaryFolder,
 } from '../../../../support/processes.ts';
 
 interface Row {
@@ -31,14 +31,14 @@ export class User {
 
   constructor() {
     beforeEach(() => {
-      const folder = temporaryFolder();
+      const folder = createTempDir();
       this.folder = folder;
       this.env = { ...process.env, XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder, LOG_DIR: undefined };
     });
     afterEach(async () => {
       const names = (await this.rows()).map(({ name }) => name);
       if (names.length > 0) await this.run('stop', ...names);
-      removeFolder(this.folder);
+      removeTempDir(this.folder);
     });
   }
 
@@ -61,7 +61,7 @@ export class User {
     return new BackgroundProcess(process.execPath, args, { env: this.env, cwd: this.folder });
   }
 
-  spawn(words: readonly string[], input = '', tool = 'ottla'): Promise<Finished> {
+  spawn(words: readonly string[], input = '', tool = 'ottla'): Promise<ProcessResult> {
     return ottla(tool, words, { env: this.env, cwd: this.folder, input });
   }
 

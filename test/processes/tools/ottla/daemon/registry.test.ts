@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { runtimeDirectories } from '../../../../../src/base/system/files/runtime-directory.ts';
 import { userTemporaryDirectory } from '../../../../../src/base/system/files/user-directories.ts';
 import { repository } from '../../../../support/processes.ts';
-import { IS_WINDOWS, withTemporaryFolder } from '../../../../support/system.ts';
+import { IS_WINDOWS, tempDirEnv } from '../../../../support/system.ts';
 import { User } from './harness.ts';
 
 const user = new User();
@@ -21,7 +21,7 @@ function change(path: string, fields: object): void {
 /** Continues in a shell with an empty temporary directory. */
 function changeTemporaryDirectory(name: string): void {
   mkdirSync(user.path(name));
-  user.env = { ...user.env, ...withTemporaryFolder(user.path(name)) };
+  user.env = { ...user.env, ...tempDirEnv(user.path(name)) };
 }
 
 async function startCluster(): Promise<string> {
