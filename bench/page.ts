@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import type { ConnectionInfo } from '../src/broker/listeners/connection-info.ts';
 import type { Partition } from '../src/broker/partitions/partition.ts';
-import { ProducerHistory } from '../src/broker/partitions/writer-history.ts';
+import { ProducerHistory } from '../src/broker/partitions/producer-history.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { openPage, startBrowser } from '../test/support/browser.ts';
 import { repository, run } from '../test/support/processes.ts';

@@ -7,7 +7,7 @@ import { Container } from '../src/cluster/compose/container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../src/cluster/compose/container/image-variables.ts';
 import { clusterIdVariable } from '../src/cluster/compose/container/images.ts';
 import { passwordOf, secretsOfImage } from '../src/cluster/compose/container/key-stores.ts';
-import { AUTHORIZERS } from '../src/cluster/compose/container/protection.ts';
+import { AUTHORIZERS } from '../src/cluster/compose/container/security.ts';
 import { endpointsOf } from '../src/cluster/compose/planning/listeners.ts';
 import { topicsOfVariable } from '../src/cluster/compose/planning/topics.ts';
 import { splitWords } from '../src/cluster/compose/shell/shell.ts';

@@ -2,7 +2,7 @@
 import { SCRAM_MODULE } from '../../src/security/sasl/jaas.ts';
 import { freePort } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
-import { addScramUser, scramAuthenticate } from '../../test/support/raw-login.ts';
+import { addScramUser, scramAuthenticate } from '../../test/support/raw-sasl.ts';
 import { median, type Row, type System, startBroker, systems } from '../support.ts';
 
 const LOGINS = 1000;

@@ -2,7 +2,7 @@
 import type { Call } from '../../src/control/call.ts';
 import { CALLS } from '../../src/control/calls.ts';
 import { HTTP_STATUS_BY_ERROR } from '../../src/control/http/errors.ts';
-import { TEST_API_PATH } from '../../src/http/answer.ts';
+import { TEST_API_PATH } from '../../src/http/route.ts';
 import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
 import { ERROR_CODES } from '../../src/tools/framework/error.ts';
 import { code, prose, table } from './markdown.ts';

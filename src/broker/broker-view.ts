@@ -20,7 +20,7 @@ import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
 import type { StorageDamage } from './partitions/storage-damage.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
-import type { ProduceStats } from './partitions/writer-history.ts';
+import type { ProduceStats } from './partitions/producer-history.ts';
 import type { RecentView } from './recent-view.ts';
 import type { UnwrittenRecords } from './requests/rejections/rejected-writes.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';

@@ -1,5 +1,5 @@
 import type { NodeContext } from './config/node-context.ts';
-import type { NodeComponents } from './node-parts.ts';
+import type { NodeComponents } from './node-components.ts';
 import { Forwarder } from './peers/forwarder.ts';
 import { ClusterView } from './requests/cluster-view.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';

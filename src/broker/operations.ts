@@ -4,9 +4,9 @@
  * wire format.
  */
 
-import { type BrokerDiagnostics, collectDiagnostics, type DiagnosticsRequest } from './account/account-view.ts';
+import { type BrokerDiagnostics, collectDiagnostics, type DiagnosticsRequest } from './account/consumption-view.ts';
 import type { NodeContext } from './config/node-context.ts';
-import type { FaultInjector } from './faults/faults.ts';
+import type { FaultInjector } from './faults/fault-injector.ts';
 import { faultOperations } from './faults/operations.ts';
 import type { FaultOperations, SavedRule } from './faults/types.ts';
 import { type CoordinatorOperations, coordinatorOperations } from './force/coordinator-operations.ts';
@@ -16,14 +16,14 @@ import {
   StaleMembers,
   type StaleMembersInput,
   type SuspectMembers,
-} from './force/yielding-members.ts';
+} from './force/stale-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
-import type { NodeComponents } from './node-parts.ts';
+import type { NodeComponents } from './node-components.ts';
 import { type StateView, viewState } from './state-view.ts';
 
-export type * from './account/account-view.ts';
+export type * from './account/consumption-view.ts';
 export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
-export type { SuspectMembers } from './force/yielding-members.ts';
+export type { SuspectMembers } from './force/stale-members.ts';
 export type * from './state-view.ts';
 
 interface BrokerHealth {

@@ -2,7 +2,7 @@
 import { type SampleSeries, stepOf } from '../base/recent-values.ts';
 import type { OffsetSlot } from '../groups/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
-import type { NodeComponents } from './node-parts.ts';
+import type { NodeComponents } from './node-components.ts';
 import type { LeaderChange } from './partitions/recent-traffic.ts';
 
 /** The first and the last step of a query. */

@@ -2,18 +2,18 @@
  * All cluster state that a test can change, as one broker sees it. The test API takes and restores snapshots from it.
  */
 import { INTERNAL_TOPICS } from '../base/internal-topics.ts';
-import { classifyClient } from '../base/own-clients.ts';
+import { classifyClient } from '../base/client-ids.ts';
 import { type AnyGroup, findGroup, membersOf } from '../groups/forced.ts';
 import type { GroupShard } from '../groups/shard.ts';
 import type { MetadataImage } from '../metadata/metadata-image.ts';
 import { isReassigning } from '../metadata/partition-registration.ts';
 import type { Acl } from '../protocol/acls.ts';
 import type { NodeContext } from './config/node-context.ts';
-import type { FaultInjector } from './faults/faults.ts';
+import type { FaultInjector } from './faults/fault-injector.ts';
 import type { SavedRule } from './faults/types.ts';
 import { type PartitionView, servedHighWatermark } from './force/log-operations.ts';
-import type { StaleMembers } from './force/yielding-members.ts';
-import type { NodeComponents } from './node-parts.ts';
+import type { StaleMembers } from './force/stale-members.ts';
+import type { NodeComponents } from './node-components.ts';
 
 export interface TopicLayout {
   readonly name: string;

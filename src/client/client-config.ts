@@ -3,7 +3,7 @@ import { configError } from '../network/errors.ts';
 import { CONNECT_TO_SETTING, parseTunnels, type Tunnel } from '../network/tunnels.ts';
 import { type ConfigDefinitions, ConfigValues, invalidValueError } from './config-parser.ts';
 import { normalizeAddresses } from './connections/bootstrap.ts';
-import { THROTTLED_TIMEOUT_SETTING } from './own-defaults.ts';
+import { THROTTLED_TIMEOUT_SETTING } from './timeout-defaults.ts';
 
 export type ClientKind = 'admin' | 'producer' | 'consumer';
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';

@@ -6,7 +6,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { isRetriable, PeerError, timeoutError } from '../network/errors.ts';
 import type { KafkaClient } from './client.ts';
-import { findClientSideCause } from './connections/obstacles.ts';
+import { findClientSideCause } from './connections/client-side-causes.ts';
 import { partitionName } from './types.ts';
 
 /** The part of the cluster that an operation depends on. */

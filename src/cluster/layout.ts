@@ -18,7 +18,7 @@ import {
 import { defaultDirectory, NO_HOME_TEXT } from '../base/system/files/user-directories.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { hasMetadataRecords } from '../configs/log-dirs.ts';
-import type { SecurityFlags } from '../security/setup/choice.ts';
+import type { SecurityFlags } from '../security/setup/security-options.ts';
 
 /** A node's role, as in `process.roles`. */
 export type NodeRole = 'broker' | 'controller';

@@ -8,7 +8,7 @@ import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { diskProblem, toLogDirInfo } from '../inspect/problems/facts.ts';
+import { diskProblem, toLogDirInfo } from '../inspect/problems/cluster-health.ts';
 import type { Cluster } from './cluster.ts';
 import { nodeAdminClient } from './cluster-client.ts';
 import { countControllers } from './faults/unavailable-nodes.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { splitConfigPairs } from '../base/text/lists.ts';
-import { explainConfigValue, normalizeConfigValue, validateConfigValue } from '../base/text/plain-value.ts';
+import { explainConfigValue, normalizeConfigValue, validateConfigValue } from '../base/text/config-values.ts';
 
 /** A topic to create before the broker is ready. */
 export interface TopicSpec {

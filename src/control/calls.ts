@@ -7,7 +7,7 @@ import { NODE_CALLS } from './nodes.ts';
 import { RECORD_CALLS } from './records/calls.ts';
 import { SEED_CALLS } from './seeds/calls.ts';
 import type { Session } from './session.ts';
-import { BROKER_CALLS } from './state-calls.ts';
+import { BROKER_CALLS } from './broker-calls.ts';
 import { SNAPSHOT_CALLS } from './states/calls.ts';
 import { TOPIC_CALLS } from './topics.ts';
 

@@ -7,7 +7,7 @@ import type { KafkaClient } from '../client/index.ts';
 import { addPartitions, type ConfigChanges, type PartitionCounts, setConfigs } from '../operations/alter-steps.ts';
 import { planCheckedGroupDeletion } from '../operations/delete-groups.ts';
 import { planCheckedTopicDeletion } from '../operations/delete-topics.ts';
-import { fetchTopics } from '../operations/facts.ts';
+import { fetchTopics } from '../operations/cluster-checks.ts';
 import { type ChangeFailure, type ItemResult, resourceReport, throwUnlessDone } from '../operations/outcome.ts';
 import type { Session } from './session.ts';
 

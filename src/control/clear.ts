@@ -10,9 +10,9 @@ import { FullDiskError, findFullDisks, freeDiskSpace } from './records/full-disk
 import { removeOwnedRecords, removeRecords } from './records/removal.ts';
 import { removePendingMarker } from './seeds/keeping/pending.ts';
 import type { Session } from './session.ts';
-import { withClusterLock } from './turns.ts';
-import { abortOwnedTransactions, clearOwnedGroups } from './use/own-groups.ts';
-import { needsOttlaBrokerError } from './use/refusal.ts';
+import { withClusterLock } from './cluster-lock.ts';
+import { abortOwnedTransactions, clearOwnedGroups } from './use/owned-groups.ts';
+import { needsOttlaBrokerError } from './use/unsupported.ts';
 
 /** A cluster needs up to 9 s to notice a killed broker, and then its partitions and groups move. */
 const FAILOVER_TIMEOUT = { timeoutMs: 30_000 };

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { KafkaError } from '../base/kafka-error.ts';
 import { clientProperties, librdkafkaProperties } from '../security/setup/client-settings.ts';
-import type { TestCluster } from './target.ts';
+import type { TestCluster } from './test-cluster.ts';
 
 /** The bootstrap servers, credentials and CA certificate, in the forms that clients take. */
 export interface ClientOptions {

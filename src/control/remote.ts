@@ -8,9 +8,9 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerOperations } from '../broker/operations.ts';
 import type { Diagnosis } from '../doctor/types.ts';
 import { getJson, type HttpTarget, sendRequest } from '../http/client.ts';
-import type { DiagnosticsSource } from '../inspect/accounts.ts';
+import type { DiagnosticsSource } from '../inspect/diagnostics.ts';
 import { hasReason } from '../network/errors.ts';
-import type { AsyncOperations, BrokerHandle } from './target.ts';
+import type { AsyncOperations, BrokerHandle } from './test-cluster.ts';
 
 export const OPERATIONS_PATH = '/_/steer/';
 /** The header with which a cluster's launcher authenticates. */

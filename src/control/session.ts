@@ -1,11 +1,11 @@
 import { type Clock, systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { TEST_API_CLIENT_ID, withClientId } from '../base/own-clients.ts';
+import { TEST_API_CLIENT_ID, withClientId } from '../base/client-ids.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
-import { withClientDefaults } from '../client/own-defaults.ts';
+import { withClientDefaults } from '../client/timeout-defaults.ts';
 import { countControllers } from '../cluster/faults/unavailable-nodes.ts';
 import { withCause } from '../inspect/cause.ts';
-import type { TestCluster } from './target.ts';
+import type { TestCluster } from './test-cluster.ts';
 
 const API_TIMEOUT_MS = 10_000;
 /** Short, so that a request to a paused broker soon fails over to another. */

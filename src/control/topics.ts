@@ -14,8 +14,8 @@ import { throwUnlessDone } from '../operations/outcome.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { withOutcome } from './changes.ts';
 import { flag, integerField, mapOf, name, WARNINGS } from './fields.ts';
-import type { TestCluster } from './target.ts';
-import { expandTopicShorthand } from './topic-form.ts';
+import type { TestCluster } from './test-cluster.ts';
+import { expandTopicShorthand } from './topic-shorthand.ts';
 import { claimTopics, createOwnedTopics, deleteOwnedTopics, listOwnedTopics } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;

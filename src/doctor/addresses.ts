@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
-import { PROBE_ID } from '../base/own-clients.ts';
+import { PROBE_ID } from '../base/client-ids.ts';
 import { withTimeout } from '../base/waiting/deadline.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { isLoopback } from '../http/addresses.ts';

@@ -4,14 +4,14 @@ import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { effectiveTimeoutMs, raiseMinTimeout } from '../client/admin/snapshot.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { ALL_ALLOWED, type AuthorizedOperations, getAuthorizedOperations } from '../client/refusals/allowed.ts';
+import { ALL_ALLOWED, type AuthorizedOperations, getAuthorizedOperations } from '../client/refusals/authorized-operations.ts';
 import { ignoreKafkaError, resultOf } from '../client/results.ts';
-import { isOnlyController, type LogDirInfo, ROLE_CONFIGS, readNodes, toLogDirInfo } from '../inspect/problems/facts.ts';
+import { isOnlyController, type LogDirInfo, ROLE_CONFIGS, readNodes, toLogDirInfo } from '../inspect/problems/cluster-health.ts';
 import { probeFencedBrokers } from '../inspect/problems/fenced.ts';
-import { findUnresponsive } from '../inspect/silent-brokers.ts';
+import { findUnresponsive } from '../inspect/unresponsive-brokers.ts';
 import { readAllTopics, type TopicInfo } from '../inspect/topics.ts';
 import { PeerError } from '../network/errors.ts';
-import type { ClusterHealth, DoctorOptions } from './facts.ts';
+import type { ClusterHealth, DoctorOptions } from './context.ts';
 import { gapIf, TIMED_OUT } from './gaps.ts';
 
 /** A broker counts as unresponsive after this time. Elections take less. */

@@ -11,7 +11,7 @@ import {
   DEAD_LETTERS_ENABLE,
   type DoctorGroupInfo,
   type ShareGroupSettings,
-} from './facts.ts';
+} from './context.ts';
 import { isUnauthorized } from './unauthorized.ts';
 
 /** The number of groups or partitions in one request of a doctor that runs repeatedly, so that no request keeps a broker busy. */

@@ -1,7 +1,7 @@
 /** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
 import { groupBy } from '../client/admin/by-topic.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
-import { formatList, nameText } from '../inspect/words.ts';
+import { formatList, nameText } from '../inspect/format.ts';
 import { sortBySeverity } from './diagnosis.ts';
 import { findingOf } from './rule.ts';
 import { BEYOND_LOG_END } from './rules/records.ts';

@@ -1,6 +1,6 @@
 /** The data that the doctor could not collect. Rules that need it count as not checked. */
-import { formatList, nameText } from '../inspect/words.ts';
-import type { RuleContext } from './facts.ts';
+import { formatList, nameText } from '../inspect/format.ts';
+import type { RuleContext } from './context.ts';
 import { type DataSource, findingOf } from './rule.ts';
 import type { Finding } from './types.ts';
 

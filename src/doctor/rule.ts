@@ -1,5 +1,5 @@
 import { type OptionalSuggestion, suggest } from '../inspect/suggestion.ts';
-import type { DoctorGroupInfo, RuleContext } from './facts.ts';
+import type { DoctorGroupInfo, RuleContext } from './context.ts';
 import type { Finding } from './types.ts';
 
 /**

@@ -4,7 +4,7 @@ import { formatCount, pluralize } from '../base/text/counts.ts';
 import { durationText } from '../base/text/durations.ts';
 import { comparePartitions, partitionName } from '../client/types.ts';
 import { getJson, type HttpTarget } from '../http/client.ts';
-import { nameText } from '../inspect/words.ts';
+import { nameText } from '../inspect/format.ts';
 import { memberName } from './member-name.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from './types.ts';
 

@@ -26,7 +26,7 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponseInput,
 } from '../protocol/messages/68-consumer-group-heartbeat.ts';
-import { errorResponse, errorResponseWithMessage, withNullableProtocolName } from './answers.ts';
+import { errorResponse, errorResponseWithMessage, withNullableProtocolName } from './responses.ts';
 import { describeClassicGroup } from './classic/describe.ts';
 import { type ConsumerGroupDescription, describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat, validateHeartbeat } from './consumer/heartbeat.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { pluralize } from '../base/text/counts.ts';
-import { GroupHistories } from './group-accounts.ts';
+import { GroupHistories } from './group-history.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 

@@ -5,7 +5,7 @@ import type { Random } from '../base/random.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { AppendRecords } from '../coordinator/types.ts';
 import type { Persister } from '../share/persister.ts';
-import type { MemberConnection } from './group-accounts.ts';
+import type { MemberConnection } from './group-history.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 
 /** Data about a request besides its body. The broker's RequestContext has these fields. */

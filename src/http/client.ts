@@ -1,6 +1,6 @@
 import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../base/clock.ts';
-import { USER_AGENT } from '../base/own-clients.ts';
+import { USER_AGENT } from '../base/client-ids.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
@@ -11,7 +11,7 @@ import type { Settings } from '../network/settings.ts';
 import { tlsWhenConnected } from '../network/tls/pending-stream.ts';
 import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../network/tunnels.ts';
 import { isLoopback } from './addresses.ts';
-import { REJECTION_HEADER, type RejectionKind } from './answer.ts';
+import { REJECTION_HEADER, type RejectionKind } from './route.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
 

@@ -5,7 +5,7 @@
 
 import type { OutgoingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
-import { isPrivatePath, isTestApiPath, type RequestHead } from './answer.ts';
+import { isPrivatePath, isTestApiPath, type RequestHead } from './route.ts';
 
 /** Names that always mean this machine, also from a container. */
 const LOCAL_NAMES: ReadonlySet<string> = new Set(['localhost', 'host.docker.internal', 'gateway.docker.internal']);

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock, Timer } from '../base/clock.ts';
-import type { EventStream } from './answer.ts';
+import type { EventStream } from './route.ts';
 
 /** A browser that has left this much unread gets no more events until it has read them. */
 const MAX_UNREAD_BYTES = 1024 * 1024;

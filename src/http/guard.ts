@@ -4,8 +4,8 @@ import type { HttpGateway } from '../broker/http-gateway.ts';
 import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
 import { type KafkaPrincipal, principalText } from '../security/principal.ts';
 import type { Credentials } from '../security/sasl/mechanism.ts';
-import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './answer.ts';
-import { type AuthenticatorOptions, type AuthPeer, credentialsOf, HttpAuthenticator } from './logins.ts';
+import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './route.ts';
+import { type AuthenticatorOptions, type AuthPeer, credentialsOf, HttpAuthenticator } from './authenticator.ts';
 import type { AccessRule, Mount, Peer } from './mount.ts';
 
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };

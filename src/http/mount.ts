@@ -1,6 +1,6 @@
 import type { ConnectionView, DeniedPermission } from '../broker/broker-view.ts';
 import type { Operation, ResourceType } from '../protocol/acls.ts';
-import type { CheckedRequest, HttpResult, RequestHead } from './answer.ts';
+import type { CheckedRequest, HttpResult, RequestHead } from './route.ts';
 
 /** A set of URL paths with an access rule and a handler. `MOUNTS` lists those of a broker. */
 export interface Mount {

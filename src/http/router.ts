@@ -1,4 +1,4 @@
-import { type CheckedRequest, HttpError, type HttpResult, type Route } from './answer.ts';
+import { type CheckedRequest, HttpError, type HttpResult, type Route } from './route.ts';
 
 interface CompiledRoute {
   readonly route: Route;

@@ -1,7 +1,7 @@
 /** Diagnoses why a request failed or is blocked, by probing the cluster. Works with any Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/client.ts';
-import { findClientSideCause } from '../client/connections/obstacles.ts';
+import { findClientSideCause } from '../client/connections/client-side-causes.ts';
 import { failedWaitOf, Wait } from '../client/waits.ts';
 import { hasReason, isRetriable, PeerError } from '../network/errors.ts';
 import type { Reason } from './problems/reasons.ts';
@@ -22,7 +22,7 @@ export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason
   if (knownCause !== undefined) return knownCause;
   const [{ mayBeExplained, reasonFor, topicsFor }, { probeCluster }] = await Promise.all([
     import('./problems/reasons.ts'),
-    import('./problems/survey.ts'),
+    import('./problems/probe.ts'),
   ]);
   if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
   const probe = await probeCluster(client, topicsFor(wait));

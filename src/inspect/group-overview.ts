@@ -2,12 +2,12 @@
 import { type GroupListing, listGroups } from '../client/admin/groups/list-groups.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { successfulResults } from '../client/results.ts';
-import { topicsOfGroup } from './account/account.ts';
-import type { RecordCounts } from './account/kinds.ts';
+import { topicsOfGroup } from './account/consumption.ts';
+import type { RecordCounts } from './account/types.ts';
 import { type ConsumptionTotals, totalsOf } from './account/totals.ts';
 import { type GroupInfo, readListedGroups } from './groups.ts';
-import { readLogMetadata } from './log-survey.ts';
-import { availablePartitions, type InitialMetadata, unresponsiveText } from './silent-brokers.ts';
+import { readLogMetadata } from './log-metadata.ts';
+import { availablePartitions, type InitialMetadata, unresponsiveText } from './unresponsive-brokers.ts';
 import type { GroupObserver } from './status/observer.ts';
 import type { GroupStatus } from './status/types.ts';
 import { missingOffsetsReason, reasonOf, type Unavailable, unavailableField } from './unavailable.ts';

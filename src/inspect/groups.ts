@@ -22,7 +22,7 @@ import {
   type TopicPartition,
 } from '../client/index.ts';
 import { resultOf } from '../client/results.ts';
-import type { PartitionConsumption } from './account/kinds.ts';
+import type { PartitionConsumption } from './account/types.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
 

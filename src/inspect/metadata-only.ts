@@ -1,7 +1,7 @@
 /** Traffic to a remote cluster may be slow or cost money. A metadata-only client counts by offsets, and fetches no records. */
 import { listOffsetsAt } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient, TopicPartition } from '../client/index.ts';
-import type { AuthorizedOperations } from '../client/refusals/allowed.ts';
+import type { AuthorizedOperations } from '../client/refusals/authorized-operations.ts';
 import { ignoreKafkaError, successfulResults } from '../client/results.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import type { TopicInfo } from './topics.ts';

@@ -7,16 +7,16 @@ import { byTopic } from '../client/admin/by-topic.ts';
 import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import type { ConfigEntry } from '../client/admin/configs.ts';
 import { type KafkaClient, partitionName } from '../client/index.ts';
-import { getAuthorizedOperations } from '../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../client/refusals/authorized-operations.ts';
 import { successfulResults } from '../client/results.ts';
-import { topicsOfGroup } from './account/account.ts';
+import { topicsOfGroup } from './account/consumption.ts';
 import { type ConsumptionTotals, totalsOf } from './account/totals.ts';
-import { NO_DIAGNOSTICS } from './accounts.ts';
+import { NO_DIAGNOSTICS } from './diagnostics.ts';
 import { readVisibleGroups, visibleGroups } from './group-overview.ts';
 import type { GroupInfo } from './groups.ts';
-import { type LogMetadata, readLogMetadata } from './log-survey.ts';
+import { type LogMetadata, readLogMetadata } from './log-metadata.ts';
 import { isMetadataOnly } from './metadata-only.ts';
-import { availablePartitions, type InitialMetadata, readInitialMetadata } from './silent-brokers.ts';
+import { availablePartitions, type InitialMetadata, readInitialMetadata } from './unresponsive-brokers.ts';
 import { GroupObserver, type Observation } from './status/observer.ts';
 import { sumOf } from './status/offset-history.ts';
 import type { GroupStatus } from './status/types.ts';
@@ -29,7 +29,7 @@ import {
   type Unavailable,
   unavailableField,
 } from './unavailable.ts';
-import { nameText } from './words.ts';
+import { nameText } from './format.ts';
 
 /** A group that reads a topic. */
 export interface TopicGroup extends ConsumptionTotals {

@@ -7,7 +7,7 @@ import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { realDirectory } from '../base/system/files/real-directory.ts';
 import { isUserFile, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import { findProcess } from '../base/system/processes/process-identity.ts';
-import { readTestApiPermission } from '../cluster/control-permission.ts';
+import { readTestApiPermission } from '../cluster/test-api-permission.ts';
 import { ClusterLayout, launcherAddress, portsOf, webUiUrlOf } from '../cluster/layout.ts';
 import { NodeProcess } from '../cluster/processes/node-process.ts';
 import type { ClusterOptions, InstanceNode } from './instance.ts';

@@ -26,7 +26,7 @@ import {
   writeRuntimeState,
 } from '../base/system/files/runtime-directory.ts';
 import { defaultDirectory, isPrivateDirectory, userTemporaryDirectory } from '../base/system/files/user-directories.ts';
-import { holdsLock } from '../base/system/processes/lock-proof.ts';
+import { holdsLock } from '../base/system/processes/lock-holder.ts';
 import { networkNamespace } from '../base/system/processes/proc-files.ts';
 import {
   findProcess,
@@ -36,7 +36,7 @@ import {
   isSameProcess,
   type ProcessIdentity,
 } from '../base/system/processes/process-identity.ts';
-import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './earlier-nodes.ts';
+import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './legacy-nodes.ts';
 
 /** A node that runs on this machine, described by the entry that its own process wrote. */
 export interface RunningNode extends ProcessIdentity {

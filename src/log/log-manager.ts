@@ -10,7 +10,7 @@ import { DataDirectories } from './directories/data-directories.ts';
 import type { DataDirectory } from './directories/data-directory.ts';
 import { isDiskFailure } from './directories/disk-watch.ts';
 import { LostLogs } from './directories/lost-logs.ts';
-import { removeLater, removeStaleDirectory } from './directories/retired-directory.ts';
+import { removeLater, removeStaleDirectory } from './directories/directory-removal.ts';
 import { SyncQueue } from './directories/sync-queue.ts';
 import { withStorageErrors } from './log-core.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
@@ -19,8 +19,8 @@ import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 import { DamageRegistry } from './recovery/damage-registry.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
-import { flushForShutdown } from './upkeep/last-syncs.ts';
-import { LogMaintenance } from './upkeep/log-upkeep.ts';
+import { flushForShutdown } from './upkeep/shutdown-flush.ts';
+import { LogMaintenance } from './upkeep/log-maintenance.ts';
 
 /**
  * Manages a broker's partition logs across its data directories: loading, creation, deletion, checkpoints, retention

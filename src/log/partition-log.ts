@@ -5,7 +5,7 @@ import type { LogConfig } from '../configs/topic-configs.ts';
 import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
 import { retentionDueMs } from './cleaning/retention.ts';
 import type { DirectoryRenames } from './directories/directory-renames.ts';
-import { removeLater, suffixedLogDirPath } from './directories/retired-directory.ts';
+import { removeLater, suffixedLogDirPath } from './directories/directory-removal.ts';
 import { LogAppender } from './log-appender.ts';
 import type { LogCore } from './log-core.ts';
 import { collectAbortedTransactions, DamagedRecordError, emptyRead } from './log-reader.ts';
@@ -26,7 +26,7 @@ import type {
   VerificationGuard,
 } from './partition-log-types.ts';
 import type { DamageReport } from './recovery/damage-registry.ts';
-import { detectMissingRanges, findRemovedFiles } from './recovery/holes.ts';
+import { detectMissingRanges, findRemovedFiles } from './recovery/missing-ranges.ts';
 import type { InDoubtRange, LogDamage } from './recovery/log-damage.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { openLogCore } from './recovery/open-log.ts';

@@ -1,5 +1,5 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
-import type { TimeSlicer } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/time-slicer.ts';
 import type { ReportingClient } from '../broker/broker-view.ts';
 import { type Exposition, labelsOf, type MetricFamily } from './exposition.ts';
 

@@ -1,14 +1,14 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { withTimeout } from '../base/waiting/deadline.ts';
-import type { TimeSlicer } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/time-slicer.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { TopicPartition } from '../client/types.ts';
-import { nameText } from '../inspect/words.ts';
+import { nameText } from '../inspect/format.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
 /** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */

@@ -1,6 +1,6 @@
-import { TimeSlicer } from '../base/waiting/slices.ts';
+import { TimeSlicer } from '../base/waiting/time-slicer.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
-import { HttpError, type HttpResult, type Route } from '../http/answer.ts';
+import { HttpError, type HttpResult, type Route } from '../http/route.ts';
 import type { AccessRule, Mount } from '../http/mount.ts';
 import { Router } from '../http/router.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';

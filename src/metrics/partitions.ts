@@ -1,4 +1,4 @@
-import type { TimeSlicer } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/time-slicer.ts';
 import type { BrokerView, ReplicaView } from '../broker/broker-view.ts';
 import type { TopicImage } from '../metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';

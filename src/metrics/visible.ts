@@ -3,7 +3,7 @@
  * metrics.
  */
 import { getOrInsert } from '../base/get-or-insert.ts';
-import type { TimeSlicer } from '../base/waiting/slices.ts';
+import type { TimeSlicer } from '../base/waiting/time-slicer.ts';
 import { CLUSTER_NAME, type ResourceType } from '../protocol/acls.ts';
 import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
 

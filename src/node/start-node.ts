@@ -13,16 +13,16 @@ import {
   tcpListenInBackground,
 } from '../broker/index.ts';
 import type { BrokerOperations } from '../broker/operations.ts';
-import { readTestApiPermission } from '../cluster/control-permission.ts';
+import { readTestApiPermission } from '../cluster/test-api-permission.ts';
 import { ClusterLayout } from '../cluster/layout.ts';
 import { logDirsText, resolveLogDirsOption } from '../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
-import type { TestCluster } from '../control/target.ts';
+import type { TestCluster } from '../control/test-cluster.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { ListenerSecurity } from '../security/setup/client-settings.ts';
 import type { ContainerOptions } from './containers.ts';
 import { EphemeralData } from './ephemeral-data.ts';
-import { HttpAcceptor, type HttpOptions } from './http/entry.ts';
+import { HttpAcceptor, type HttpOptions } from './http/acceptor.ts';
 import { prepareSecurity, type SecurityRequest, securityDowngradeWarning } from './security/prepare.ts';
 
 export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' | 'beforeServing' | 'onOpened'> {
@@ -156,7 +156,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     const node = { broker, operations, findings, http: served, access: secured?.accessOf(server), close };
     const localBroker = { view: broker, gateway: server.gateway, operations, findings };
     await options.prepare?.(broker, async () =>
-      (await import('./own-target.ts')).inProcessTestCluster(localBroker, clock),
+      (await import('./in-process-test-cluster.ts')).inProcessTestCluster(localBroker, clock),
     );
     await options.announce?.(node);
     // The warning comes last, where the user looks.

@@ -5,7 +5,7 @@ import { alterPartitionReassignments, listPartitionReassignments } from '../clie
 import { createPartitions } from '../client/admin/topics/topic-changes.ts';
 import { type KafkaClient, nameOfPartition, type Results, type TopicPartition } from '../client/index.ts';
 import type { ChangeOptions } from '../client/types.ts';
-import { fetchTopics, topicsWithConfigsApplied } from './facts.ts';
+import { fetchTopics, topicsWithConfigsApplied } from './cluster-checks.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 import { type ChangeStep, executeStep, mergeResults, propagationCheck } from './step.ts';
 

@@ -4,7 +4,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type AlterConfigOp, AlterConfigOpType, ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { TOPIC_TABLE } from '../configs/topic-configs.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
-import { nameText } from '../inspect/words.ts';
+import { nameText } from '../inspect/format.ts';
 import {
   addPartitions,
   type ReplicaReassignment,
@@ -13,7 +13,7 @@ import {
   sendCreatePartitions,
   setConfigs,
 } from './alter-steps.ts';
-import { authorizationError, permissionsFor, requireTopics } from './facts.ts';
+import { authorizationError, permissionsFor, requireTopics } from './cluster-checks.ts';
 import {
   type AdminContext,
   type ChangePlan,

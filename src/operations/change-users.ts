@@ -10,7 +10,7 @@ import {
 } from '../client/admin/security/scram.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { unwrapResults } from '../client/results.ts';
-import { nameText } from '../inspect/words.ts';
+import { nameText } from '../inspect/format.ts';
 import { namedError } from '../network/errors.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 import { type ChangeStep, executeStep, mergeResults, type ProbeOptions, propagationCheck } from './step.ts';

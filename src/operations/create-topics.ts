@@ -8,7 +8,7 @@ import { findUnservedTopic } from '../client/admin/topics/known-topics.ts';
 import { type CreatedTopic, createTopics, type NewTopic } from '../client/admin/topics/topic-changes.ts';
 import { ignoreKafkaError, successfulResults } from '../client/results.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
-import { fetchTopics, topicsWithConfigsApplied, usesZooKeeper } from './facts.ts';
+import { fetchTopics, topicsWithConfigsApplied, usesZooKeeper } from './cluster-checks.ts';
 import {
   type AdminContext,
   type ChangePlan,

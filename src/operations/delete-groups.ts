@@ -4,11 +4,11 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { plural, pluralize } from '../base/text/counts.ts';
 import { deleteGroups } from '../client/admin/groups/group-changes.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { includesOperation } from '../client/refusals/allowed.ts';
+import { includesOperation } from '../client/refusals/authorized-operations.ts';
 import { type DescribedGroup, describeGroups, isOtherType } from '../inspect/groups.ts';
-import { formatList, nameText } from '../inspect/words.ts';
+import { formatList, nameText } from '../inspect/format.ts';
 import type { DeletionReport } from './delete-topics.ts';
-import { authorizationError, fetchTopics, filterResponsiveIsr } from './facts.ts';
+import { authorizationError, fetchTopics, filterResponsiveIsr } from './cluster-checks.ts';
 import { type AdminContext, type ChangePlan, type PlanItem, rejectAllIfInvalid, resourceReport } from './outcome.ts';
 import { executeStep, type ProbeOptions } from './step.ts';
 

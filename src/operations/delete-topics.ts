@@ -3,7 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { deleteTopics } from '../client/admin/topics/topic-changes.ts';
-import { authorizationError, fetchTopics, fetchTopicsByMajority, permissionsFor, requireTopics } from './facts.ts';
+import { authorizationError, fetchTopics, fetchTopicsByMajority, permissionsFor, requireTopics } from './cluster-checks.ts';
 import {
   type AdminContext,
   type ChangePlan,

@@ -4,7 +4,7 @@ import { ElectionType, electLeaders } from '../client/admin/topics/partitions.ts
 import { partitionName, type TopicPartition } from '../client/index.ts';
 import { ignoreKafkaError } from '../client/results.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
-import { fetchTopics, requireTopics } from './facts.ts';
+import { fetchTopics, requireTopics } from './cluster-checks.ts';
 import {
   type AdminContext,
   type ChangePlan,

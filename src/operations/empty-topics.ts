@@ -6,8 +6,8 @@ import { deleteRecords, listOffsetsAt, OffsetSpec } from '../client/admin/topics
 import { successfulResults, unwrapResults } from '../client/results.ts';
 import { nameOfPartition, type TopicPartition } from '../client/types.ts';
 import { type LogOffsets, readLogOffsets } from '../inspect/topics.ts';
-import { formatList } from '../inspect/words.ts';
-import { authorizationError, filterResponsiveIsr, permissionsFor, requireLeaders, requireTopics } from './facts.ts';
+import { formatList } from '../inspect/format.ts';
+import { authorizationError, filterResponsiveIsr, permissionsFor, requireLeaders, requireTopics } from './cluster-checks.ts';
 import {
   type AdminContext,
   type ChangePlan,

@@ -1,8 +1,8 @@
 /** The types that all admin operations share: plans, results and errors. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
-import type { InitialMetadata } from '../inspect/silent-brokers.ts';
-import { formatList, nameText, subcommandLine } from '../inspect/words.ts';
+import type { InitialMetadata } from '../inspect/unresponsive-brokers.ts';
+import { formatList, nameText, subcommandLine } from '../inspect/format.ts';
 
 /** `done`: the change is made. `refused`: nothing is changed. `unknown`: it may be made, wholly or in part, now or later. */
 export type Outcome = 'done' | 'refused' | 'unknown';

@@ -3,7 +3,7 @@ import { listPartitionReassignments } from '../client/admin/topics/partitions.ts
 import { ignoreKafkaError } from '../client/results.ts';
 import type { PartitionInfo, TopicInfo } from '../inspect/topics.ts';
 import type { ReplicaReassignment } from './alter-steps.ts';
-import { requireLeaders } from './facts.ts';
+import { requireLeaders } from './cluster-checks.ts';
 import { type AdminContext, PlanError } from './outcome.ts';
 
 const NO_REPLICAS = { leader: -1, replicas: [], isr: [] };

@@ -4,7 +4,7 @@ import { alterConsumerGroupOffsets, type OffsetAndMetadata } from '../client/adm
 import { alterShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import { nameOfPartition, type TopicPartition } from '../client/types.ts';
 import { describeGroups, listedGroup, withOffsets } from '../inspect/groups.ts';
-import { formatList, nameText } from '../inspect/words.ts';
+import { formatList, nameText } from '../inspect/format.ts';
 import { activeGroupError } from './delete-groups.ts';
 import {
   type AdminContext,

@@ -6,9 +6,9 @@ import { comparePartitions, nameOfPartition, type TopicPartition } from '../clie
 import { unwrapResults } from '../client/results.ts';
 import { describeGroups, type GroupInfo, listedGroup, withOffsets } from '../inspect/groups.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
-import { formatList, nameText } from '../inspect/words.ts';
+import { formatList, nameText } from '../inspect/format.ts';
 import { activeGroupError, isMissingGroup } from './delete-groups.ts';
-import { authorizationError, fetchTopicsByMajority, permissionsFor, requireLeaders, requireTopics } from './facts.ts';
+import { authorizationError, fetchTopicsByMajority, permissionsFor, requireLeaders, requireTopics } from './cluster-checks.ts';
 import { type NewOffset, type OffsetsByPartition, type ResetTarget, resolveResetOffsets } from './new-offsets.ts';
 import { type AdminContext, PlanError } from './outcome.ts';
 

@@ -2,7 +2,7 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
-import { queryAllBrokers } from '../client/admin/every-broker.ts';
+import { queryAllBrokers } from '../client/admin/all-brokers.ts';
 import { ignoreKafkaError, resultOf, resultsFor } from '../client/results.ts';
 import type { ChangeOptions, Results } from '../client/types.ts';
 import type { Wait } from '../client/waits.ts';

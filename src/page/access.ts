@@ -1,6 +1,6 @@
 import { isLoopback } from '../http/addresses.ts';
 import type { AccessRule } from '../http/mount.ts';
-import { type CommandPrefix, commandLine } from '../inspect/words.ts';
+import { type CommandPrefix, commandLine } from '../inspect/format.ts';
 
 /** The web UI runs with the broker's own privileges, so it is limited to super users. No ACL grants access. */
 export function webUiAccess(commandPrefix: CommandPrefix, bootstrapServers: string): AccessRule {

@@ -5,7 +5,7 @@
  */
 
 import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
-import type { RecordCounts } from '../inspect/account/kinds.ts';
+import type { RecordCounts } from '../inspect/account/types.ts';
 import type { GroupStatus } from '../inspect/status/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';

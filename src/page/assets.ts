@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import type { HttpResult, RequestHead } from '../http/answer.ts';
+import type { HttpResult, RequestHead } from '../http/route.ts';
 import { SECURITY_HEADERS } from '../http/cross-site.ts';
 import { type AccessRule, acceptsJson, type Mount } from '../http/mount.ts';
 

@@ -1,10 +1,10 @@
 /** Runs admin operations for the web UI's mutating routes, and maps their errors to HTTP responses. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { HttpError, type HttpResult } from '../http/answer.ts';
+import { HttpError, type HttpResult } from '../http/route.ts';
 import { causeOf } from '../inspect/cause.ts';
-import { readInitialMetadata } from '../inspect/silent-brokers.ts';
-import { subcommandLine } from '../inspect/words.ts';
+import { readInitialMetadata } from '../inspect/unresponsive-brokers.ts';
+import { subcommandLine } from '../inspect/format.ts';
 import {
   type AdminContext,
   ChangeFailure,

@@ -1,9 +1,9 @@
 import type { Logger } from '../base/logger.ts';
 import type { KafkaClient } from '../client/index.ts';
-import type { AuthorizedOperations } from '../client/refusals/allowed.ts';
+import type { AuthorizedOperations } from '../client/refusals/authorized-operations.ts';
 import type { TestApiContext } from '../control/http/context.ts';
-import type { Route } from '../http/answer.ts';
-import type { CommandPrefix } from '../inspect/words.ts';
+import type { Route } from '../http/route.ts';
+import type { CommandPrefix } from '../inspect/format.ts';
 import type { HttpSource, RecordDecoder, SchemaRegistry } from '../registry/index.ts';
 
 /** The broker, the clients and the settings that all screens use. */

@@ -3,16 +3,16 @@ import { AddressCheck, PROBE_TIMEOUT_MS } from '../doctor/addresses.ts';
 import { Doctor } from '../doctor/diagnose.ts';
 import { finalizeDiagnosis, mergeBrokerDiagnoses } from '../doctor/diagnosis.ts';
 import { findingsForDisplay } from '../doctor/display.ts';
-import type { BrokerInternals } from '../doctor/facts.ts';
+import type { BrokerInternals } from '../doctor/context.ts';
 import { getJson } from '../http/client.ts';
-import { readDiagnostics } from '../inspect/accounts.ts';
+import { readDiagnostics } from '../inspect/diagnostics.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
-import { nodeProcessStatus } from './cluster/process-facts.ts';
+import { nodeProcessStatus } from './cluster/process-status.ts';
 import type { RouteFactory, WebUiContext } from './context.ts';
 import { diagnosticsSource, groupObserverOf } from './group-status.ts';
-import { otherWebUis } from './hello.ts';
+import { otherWebUis } from './server-info.ts';
 
 const MIN_AGE_MS = 5000;
 /** The fraction of CPU time that diagnoses may use. In large clusters they run less often. */

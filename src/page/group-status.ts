@@ -1,6 +1,6 @@
 import { diagnosticsSourceOf, remoteBroker } from '../control/remote.ts';
-import { type ConsumptionOptions, topicsOfGroup } from '../inspect/account/account.ts';
-import type { DiagnosticsSource } from '../inspect/accounts.ts';
+import { type ConsumptionOptions, topicsOfGroup } from '../inspect/account/consumption.ts';
+import type { DiagnosticsSource } from '../inspect/diagnostics.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../inspect/groups.ts';
 import { GroupObserver, type Observation } from '../inspect/status/observer.ts';
 import type { WebUiContext } from './context.ts';

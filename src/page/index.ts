@@ -1,4 +1,4 @@
-import { isPrivatePath, type Route } from '../http/answer.ts';
+import { isPrivatePath, type Route } from '../http/route.ts';
 import type { Mount } from '../http/mount.ts';
 import { Router } from '../http/router.ts';
 import { webUiAccess } from './access.ts';
@@ -9,7 +9,7 @@ import type { RouteFactory, WebUiContext } from './context.ts';
 import { doctorRoutes } from './doctor.ts';
 import { flowRoutes } from './flow/flow.ts';
 import { groupRoutes } from './groups/groups.ts';
-import { serverInfoRoutes } from './hello.ts';
+import { serverInfoRoutes } from './server-info.ts';
 import { liveEvent } from './live-loop.ts';
 import { recordRoutes } from './records/index.ts';
 import { topicRoutes } from './topics/topics.ts';

@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { isRetriable } from '../client/index.ts';
-import type { EventStream } from '../http/answer.ts';
+import type { EventStream } from '../http/route.ts';
 import type { WebUiContext } from './context.ts';
 
 const UPDATE_INTERVAL_MS = 1000;

@@ -3,7 +3,7 @@
  */
 
 import { isNamedLikeStreamsTopic } from '../base/internal-topics.ts';
-import { isOttlaClient } from '../base/own-clients.ts';
+import { isOttlaClient } from '../base/client-ids.ts';
 import type { ErrorName } from './error-codes.ts';
 
 /** Context of a rejected request that its error code does not show. */

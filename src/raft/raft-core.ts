@@ -13,7 +13,7 @@ import {
   leaderState,
   newElection,
   resignedState,
-} from './election/new-states.ts';
+} from './election/state-factories.ts';
 import { QuorumStateFile } from './election/quorum-state-file.ts';
 import { leaderSources } from './leader-discovery.ts';
 import { RaftListeners } from './raft-listeners.ts';
@@ -21,7 +21,7 @@ import type { RaftNodeOptions } from './raft-options.ts';
 import type { LeaderAndEpoch, RaftDestination, RaftEndpoint, ReplicaKey } from './raft-types.ts';
 import type { Instant } from './replication/leader-progress.ts';
 import { LogMatchCheck } from './replication/log-match.ts';
-import { FetchPurgatory } from './replication/parked-fetches.ts';
+import { FetchPurgatory } from './replication/fetch-purgatory.ts';
 import { RequestManager } from './request-manager.ts';
 import { LogSyncer } from './storage/log-syncer.ts';
 import type { MetadataLog } from './storage/metadata-log.ts';

@@ -36,7 +36,7 @@ import type {
 import { handleFetch, handleFetchSnapshot } from './replication/replication.ts';
 import { buildSnapshot } from './storage/snapshot-format.ts';
 import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
-import { VoterMonitor } from './voters/voter-watch.ts';
+import { VoterMonitor } from './voters/voter-monitor.ts';
 
 export type { RaftNodeOptions } from './raft-options.ts';
 

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import { type CodecName, codecName } from './compression.ts';
-import { fastScanResult } from './ordinary-records.ts';
+import { fastScanResult } from './fast-record-scan.ts';
 import * as batch from './record-batch.ts';
 import { RecordCursor } from './record-cursor.ts';
 import { type RecordError, RecordValidationError } from './record-errors.ts';

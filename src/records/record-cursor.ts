@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { codecName, decompress } from './compression.ts';
-import { fastScanRecords } from './ordinary-records.ts';
+import { fastScanRecords } from './fast-record-scan.ts';
 import * as batch from './record-batch.ts';
 
 /** A header of a record; `value` is null when it has none. */

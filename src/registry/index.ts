@@ -11,7 +11,7 @@ import { PlainText, type RegistryRequest, RestCall, type RouteMatch } from './re
 import { findRoute, type ReadRoute, type WriteRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
 import { TopicSource } from './sources/topic-source.ts';
-import { TimeSlicer } from './steps.ts';
+import { TimeSlicer } from './time-slicer.ts';
 import { recordsToRestore, snapshotRegistry } from './store/content.ts';
 import { ParsedSchemaCache } from './store/parsed-schemas.ts';
 import { compactionSafeBatch, type SchemasBatch } from './store/safe-batch.ts';
@@ -21,7 +21,7 @@ import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './rest/call.ts';
 export type { EncoderOptions } from './serde/content-text.ts';
-export { type WarningHandler, warnAboutRawCopy } from './serde/line-remarks.ts';
+export { type WarningHandler, warnAboutRawCopy } from './serde/line-warnings.ts';
 export type { DecodedRecord, RecordHeader } from './serde/record-decoder.ts';
 export { RecordDecoder, TopicDecoder } from './serde/record-decoder.ts';
 export { TopicEncoder } from './serde/topic-encoder.ts';

@@ -1,6 +1,6 @@
 /** The schemas of the registry. Each format (Avro, JSON Schema, Protobuf) implements {@link SchemaFormat}. */
 
-import type { SteppedTask } from './steps.ts';
+import type { SteppedTask } from './time-slicer.ts';
 
 type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 

@@ -1,7 +1,7 @@
 /** The ACLs that a test declares in the option `acls`. */
 
 import { KafkaError } from '../base/kafka-error.ts';
-import { TEST_API_CLIENT_ID } from '../base/own-clients.ts';
+import { TEST_API_CLIENT_ID } from '../base/client-ids.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';

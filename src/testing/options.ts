@@ -15,7 +15,7 @@ import {
   type StartOptions,
   type ValueType,
 } from '../node/options/table.ts';
-import type { User } from '../security/setup/choice.ts';
+import type { User } from '../security/setup/security-options.ts';
 import { aclsOfRule } from './acl-rules.ts';
 import type { AclRule } from './security-options.ts';
 import { type TopicDefinition, topicSpecOf } from './topics.ts';

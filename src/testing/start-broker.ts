@@ -13,13 +13,13 @@ import { dataDirsOf } from '../configs/log-dirs.ts';
 import { checkOptions } from '../control/options.ts';
 import { BROKER_HANDLE, localOperations } from '../control/remote.ts';
 import { Session } from '../control/session.ts';
-import type { BrokerHandle } from '../control/target.ts';
+import type { BrokerHandle } from '../control/test-cluster.ts';
 import { nodeOptionsOf, otherHostsOf } from '../node/options/node-options.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { clientProperties, UNSECURED_LISTENER } from '../security/setup/client-settings.ts';
 import { createAclRules } from './acl-rules.ts';
-import { type SeedOptions, writeInitialData } from './first-state.ts';
+import { type SeedOptions, writeInitialData } from './initial-data.ts';
 import { type FaultOptions, readOptions, warnProcess } from './options.ts';
 import type { SecurityOptions } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -126,7 +126,7 @@ async function start(input: StartBrokerOptions): Promise<Broker> {
   const options = await readOptions('startBroker', input);
   if (process.env['OTTLA_USE'])
     return (await (
-      await import('./real-kafka.ts')
+      await import('./external-cluster.ts')
     ).useExternalCluster('broker', options, input.topics ?? [])) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);

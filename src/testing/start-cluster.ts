@@ -2,12 +2,12 @@ import { resolve } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { asClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, launchCluster } from '../cluster/running-cluster.ts';
-import { launchedTestCluster } from '../control/cluster-target.ts';
+import { launchedTestCluster } from '../control/launched-test-cluster.ts';
 import { Session } from '../control/session.ts';
 import { planOf } from '../node/options/cluster-plan.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { createAclRules } from './acl-rules.ts';
-import { type SeedOptions, writeInitialData } from './first-state.ts';
+import { type SeedOptions, writeInitialData } from './initial-data.ts';
 import { readOptions } from './options.ts';
 import type { SecurityOptions } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -59,7 +59,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const checked = await readOptions('startCluster', options).catch(asClusterError);
   const { seed } = checked;
   if (process.env['OTTLA_USE']) {
-    const { useExternalCluster } = await import('./real-kafka.ts');
+    const { useExternalCluster } = await import('./external-cluster.ts');
     return (await useExternalCluster('cluster', checked, options.topics ?? []).catch(asClusterError)) as RunningCluster;
   }
   const startedMs = systemClock.nowMs();

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { BusyFileRetrier } from '../../src/base/system/files/held-files.ts';
+import { BusyFileRetrier } from '../../src/base/system/files/busy-file-retrier.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';
 
 function scanner() {

@@ -1,6 +1,6 @@
 /** Goal: times are accepted as people type them, and unclear ones are refused instead of guessed. */
 import { expect, test } from 'vitest';
-import { parseTimestampInput, parseTimestampMs } from '../../src/base/text/moments.ts';
+import { parseTimestampInput, parseTimestampMs } from '../../src/base/text/timestamps.ts';
 
 const nowMs = new Date('2026-12-18T12:00:00').getTime();
 

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { formatCount, plural, pluralize } from '../../src/base/text/counts.ts';
 import { durationText, parseDuration, parseIsoDuration } from '../../src/base/text/durations.ts';
-import { parseTimestampMs } from '../../src/base/text/moments.ts';
-import { explainConfigValue, validateConfigValue } from '../../src/base/text/plain-value.ts';
+import { parseTimestampMs } from '../../src/base/text/timestamps.ts';
+import { explainConfigValue, validateConfigValue } from '../../src/base/text/config-values.ts';
 import { parseSize, sizeText } from '../../src/base/text/sizes.ts';
 import { durationParser as durationOption } from '../../src/tools/framework/options/duration.ts';
 import { TestIo } from '../support/tool-io.ts';

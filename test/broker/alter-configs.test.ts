@@ -5,7 +5,7 @@ import { KafkaError } from '../../src/base/kafka-error.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { alterConfigs } from '../../src/broker/handlers/alter-configs.ts';
 import type { ListenerInfo } from '../../src/broker/listeners/connection-info.ts';
-import { Access } from '../../src/broker/requests/needs.ts';
+import { Access } from '../../src/broker/requests/permissions.ts';
 import { Loggers } from '../../src/configs/loggers.ts';
 import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
 import type { AlterResult } from '../../src/metadata/controller/config-changes.ts';

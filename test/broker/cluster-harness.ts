@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
 import type { BrokerEnvironment } from '../../src/broker/config/environment.ts';
-import { loadTolerantClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { createTempDir, freePort, removeTempDir } from '../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';

@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
-import { Access } from '../../src/broker/requests/needs.ts';
+import { Access } from '../../src/broker/requests/permissions.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../../src/protocol/acls.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { readResponseHeader } from '../../src/protocol/header.ts';

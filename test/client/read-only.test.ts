@@ -15,7 +15,7 @@ import { hasReason, isRetriable } from '../../src/network/errors.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
 import { fetchRequest, metadataRequest } from '../../src/protocol/messages/index.ts';
 import type { MessageSchema } from '../../src/protocol/schema.ts';
-import { isReadOnlyApi } from '../support/reading-apis.ts';
+import { isReadOnlyApi } from '../support/read-only-apis.ts';
 
 /** True when a request reaches the wire. Both ways of sending must agree. */
 function isSent(request: MessageSchema, version: number, body: object): boolean {

@@ -7,7 +7,7 @@ import { Producer } from '../../src/client/producer/producer.ts';
 import { topicIdsOf } from '../../src/control/changes.ts';
 import { removeOwnedRecords } from '../../src/control/records/removal.ts';
 import { Session } from '../../src/control/session.ts';
-import { externalClusterSettings, externalTestCluster } from '../../src/control/use/real-kafka.ts';
+import { externalClusterSettings, externalTestCluster } from '../../src/control/use/external-run.ts';
 import type { Broker } from '../../src/index.ts';
 import { createTopicAndGroup, RawProducer } from '../support/raw-transactions.ts';
 import { call } from './harness.ts';

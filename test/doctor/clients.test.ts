@@ -10,7 +10,7 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { Fetcher } from '../../src/client/consumer/fetcher.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
-import { HttpAcceptor } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/acceptor.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { countReplicas } from '../../src/cluster/status.ts';
 import { findingsForDisplay } from '../../src/doctor/display.ts';
-import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/facts.ts';
+import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/context.ts';
 import { GROUP_STATUS_RULES } from '../../src/doctor/rules/group-status.ts';
 import { runRules } from '../../src/doctor/rules/index.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';

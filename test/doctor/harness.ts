@@ -4,7 +4,7 @@ import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { BROKER_HANDLE, diagnosticsSourceOf } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
-import type { RuleContext } from '../../src/doctor/facts.ts';
+import type { RuleContext } from '../../src/doctor/context.ts';
 import { RULES, runRules } from '../../src/doctor/rules/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaLoss } from '../../src/broker/broker-view.ts';
-import type { RuleContext } from '../../src/doctor/facts.ts';
+import type { RuleContext } from '../../src/doctor/context.ts';
 import { startBroker } from '../../src/index.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { until } from '../support/wait.ts';

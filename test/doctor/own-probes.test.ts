@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { classifyClient, PROBE_ID } from '../../src/base/own-clients.ts';
+import { classifyClient, PROBE_ID } from '../../src/base/client-ids.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerView } from '../../src/broker/broker-view.ts';
 import { isProbeStart } from '../../src/broker/listeners/own-probes.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { BrokerView, ClientProblem, ConnectionView } from '../../src/broker/broker-view.ts';
 import type { RejectionSummary } from '../../src/broker/operations.ts';
 import { AddressCheck } from '../../src/doctor/addresses.ts';
-import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/facts.ts';
+import type { DoctorGroupInfo, RuleContext } from '../../src/doctor/context.ts';
 import { RULES, runRules } from '../../src/doctor/rules/index.ts';
 import { unexpectedRejections } from '../../src/inspect/rejections/unexpected.ts';
 import type { GroupEvidence, GroupStatus, PartitionEvidence } from '../../src/inspect/status/types.ts';

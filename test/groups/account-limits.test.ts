@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import type { Uuid } from '../../src/base/uuid.ts';
-import { ClosedConsumers, FetchHistories, MAX_TRACKED_PARTITIONS } from '../../src/broker/listeners/readings.ts';
-import { GroupHistories } from '../../src/groups/group-accounts.ts';
+import { ClosedConsumers, FetchHistories, MAX_TRACKED_PARTITIONS } from '../../src/broker/listeners/fetch-history.ts';
+import { GroupHistories } from '../../src/groups/group-history.ts';
 import type { GroupEventKind } from '../../src/groups/group-events.ts';
 
 function enter(accounts: GroupHistories, groupId: string, kind: GroupEventKind, timeMs: number): void {

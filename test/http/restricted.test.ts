@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { getJson } from '../../src/http/client.ts';
 import { startNode } from '../../src/node/start-node.ts';
-import { NO_SECURITY } from '../../src/security/setup/choice.ts';
+import { NO_SECURITY } from '../../src/security/setup/security-options.ts';
 
 test('this machine gets the registry and the doctor, but not the page', async () => {
   const node = await startNode({

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
-import { RECHECK_MS } from '../../src/http/logins.ts';
+import { RECHECK_MS } from '../../src/http/authenticator.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import type { ClientsEvent, ServerInfo } from '../../src/page/api.ts';
 import { brokers } from '../broker/harness.ts';

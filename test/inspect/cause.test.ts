@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { Wait, type WaitSubject } from '../../src/client/waits.ts';
 import { reasonFor } from '../../src/inspect/problems/reasons.ts';
-import type { ClusterProbe } from '../../src/inspect/problems/survey.ts';
+import type { ClusterProbe } from '../../src/inspect/problems/probe.ts';
 import { unresponsivePeerError } from '../../src/network/connection.ts';
 import { namedError } from '../../src/network/errors.ts';
 import type { ErrorName } from '../../src/protocol/error-codes.ts';

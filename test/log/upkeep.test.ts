@@ -6,7 +6,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-conf
 import { LogManager } from '../../src/log/log-manager.ts';
 import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';
 import { PartitionLog } from '../../src/log/partition-log.ts';
-import { DueLogQueue } from '../../src/log/upkeep/due-logs.ts';
+import { DueLogQueue } from '../../src/log/upkeep/due-log-queue.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { seedOf } from '../support/seeds.ts';

@@ -10,7 +10,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { Exposition } from '../../src/metrics/exposition.ts';
 import { RequestMetrics } from '../../src/metrics/requests.ts';
-import { HttpAcceptor } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/acceptor.ts';
 import { encodeRequest } from '../../src/protocol/header.ts';
 import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { dryRunNode } from '../../src/node/dry-run.ts';
 import { type NodeOptions, startNode } from '../../src/node/start-node.ts';
-import { NO_SECURITY, type SecurityFlags } from '../../src/security/setup/choice.ts';
+import { NO_SECURITY, type SecurityFlags } from '../../src/security/setup/security-options.ts';
 import { DataHome, remove } from '../instances/data-home.ts';
 
 const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };

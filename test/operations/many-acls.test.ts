@@ -10,7 +10,7 @@ import { ApiKey } from '../../src/protocol/api-keys.ts';
 import { parseTokenPrincipal } from '../../src/security/delegation-tokens.ts';
 import { DelayingProxy } from '../support/delaying-proxy.ts';
 import { IS_FULL_RUN } from '../support/full-run.ts';
-import { SecuredBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/secured-broker.ts';
 import { ottla, ottlaWith } from '../support/ottla.ts';
 import { answerPrompts } from '../support/prompts.ts';
 

@@ -8,7 +8,7 @@ import { type Random, seededRandom } from '../../src/base/random.ts';
 import type { FaultRule } from '../../src/broker/faults/types.ts';
 import { ConfigResourceType } from '../../src/client/admin/configs.ts';
 import { pageServers } from '../page/page-server.ts';
-import { loadTolerantClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { seedOf } from '../support/seeds.ts';
 import { until } from '../support/wait.ts';
 import { BROKERS, type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';

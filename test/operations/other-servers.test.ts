@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { ApiKey } from '../../src/protocol/api-keys.ts';
 import { DelayingProxy } from '../support/delaying-proxy.ts';
-import { SecuredBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/secured-broker.ts';
 import { ottlaWith } from '../support/ottla.ts';
 
 const env = { OTTLA_PASSWORD: 'secret' };

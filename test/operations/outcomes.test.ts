@@ -4,7 +4,7 @@ import { isSameTopicConfig } from '../../src/configs/topic-configs.ts';
 import { parseErrorResponse } from '../../src/control/remote.ts';
 import { command as groups } from '../../src/tools/ottla/groups/command.ts';
 import { command as topics } from '../../src/tools/ottla/topics/command.ts';
-import { SecuredBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/secured-broker.ts';
 import { ottla } from '../support/ottla.ts';
 import { ToolBench } from '../support/tool-bench.ts';
 import { TestIo } from '../support/tool-io.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
 import type { ChartData } from '../../src/page/charts/api.ts';
-import { fillChartGaps } from '../../src/page/charts/with-earlier.ts';
+import { fillChartGaps } from '../../src/page/charts/fill-gaps.ts';
 import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';

@@ -6,7 +6,7 @@ import type { RequestObserver } from '../../src/broker/listeners/listeners.ts';
 import type { Broker } from '../../src/index.ts';
 import type { ClientEvent, ClientSummary, ClientsEvent, RequestsEvent, WireRequest } from '../../src/page/api.ts';
 import { Exchange } from '../../src/page/clients/exchange.ts';
-import { RequestTap } from '../../src/page/clients/wiretap.ts';
+import { RequestTap } from '../../src/page/clients/request-tap.ts';
 import { encodeRequest, encodeResponse } from '../../src/protocol/header.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';

@@ -6,7 +6,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { HttpAcceptor } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/acceptor.ts';
 import type { GroupDetail } from '../../src/page/api.ts';
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { connectTo, produceBatch } from '../support/raw-client.ts';

@@ -4,7 +4,7 @@ import { STEP_MS } from '../../src/base/recent-values.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import { NO_DIAGNOSTICS } from '../../src/inspect/accounts.ts';
+import { NO_DIAGNOSTICS } from '../../src/inspect/diagnostics.ts';
 import { RecordCounter } from '../../src/inspect/record-counter.ts';
 import { GroupObserver } from '../../src/inspect/status/observer.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';

@@ -1,7 +1,7 @@
 /** Goal: new records are looked for only while somebody watches, once for all tabs, and a slow tab gets the count of what it missed. */
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
-import type { EventStream } from '../../src/http/answer.ts';
+import type { EventStream } from '../../src/http/route.ts';
 import { parseQuery } from '../../src/inspect/search/query.ts';
 import type { RecordsEvent } from '../../src/page/api.ts';
 import { LiveRecords } from '../../src/page/records/live.ts';

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
-import { HttpAcceptor } from '../../src/node/http/entry.ts';
+import { HttpAcceptor } from '../../src/node/http/acceptor.ts';
 import type { TopicsEvent } from '../../src/page/api.ts';
 import { clusters } from '../broker/cluster-harness.ts';
 import { ManualClock } from '../support/clock.ts';

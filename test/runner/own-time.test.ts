@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { ManualClock } from '../support/clock.ts';
-import { loadTolerantClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 

@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach, expect } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { loadTolerantClock } from '../support/own-time.ts';
+import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { recordTestFile } from './crashes.ts';
 import { useHome } from './sandbox.ts';
 

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../src/base/random.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { createCa, DAY_MS, issueCertificate } from '../../src/security/certificates/certificates.ts';
-import { ensureCa, ensureCertificates } from '../../src/security/certificates/kept-certificates.ts';
+import { ensureCa, ensureCertificates } from '../../src/security/certificates/generated-certificates.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 
 const now = { nowMs: Date.now(), random: systemRandom };

@@ -5,7 +5,7 @@
  * Apache Kafka.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { SERVES_HTTP_CONFIG } from '../../src/base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../src/base/client-ids.ts';
 import { FrameSplitter } from '../../src/network/frame-splitter.ts';
 import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';

@@ -6,7 +6,7 @@ import type { CommandDeclaration } from '../../src/tools/framework/declaration.t
 import { runKafkaTool } from '../../src/tools/kafka/runner/run-tool.ts';
 import type { Tool } from '../../src/tools/kafka/runner/tool.ts';
 import { runByName } from '../../src/tools/main.ts';
-import { loadTolerantClock } from './own-time.ts';
+import { loadTolerantClock } from './load-tolerant-clock.ts';
 
 /** Collects the output of a tool. */
 export class CapturedOutput implements ToolOutput {

@@ -6,7 +6,7 @@ import { collectPairs } from '../../src/tools/framework/options/values.ts';
 import { restoreListCommas } from '../../src/tools/kafka/parsers/list-options.ts';
 import { splitRegistryUrls } from '../../src/tools/ottla/serde/registry-access.ts';
 import { splitConfigs } from '../../src/tools/ottla/topics/configs.ts';
-import { SecuredBroker } from '../support/guarded-broker.ts';
+import { SecuredBroker } from '../support/secured-broker.ts';
 import { ottlaWith } from '../support/ottla.ts';
 
 let broker: SecuredBroker;

@@ -1,6 +1,6 @@
 /** The attributes of a request that fault rules and request filters match on. */
 
-import { apiHasResource, RESOURCE_FIELDS_BY_API } from '../../protocol/request-parts.ts';
+import { apiHasResource, RESOURCE_FIELDS_BY_API } from '../../protocol/request-resources.ts';
 import type { TopicNameResolver } from '../../protocol/response-errors.ts';
 import type { FetchPartition } from '../requests/fetch-partitions.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
@@ -16,7 +16,7 @@ import {
   resourceOfElement,
   type Struct,
   withTransactionalId,
-} from './parts.ts';
+} from './request-resources.ts';
 import type { RequestChoice } from './types.ts';
 
 export interface ClientRequest {

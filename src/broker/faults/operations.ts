@@ -3,9 +3,9 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { canonicalErrorName, checkApiName } from '../../protocol/known-names.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
-import type { FaultInjector } from './faults.ts';
+import type { FaultInjector } from './fault-injector.ts';
 import type { InstalledRule } from './rule.ts';
-import type { RuleJournalEntry } from './rule-book.ts';
+import type { RuleJournalEntry } from './rule-registry.ts';
 import type { FaultOperations, FaultRule } from './types.ts';
 
 const MAX_RULES = 1000;

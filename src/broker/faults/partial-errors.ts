@@ -10,7 +10,7 @@ import {
   resourceOfElement,
   type Struct,
   TOPIC_RESOURCE,
-} from './parts.ts';
+} from './request-resources.ts';
 import type { FaultRule } from './types.ts';
 
 /** The fields that must be -1 in a failed element, although their default is 0. */

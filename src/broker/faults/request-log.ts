@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { apiHasResource } from '../../protocol/request-parts.ts';
+import { apiHasResource } from '../../protocol/request-resources.ts';
 import { type ClientRequest, matchesRequest } from './client-request.ts';
 import type { RecordedRequest, RequestFilter, RequestReport } from './types.ts';
 

@@ -27,7 +27,7 @@ import * as recordBatch from '../../records/record-batch.ts';
 import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply } from '../requests/handler.ts';
-import { type Access, checkedByHandler } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { WriteToVerify } from '../transactions/transaction-verifier.ts';

@@ -7,7 +7,7 @@
 
 import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { FetchCall } from './fetch-call.ts';
 import { raftContext } from './raft-context.ts';
 

@@ -6,7 +6,7 @@
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import { PartitionSet } from '../../base/partition-set.ts';
 import { LATEST_TIMESTAMP } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
@@ -17,7 +17,7 @@ import {
 } from '../../protocol/messages/02-list-offsets.ts';
 import type { FetchIsolation } from '../partitions/partition.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 

@@ -23,7 +23,7 @@ import {
   metadataResponse,
 } from '../../protocol/messages/03-metadata.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { recordAddressProblems } from './metadata-problems.ts';

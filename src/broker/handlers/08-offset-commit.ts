@@ -8,7 +8,7 @@
 
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 
 export const offsetCommit = defineHandler({
   request: offsetCommitRequest,

@@ -10,7 +10,7 @@
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { isOttlaClient } from '../../base/own-clients.ts';
+import { isOttlaClient } from '../../base/client-ids.ts';
 import { isUuid } from '../../base/uuid.ts';
 import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';
 import {
@@ -20,7 +20,7 @@ import {
   findCoordinatorResponse,
 } from '../../protocol/messages/10-find-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { checkAdvertisedAddress } from './metadata-problems.ts';

@@ -7,7 +7,7 @@
 
 import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 
 const FIRST_VERSION_WITH_NULLABLE_PROTOCOL_NAME = 7;
 

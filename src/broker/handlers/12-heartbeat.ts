@@ -6,7 +6,7 @@
 
 import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onGroup } from '../requests/needs.ts';
+import { onGroup } from '../requests/permissions.ts';
 
 export const heartbeat = defineHandler({
   request: heartbeatRequest,

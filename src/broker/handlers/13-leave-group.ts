@@ -7,7 +7,7 @@
 
 import { leaveGroupRequest, leaveGroupResponse } from '../../protocol/messages/13-leave-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onGroup } from '../requests/needs.ts';
+import { onGroup } from '../requests/permissions.ts';
 
 export const leaveGroup = defineHandler({
   request: leaveGroupRequest,

@@ -7,7 +7,7 @@
 
 import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 
 export const syncGroup = defineHandler({
   request: syncGroupRequest,

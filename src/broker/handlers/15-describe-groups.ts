@@ -7,7 +7,7 @@
 
 import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { describeAuthorizedGroups } from './group-permissions.ts';
 
 export const describeGroups = defineHandler({

@@ -6,7 +6,7 @@
 
 import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 
 export const listGroups = defineHandler({
   request: listGroupsRequest,

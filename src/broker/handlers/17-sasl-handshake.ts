@@ -4,7 +4,7 @@
  * Kafka does.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
-import { PROBE_ID } from '../../base/own-clients.ts';
+import { PROBE_ID } from '../../base/client-ids.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import { defineHandler } from '../requests/handler.ts';
 

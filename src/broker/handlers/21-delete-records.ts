@@ -13,7 +13,7 @@ import {
 } from '../../protocol/messages/21-delete-records.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checkedByHandler } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number];

@@ -10,7 +10,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onTransactionalId } from '../requests/needs.ts';
+import { checkedByHandler, onTransactionalId } from '../requests/permissions.ts';
 
 const NONE = -1;
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 4;

@@ -7,7 +7,7 @@ import {
   offsetForLeaderEpochResponse,
 } from '../../protocol/messages/23-offset-for-leader-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 
 export const offsetForLeaderEpoch = defineHandler({
   request: offsetForLeaderEpochRequest,

@@ -18,7 +18,7 @@ import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import type { PartitionErrors } from '../../transactions/types.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checkedByHandler } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;

@@ -8,7 +8,7 @@ import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../protocol/messages/25-add-offsets-to-txn.ts';
 import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onGroup, onTransactionalId } from '../requests/needs.ts';
+import { onGroup, onTransactionalId } from '../requests/permissions.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 

@@ -9,7 +9,7 @@ import { endTxnRequest, endTxnResponse } from '../../protocol/messages/26-end-tx
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import { downgradeFencedError } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onTransactionalId } from '../requests/needs.ts';
+import { onTransactionalId } from '../requests/permissions.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 const FIRST_VERSION_WITH_EPOCH_BUMP = 5;

@@ -11,7 +11,7 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
 import type { MarkerCallback } from '../../transactions/types.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { BatchErrors } from '../transactions/batch-queue.ts';
 
 /** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */

@@ -12,7 +12,7 @@ import { errorNameOf } from '../../protocol/error-codes.ts';
 import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../protocol/messages/28-txn-offset-commit.ts';
 import { NO_SEQUENCE } from '../../records/record-batch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup, onTransactionalId } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, onTransactionalId } from '../requests/permissions.ts';
 import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
 
 const FIRST_VERSION_WITH_ABORTABLE = 4;

@@ -5,7 +5,7 @@ import { aclsMatching, hasUnknownElements } from '../../metadata/controller/secu
 import type { Acl } from '../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../protocol/messages/29-describe-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const describeAcls = defineHandler({
   request: describeAclsRequest,

@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { hasUnknownElements } from '../../metadata/controller/security/acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/messages/30-create-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const createAcls = defineHandler({
   request: createAclsRequest,

@@ -6,9 +6,9 @@
  */
 
 import { invalidRequest, KafkaError } from '../../base/kafka-error.ts';
-import { SERVES_HTTP_CONFIG } from '../../base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../base/client-ids.ts';
 import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
-import { errorFields } from '../../groups/answers.ts';
+import { errorFields } from '../../groups/responses.ts';
 import {
   type DescribedConfig,
   describeBrokerConfigs,
@@ -33,7 +33,7 @@ import {
   describeConfigsResponse,
 } from '../../protocol/messages/32-describe-configs.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { configDenial, isConfigResourceType } from './alter-configs.ts';
 

@@ -4,7 +4,7 @@ import type { Callback } from '../../base/callback.ts';
 import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import { alterConfigsRequest, alterConfigsResponse } from '../../protocol/messages/33-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { alterConfigs as alterAll, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
 
 export const alterConfigs = defineHandler({

@@ -13,7 +13,7 @@ import {
   alterReplicaLogDirsResponse,
 } from '../../protocol/messages/34-alter-replica-log-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 export const alterReplicaLogDirs = defineHandler({

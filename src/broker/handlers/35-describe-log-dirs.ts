@@ -12,7 +12,7 @@ import {
   describeLogDirsResponse,
 } from '../../protocol/messages/35-describe-log-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** The number of partitions that are measured in about one millisecond. */

@@ -9,7 +9,7 @@ import {
 import { createTokenErrorResponse, requestedOwner } from '../../security/delegation-tokens.ts';
 import { ANONYMOUS, principalText } from '../../security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { isTokenRequestAllowed, withRequesterIfSupported } from './token-requests.ts';
 
 export const createDelegationToken = defineHandler({

@@ -9,7 +9,7 @@ import {
 import { parseTokenPrincipal, tokenHmac, tokenPrincipalFields } from '../../security/delegation-tokens.ts';
 import { principalText } from '../../security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import { isTokenRequestAllowed, withRequesterIfSupported } from './token-requests.ts';
 

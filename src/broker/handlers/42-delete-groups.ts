@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 
 export const deleteGroups = defineHandler({
   request: deleteGroupsRequest,

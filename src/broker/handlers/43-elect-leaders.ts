@@ -2,7 +2,7 @@
 
 import { electLeadersRequest, electLeadersResponse } from '../../protocol/messages/43-elect-leaders.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 const FIRST_VERSION_WITH_REQUEST_ERROR = 1;
 

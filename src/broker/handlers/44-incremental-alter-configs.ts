@@ -7,7 +7,7 @@ import {
   incrementalAlterConfigsResponse,
 } from '../../protocol/messages/44-incremental-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { alterConfigs, alterConfigsErrorResponse, originOf } from './alter-configs.ts';
 
 export const incrementalAlterConfigs = defineHandler({

@@ -5,7 +5,7 @@ import {
   alterPartitionReassignmentsResponse,
 } from '../../protocol/messages/45-alter-partition-reassignments.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const alterPartitionReassignments = defineHandler({
   request: alterPartitionReassignmentsRequest,

@@ -5,7 +5,7 @@ import {
   listPartitionReassignmentsResponse,
 } from '../../protocol/messages/46-list-partition-reassignments.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const listPartitionReassignments = defineHandler({
   request: listPartitionReassignmentsRequest,

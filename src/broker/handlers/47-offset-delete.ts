@@ -5,7 +5,7 @@
 
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messages/47-offset-delete.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 
 export const offsetDelete = defineHandler({
   request: offsetDeleteRequest,

@@ -12,7 +12,7 @@ import {
   describeClientQuotasResponse,
 } from '../../protocol/messages/48-describe-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 type Component = DescribeClientQuotasRequest['components'][number];
 

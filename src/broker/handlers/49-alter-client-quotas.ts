@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const HOST_NAME = /^[\w.-]{1,253}$/;

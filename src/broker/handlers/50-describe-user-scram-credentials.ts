@@ -8,7 +8,7 @@ import {
   describeUserScramCredentialsResponse,
 } from '../../protocol/messages/50-describe-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 
 export const describeUserScramCredentials = defineHandler({
   request: describeUserScramCredentialsRequest,

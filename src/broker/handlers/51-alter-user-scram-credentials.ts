@@ -5,7 +5,7 @@ import {
   alterUserScramCredentialsResponse,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const alterUserScramCredentials = defineHandler({
   request: alterUserScramCredentialsRequest,

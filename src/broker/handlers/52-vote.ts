@@ -2,7 +2,7 @@
 
 import { voteRequest, voteResponse } from '../../protocol/messages/52-vote.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const vote = defineHandler({

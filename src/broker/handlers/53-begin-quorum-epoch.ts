@@ -2,7 +2,7 @@
 
 import { beginQuorumEpochRequest, beginQuorumEpochResponse } from '../../protocol/messages/53-begin-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const beginQuorumEpoch = defineHandler({

@@ -2,7 +2,7 @@
 
 import { endQuorumEpochRequest, endQuorumEpochResponse } from '../../protocol/messages/54-end-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const endQuorumEpoch = defineHandler({

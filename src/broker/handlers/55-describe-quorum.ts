@@ -2,7 +2,7 @@
 
 import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/messages/55-describe-quorum.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const describeQuorum = defineHandler({

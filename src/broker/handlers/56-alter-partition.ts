@@ -2,7 +2,7 @@
 
 import { alterPartitionRequest, alterPartitionResponse } from '../../protocol/messages/56-alter-partition.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const alterPartition = defineHandler({
   request: alterPartitionRequest,

@@ -9,7 +9,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import { decodePrincipal } from '../peers/forwarder.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 const SIZE_BYTES = 4;
 

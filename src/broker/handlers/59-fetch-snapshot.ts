@@ -2,7 +2,7 @@
 
 import { fetchSnapshotRequest, fetchSnapshotResponse } from '../../protocol/messages/59-fetch-snapshot.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const fetchSnapshot = defineHandler({

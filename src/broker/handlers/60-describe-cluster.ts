@@ -10,7 +10,7 @@ import {
   describeClusterResponse,
 } from '../../protocol/messages/60-describe-cluster.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler } from '../requests/needs.ts';
+import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 

@@ -6,7 +6,7 @@ import { checkTopicName } from '../../metadata/topic-name.ts';
 import { errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
-import { type Access, checkedByHandler } from '../requests/needs.ts';
+import { type Access, checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 export const describeProducers = defineHandler({

@@ -5,7 +5,7 @@ import {
   brokerRegistrationResponse,
 } from '../../protocol/messages/62-broker-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const brokerRegistration = defineHandler({
   request: brokerRegistrationRequest,

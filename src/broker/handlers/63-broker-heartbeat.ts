@@ -2,7 +2,7 @@
 
 import { brokerHeartbeatRequest, brokerHeartbeatResponse } from '../../protocol/messages/63-broker-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const brokerHeartbeat = defineHandler({
   request: brokerHeartbeatRequest,

@@ -2,7 +2,7 @@
 
 import { unregisterBrokerRequest, unregisterBrokerResponse } from '../../protocol/messages/64-unregister-broker.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const unregisterBroker = defineHandler({
   request: unregisterBrokerRequest,

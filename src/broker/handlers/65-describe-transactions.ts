@@ -9,7 +9,7 @@ import {
   describeTransactionsResponse,
 } from '../../protocol/messages/65-describe-transactions.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 
 export const describeTransactions = defineHandler({
   request: describeTransactionsRequest,

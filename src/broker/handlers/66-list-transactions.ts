@@ -10,7 +10,7 @@ import type { ListTransactionsRequest } from '../../protocol/messages/66-list-tr
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import { TRANSACTION_STATES } from '../../transactions/record-schemas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** Matching a pattern pauses after this time, so that other requests are served. */

@@ -5,7 +5,7 @@ import {
   allocateProducerIdsResponse,
 } from '../../protocol/messages/67-allocate-producer-ids.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const allocateProducerIds = defineHandler({
   request: allocateProducerIdsRequest,

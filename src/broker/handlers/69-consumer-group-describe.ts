@@ -10,7 +10,7 @@ import {
   consumerGroupDescribeResponse,
 } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { requireConsumerGroups } from './group-features.ts';
 import { describeAuthorizedGroups, UNAUTHORIZED_TOPICS_MESSAGE } from './group-permissions.ts';
 

@@ -5,7 +5,7 @@ import {
   controllerRegistrationResponse,
 } from '../../protocol/messages/70-controller-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 
 export const controllerRegistration = defineHandler({
   request: controllerRegistrationRequest,

@@ -5,7 +5,7 @@ import {
   assignReplicasToDirsResponse,
 } from '../../protocol/messages/73-assign-replicas-to-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const assignReplicasToDirs = defineHandler({
   request: assignReplicasToDirsRequest,

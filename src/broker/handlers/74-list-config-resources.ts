@@ -16,7 +16,7 @@ import {
   listConfigResourcesResponse,
 } from '../../protocol/messages/74-list-config-resources.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;

@@ -15,7 +15,7 @@ import {
   describeTopicPartitionsResponse,
 } from '../../protocol/messages/75-describe-topic-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { isValidTopicName } from './topic-names.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup } from '../requests/needs.ts';
+import { checkedByHandler, onGroup } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
 import { requireDescribeOnTopics } from './group-permissions.ts';
 import { recordHeartbeat } from './heartbeats.ts';

@@ -8,7 +8,7 @@ import {
   shareGroupDescribeResponse,
 } from '../../protocol/messages/77-share-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
 import { describeAuthorizedGroups, UNAUTHORIZED_TOPICS_MESSAGE } from './group-permissions.ts';
 

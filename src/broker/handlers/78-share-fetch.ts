@@ -7,7 +7,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share-session.ts';
 import { acknowledgeAll, shareMemberOf } from './share-acknowledgements.ts';
 import { ShareFetchCall } from './share-fetch-call.ts';

@@ -3,7 +3,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share-session.ts';
 import { LeaderHints } from './current-leader.ts';
 import { acknowledgeAll, leaderAfterError, shareMemberOf } from './share-acknowledgements.ts';

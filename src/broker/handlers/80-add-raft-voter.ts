@@ -2,7 +2,7 @@
 
 import { addRaftVoterRequest, addRaftVoterResponse } from '../../protocol/messages/80-add-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const addRaftVoter = defineHandler({

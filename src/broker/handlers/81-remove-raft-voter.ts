@@ -2,7 +2,7 @@
 
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../protocol/messages/81-remove-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster, redactedErrorMessage } from '../requests/needs.ts';
+import { onCluster, redactedErrorMessage } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const removeRaftVoter = defineHandler({

@@ -2,7 +2,7 @@
 
 import { updateRaftVoterRequest, updateRaftVoterResponse } from '../../protocol/messages/82-update-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { raftContext } from './raft-context.ts';
 
 export const updateRaftVoter = defineHandler({

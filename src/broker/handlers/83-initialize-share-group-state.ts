@@ -8,7 +8,7 @@ import {
   initializeShareGroupStateResponse,
 } from '../../protocol/messages/83-initialize-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const initializeShareGroupState = defineHandler({

@@ -10,7 +10,7 @@ import {
 } from '../../protocol/messages/85-write-share-group-state.ts';
 import { combineWrites } from '../../share/state/state-batches.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const writeShareGroupState = defineHandler({

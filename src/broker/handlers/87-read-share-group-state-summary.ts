@@ -8,7 +8,7 @@ import {
   readShareGroupStateSummaryResponse,
 } from '../../protocol/messages/87-read-share-group-state-summary.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 import { failEachPartition, handleEachPartition } from './share-state-request.ts';
 
 export const readShareGroupStateSummary = defineHandler({

@@ -16,7 +16,7 @@ import {
 } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { type Access, checkedByHandler, onGroup } from '../requests/needs.ts';
+import { type Access, checkedByHandler, onGroup } from '../requests/permissions.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { requireStreamsGroups } from './group-features.ts';
 import { requireDescribeOnTopics, topicsOfTopology } from './group-permissions.ts';

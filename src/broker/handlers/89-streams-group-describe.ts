@@ -10,7 +10,7 @@ import {
   streamsGroupDescribeResponse,
 } from '../../protocol/messages/89-streams-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler } from '../requests/needs.ts';
+import { checkedByHandler } from '../requests/permissions.ts';
 import { requireStreamsGroups } from './group-features.ts';
 import { describeAuthorizedGroups, topicsOfTopology } from './group-permissions.ts';
 

@@ -2,14 +2,14 @@
  * DescribeShareGroupOffsets, key 90: returns the start offsets of share groups (KIP-932), or -1 where
  * there is none. Null topics mean all partitions that have state. v1: the lag (KIP-1226).
  */
-import { errorFields } from '../../groups/answers.ts';
+import { errorFields } from '../../groups/responses.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
 } from '../../protocol/messages/90-describe-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const describeShareGroupOffsets = defineHandler({

@@ -3,14 +3,14 @@
  * partitions lose their delivery counts. An unknown group is created.
  */
 
-import { errorFields } from '../../groups/answers.ts';
+import { errorFields } from '../../groups/responses.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
 } from '../../protocol/messages/91-alter-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, partitionBy } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const alterShareGroupOffsets = defineHandler({

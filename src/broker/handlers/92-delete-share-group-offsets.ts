@@ -3,14 +3,14 @@
  * (KIP-932). The next member starts where share.auto.offset.reset says.
  */
 
-import { errorFields } from '../../groups/answers.ts';
+import { errorFields } from '../../groups/responses.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { checkedByHandler, onGroup, partitionBy } from '../requests/needs.ts';
+import { checkedByHandler, onGroup, partitionBy } from '../requests/permissions.ts';
 import { requireShareGroups } from './group-features.ts';
 
 export const deleteShareGroupOffsets = defineHandler({

@@ -11,7 +11,7 @@ import {
   streamsGroupTopologyDescriptionUpdateResponse,
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onGroup } from '../requests/needs.ts';
+import { onGroup } from '../requests/permissions.ts';
 import { requireStreamsGroups } from './group-features.ts';
 
 export const streamsGroupTopologyDescriptionUpdate = defineHandler({

@@ -5,7 +5,7 @@ import {
   unregisterControllerResponse,
 } from '../../protocol/messages/94-unregister-controller.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { onCluster } from '../requests/permissions.ts';
 
 export const unregisterController = defineHandler({
   request: unregisterControllerRequest,

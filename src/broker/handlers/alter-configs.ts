@@ -18,7 +18,7 @@ import {
 import { CLUSTER_NAME, type Operation } from '../../protocol/acls.ts';
 import { errorInfo } from '../../protocol/error-codes.ts';
 import { type HandlerError, handlerError } from '../requests/handler.ts';
-import type { Access } from '../requests/needs.ts';
+import type { Access } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 

@@ -1,14 +1,14 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
-import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/readings.ts';
+import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/fetch-history.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
-import type { IdleFetchSet } from '../partitions/resting-fetches.ts';
+import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
 import type { FetchContext, Fetcher, FetchPartitionResult } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
@@ -23,8 +23,8 @@ import {
   preferredReplicaResult,
   recordsSizeOf,
   unknownIdsFirst,
-} from './fetch-answers.ts';
-import { DelayedFetch } from './fetch-arrivals.ts';
+} from './fetch-results.ts';
+import { DelayedFetch } from './delayed-fetch.ts';
 
 const CONSUMER = -1;
 const READ_COMMITTED = 1;

@@ -1,7 +1,7 @@
 /** The permission checks that the APIs of all kinds of groups have in common. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
-import { type Access, partitionBy } from '../requests/needs.ts';
+import { type Access, partitionBy } from '../requests/permissions.ts';
 
 interface DescribedGroup {
   readonly groupId?: string | undefined;

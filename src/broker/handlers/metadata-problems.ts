@@ -1,4 +1,4 @@
-import { isOttlaClient } from '../../base/own-clients.ts';
+import { isOttlaClient } from '../../base/client-ids.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';

@@ -5,7 +5,7 @@ import { collectEach } from '../../base/collector.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import { errorFields } from '../../groups/answers.ts';
+import { errorFields } from '../../groups/responses.ts';
 import { errorCodeOf } from '../../protocol/error-codes.ts';
 import type { SharePartitionKey } from '../../share/persister.ts';
 import type { HandlerError } from '../requests/handler.ts';

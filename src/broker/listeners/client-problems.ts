@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { DOCTOR_CLIENT_ID } from '../../base/own-clients.ts';
+import { DOCTOR_CLIENT_ID } from '../../base/client-ids.ts';
 import type { LeniencyId } from '../../configs/leniencies.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import { REJECTION_RETENTION_MS } from '../../protocol/expected-errors.ts';

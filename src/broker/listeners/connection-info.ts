@@ -1,7 +1,7 @@
 import type { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
-import type { SaslServerAuthenticator } from '../../security/sasl/login.ts';
-import type { FetchHistories } from './readings.ts';
+import type { SaslServerAuthenticator } from '../../security/sasl/server-authenticator.ts';
+import type { FetchHistories } from './fetch-history.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
 export type ListenerType = 'broker' | 'controller';

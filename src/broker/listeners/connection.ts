@@ -17,7 +17,7 @@ import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memor
 import { isProbeStart } from './own-probes.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
-import { LONG_TASK_MS, type RequestScheduler } from './turns.ts';
+import { LONG_TASK_MS, type RequestScheduler } from './request-scheduler.ts';
 
 const PRODUCE = 0;
 /** A request that is expected to take this long may have to wait. */

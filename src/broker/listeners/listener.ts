@@ -5,20 +5,20 @@ import { tagWithSettings } from '../../base/setting-origins.ts';
 import { bindFailureReason } from '../../base/system/listen.ts';
 import { pluralize } from '../../base/text/counts.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
-import { SaslServerAuthenticator } from '../../security/sasl/login.ts';
+import { SaslServerAuthenticator } from '../../security/sasl/server-authenticator.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import { fourLetterResponse } from './four-letter-commands.ts';
 import type { HttpAcceptor } from './http-stream.ts';
-import type { ListenerSasl } from './listener-logins.ts';
-import { SaslGuard } from './login-guard.ts';
+import type { ListenerSasl } from './listener-sasl.ts';
+import { SaslGuard } from './sasl-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
-import type { ClosedConsumers } from './readings.ts';
+import type { ClosedConsumers } from './fetch-history.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
-import type { RequestScheduler } from './turns.ts';
+import type { RequestScheduler } from './request-scheduler.ts';
 
 /** The limits that all listeners of one type share. */
 export interface ConnectionLimits {

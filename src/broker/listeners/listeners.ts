@@ -16,12 +16,12 @@ import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-in
 import type { HttpAcceptor } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
-import { checkCredentials, type ListenerSasl } from './listener-logins.ts';
+import { checkCredentials, type ListenerSasl } from './listener-sasl.ts';
 import { NetworkMemory } from './network-memory.ts';
-import { ClosedConsumers } from './readings.ts';
+import { ClosedConsumers } from './fetch-history.ts';
 import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
-import { RequestScheduler } from './turns.ts';
+import { RequestScheduler } from './request-scheduler.ts';
 
 // Kafka has no limit for queued.max.request.bytes by default; the size of its heap is the limit. Node.js needs one.
 const DEFAULT_MEMORY_BYTES = 512 * 1024 * 1024;

@@ -1,5 +1,5 @@
 /** Recognizes ottla's own probes, which try a protocol on purpose. That changes only what is reported, never what is allowed. */
-import { PROBE_ID, USER_AGENT } from '../../base/own-clients.ts';
+import { PROBE_ID, USER_AGENT } from '../../base/client-ids.ts';
 
 /** Both an ALPN protocol and a client id are length-prefixed. */
 const PROBE_SIGNATURES = [`${String.fromCharCode(PROBE_ID.length)}${PROBE_ID}`, `\r\nUser-Agent: ${USER_AGENT}\r\n`];

@@ -3,7 +3,7 @@
  * committed offsets.
  */
 import type { Clock } from '../../base/clock.ts';
-import type { Recipient } from '../listeners/readings.ts';
+import type { Recipient } from '../listeners/fetch-history.ts';
 
 /** All replicas of a broker together retain about this many deliveries. */
 const TOTAL_DELIVERIES = 50_000;

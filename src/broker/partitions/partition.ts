@@ -21,9 +21,9 @@ import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-parti
 import type { EarlyAcks } from './replication/data-loss.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
-import { IdleFetches } from './resting-fetches.ts';
+import { IdleFetches } from './idle-fetches.ts';
 import type { TopicTraffic, Traffic } from './topic-traffic.ts';
-import type { ProducerRange } from './writer-history.ts';
+import type { ProducerRange } from './producer-history.ts';
 
 /** The end of the part of the log that a fetch may read. */
 export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';

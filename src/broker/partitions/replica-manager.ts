@@ -19,7 +19,7 @@ import { Purgatory } from './purgatory.ts';
 import { RecentTraffic } from './recent-traffic.ts';
 import type { Replication } from './replication/replication.ts';
 import { TopicTraffic } from './topic-traffic.ts';
-import { ProducerHistory } from './writer-history.ts';
+import { ProducerHistory } from './producer-history.ts';
 
 /**
  * The number of logs to create per event loop iteration. Each one is a directory with two files and takes about a

@@ -9,7 +9,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
-import type { IdleFetch, IdleFetchSet } from '../partitions/resting-fetches.ts';
+import type { IdleFetch, IdleFetchSet } from '../partitions/idle-fetches.ts';
 
 /** A partition in a fetch session: the request for it, and the offsets in its last response. */
 export class FetchPartition implements IdleFetch {

@@ -8,7 +8,7 @@ import type { Random } from '../../base/random.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
-import type { IdleFetchSet } from '../partitions/resting-fetches.ts';
+import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import { type FetchPartition, FetchPartitions } from './fetch-partitions.ts';
 
 const NO_SESSION = 0;

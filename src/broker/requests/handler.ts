@@ -25,7 +25,7 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../pr
 import type { VersionRange } from '../../protocol/versions.ts';
 import { StringTooLongError, TruncatingWriter, Writer } from '../../protocol/writer.ts';
 import type { EncodedResponse, ListenerType, ResponseSink } from '../listeners/connection-info.ts';
-import { type Access, type DeclaredOperations, declaredOperations, type RequiredPermission } from './needs.ts';
+import { type Access, type DeclaredOperations, declaredOperations, type RequiredPermission } from './permissions.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 import { throttle, throttleWithoutResponse } from './throttling.ts';

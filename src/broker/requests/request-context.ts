@@ -2,7 +2,7 @@ import type { RequestHeader } from '../../protocol/header.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type { ConnectionInfo, ListenerInfo, PeerLink } from '../listeners/connection-info.ts';
-import type { Access } from './needs.ts';
+import type { Access } from './permissions.ts';
 
 /** The client that sent a forwarded request. */
 export interface ForwardedClient {

@@ -19,7 +19,7 @@ import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
-import type { LeniencyTracker } from './leniency-notes.ts';
+import type { LeniencyTracker } from './leniency-tracker.ts';
 import type { MissedSubscriptions } from './missed-subscriptions.ts';
 import type { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';

@@ -7,7 +7,7 @@ import type { NodeRoutes } from '../../network/node-network.ts';
 import type { NodeConfig } from '../config/node-config.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { notSuperUserWarning } from './authorizer.ts';
-import { type NodeSasl, openSasl, type SaslContext } from './logins.ts';
+import { type NodeSasl, openSasl, type SaslContext } from './sasl.ts';
 import type { NodeTls } from './tls.ts';
 
 /** The security settings of a node's inbound and outbound connections. */

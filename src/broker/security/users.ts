@@ -19,7 +19,7 @@ import type { RaftNode } from '../../raft/raft-node.ts';
 import { parseTokenPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
 import { outdatedPasswordCheck, type ScramUsers } from '../../security/sasl/scram.ts';
 import { SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
-import { passwordResetText } from '../../security/setup/choice.ts';
+import { passwordResetText } from '../../security/setup/security-options.ts';
 import { CLIENT_MECHANISM } from '../../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';

@@ -9,7 +9,7 @@ import type { Purgatory } from '../partitions/purgatory.ts';
 import { deliverySettings } from './delivery-settings.ts';
 import { describeSharePartition, type SharePartitionView } from './partition-view.ts';
 import { type LeaderOwner, ShareLeader, type ShareLeaderOptions } from './share-leader.ts';
-import { ShareConsumedRanges } from './share-runs.ts';
+import { ShareConsumedRanges } from './consumed-ranges.ts';
 import { FINAL_EPOCH, ShareSession } from './share-session.ts';
 
 export interface ShareDeliveryOptions extends ShareLeaderOptions {

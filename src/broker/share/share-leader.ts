@@ -13,7 +13,7 @@ import type { BufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
-import type { ShareConsumedRange, ShareConsumedRanges } from './share-runs.ts';
+import type { ShareConsumedRange, ShareConsumedRanges } from './consumed-ranges.ts';
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;

@@ -11,7 +11,7 @@ import type { KafkaClient } from '../client.ts';
 import { callCoordinators, callLeaders } from '../lookups.ts';
 import { resultOf } from '../results.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
-import { queryAllBrokers } from './every-broker.ts';
+import { queryAllBrokers } from './all-brokers.ts';
 
 export interface TransactionListing {
   readonly transactionalId: string;

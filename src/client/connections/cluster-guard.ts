@@ -17,8 +17,8 @@ import { describeClusterRequest, describeClusterResponse } from '../../protocol/
 import type { ClientConfig } from '../client-config.ts';
 import type { NodeAddress } from '../environment.ts';
 import { describeMutation } from '../read-only.ts';
-import type { ReachabilityTracker } from './address-watch.ts';
-import { ApiVersionsCache } from './version-memory.ts';
+import type { ReachabilityTracker } from './reachability-tracker.ts';
+import { ApiVersionsCache } from './api-versions-cache.ts';
 
 /** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster responds. */
 export const CLUSTER_CHECK_SETTING = 'metadata.cluster.check.enable';

@@ -14,7 +14,7 @@ import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, ConnectionEvent } from '../environment.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
-import { connectFailureText, unreachableError } from './address-watch.ts';
+import { connectFailureText, unreachableError } from './reachability-tracker.ts';
 import {
   type ClusterGuard,
   type ClusterIdentity,
@@ -22,7 +22,7 @@ import {
   fetchClusterIdentity,
   reportsClusterId,
 } from './cluster-guard.ts';
-import { isSameAddress, type NodeConnectionState, newConnectionState, type SuspectedCause } from './link.ts';
+import { isSameAddress, type NodeConnectionState, newConnectionState, type SuspectedCause } from './connection-state.ts';
 import type { ConnectAttempt } from './open-connection.ts';
 import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
 import { Throttle } from './throttle.ts';

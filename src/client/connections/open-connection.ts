@@ -10,9 +10,9 @@ import { Pacer, stallsOnBufferedRequests } from '../../network/pacer.ts';
 import { serverNameOf, tunnelTo } from '../../network/tunnels.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
-import { CONNECTION_REFUSED, connectFailureText } from './address-watch.ts';
+import { CONNECTION_REFUSED, connectFailureText } from './reachability-tracker.ts';
 import { addressText, resolveHost } from './bootstrap.ts';
-import { ApiVersionsCache, fallbackVersion } from './version-memory.ts';
+import { ApiVersionsCache, fallbackVersion } from './api-versions-cache.ts';
 
 /** True for a failure that a retry cannot fix: a wrong password, an unknown certificate, a mechanism that is not enabled. */
 export function isAuthenticationFailure(error: unknown): error is KafkaError {

@@ -7,7 +7,7 @@ import type { ClientEnvironment } from '../environment.ts';
 import type { ClusterMetadata } from '../metadata.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 import { type ClusterGuard, type ClusterIdentity, fetchClusterIdentity } from './cluster-guard.ts';
-import { isSameAddress } from './link.ts';
+import { isSameAddress } from './connection-state.ts';
 import { type ConnectAttempt, openConnection } from './open-connection.ts';
 
 /** The nodes that a client knows. */

@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ClientError, isRetriable } from '../../network/errors.ts';
 import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
-import { withDeniedTopic } from '../refusals/denials.ts';
+import { withDeniedTopic } from '../refusals/authorization-errors.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 

@@ -1,7 +1,7 @@
 import { configError } from '../../network/errors.ts';
 import type { CodecName } from '../../records/compression.ts';
 import { type ConfigDefinitions, type ConfigValues, invalidValueError } from '../config-parser.ts';
-import { type KeyHash, LIBRDKAFKA_PARTITIONERS } from './other-partitioners.ts';
+import { type KeyHash, LIBRDKAFKA_PARTITIONERS } from './librdkafka-partitioners.ts';
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 

@@ -7,7 +7,7 @@ import { errorOf, isRetriable, isStaleMetadata, timeoutError } from '../../netwo
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type ProduceResponse, produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
 import type { KafkaClient } from '../client.ts';
-import { withDeniedTopic } from '../refusals/denials.ts';
+import { withDeniedTopic } from '../refusals/authorization-errors.ts';
 import {
   type PartitionQueue,
   POSSIBLY_PERSISTED_ERRORS,

@@ -6,7 +6,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
-import { PROBE_ID } from '../../base/own-clients.ts';
+import { PROBE_ID } from '../../base/client-ids.ts';
 import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { Connection, type Node, wrongProtocolError } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';

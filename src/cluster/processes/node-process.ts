@@ -6,7 +6,7 @@ import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { openLog, readFrom } from '../../base/system/files/log-file.ts';
-import { holdsLock } from '../../base/system/processes/lock-proof.ts';
+import { holdsLock } from '../../base/system/processes/lock-holder.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { CAN_PAUSE, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';

@@ -1,6 +1,6 @@
 /** Stops and kills the processes of nodes, whoever has started them. */
 import type { Clock } from '../../base/clock.ts';
-import { holdsLock } from '../../base/system/processes/lock-proof.ts';
+import { holdsLock } from '../../base/system/processes/lock-holder.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { CAN_PAUSE, killProcess, requestStop, resumeProcess } from '../../base/system/processes/signals.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';

@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
-import { type CertificateFiles, ensureCertificates } from '../../security/certificates/kept-certificates.ts';
+import { type CertificateFiles, ensureCertificates } from '../../security/certificates/generated-certificates.ts';
 import {
   isSecured,
   makeNodePassword,
@@ -13,7 +13,7 @@ import {
   type SecurityFlags,
   type User,
   validateSecurityFlags,
-} from '../../security/setup/choice.ts';
+} from '../../security/setup/security-options.ts';
 import {
   clientProperties,
   type ListenerSecurity,

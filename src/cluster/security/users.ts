@@ -13,7 +13,7 @@ import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
-import type { User } from '../../security/setup/choice.ts';
+import type { User } from '../../security/setup/security-options.ts';
 import { clientProperties } from '../../security/setup/client-settings.ts';
 import { type IterationsOf, type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';

@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
-import type { SecurityFlags } from '../../security/setup/choice.ts';
+import type { SecurityFlags } from '../../security/setup/security-options.ts';
 import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';

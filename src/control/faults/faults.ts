@@ -6,7 +6,7 @@ import { waitText } from '../../base/text/durations.ts';
 import { withTimeout } from '../../base/waiting/deadline.ts';
 import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
-import type { AsyncOperations, BrokerHandle } from '../target.ts';
+import type { AsyncOperations, BrokerHandle } from '../test-cluster.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 
 /** The longest single long poll, so that the wait soon fails over to another broker when one dies. */

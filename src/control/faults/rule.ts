@@ -2,13 +2,13 @@
 import * as v from 'valibot';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { FaultRule, GivenRule, RequestChoice } from '../../broker/faults/types.ts';
 import { ApiKey } from '../../protocol/api-keys.ts';
 import { actionsOf, FAULT_ACTIONS } from '../../protocol/fault-actions.ts';
 import { canonicalErrorName, checkApiName } from '../../protocol/known-names.ts';
-import { apiHasResource, INTER_NODE_APIS } from '../../protocol/request-parts.ts';
+import { apiHasResource, INTER_NODE_APIS } from '../../protocol/request-resources.ts';
 import { checkFields } from '../call.ts';
 import { flag, integerField, name, oneOf } from '../fields.ts';
 import { formatInput } from '../options.ts';

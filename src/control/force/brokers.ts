@@ -6,7 +6,7 @@ import { safeLine } from '../../base/text/escape.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { PartitionView, TopicView } from '../../broker/operations.ts';
 import type { Session } from '../session.ts';
-import type { AsyncOperations } from '../target.ts';
+import type { AsyncOperations } from '../test-cluster.ts';
 
 const POLL_MS = 10;
 /** Longer than the 9 s after which Kafka's defaults replace a dead leader. */

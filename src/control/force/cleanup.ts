@@ -1,7 +1,7 @@
 /** Compacts a topic, or applies its retention, on all brokers. */
 import type { CleanedPartition } from '../../broker/operations.ts';
 import type { Session } from '../session.ts';
-import type { AsyncOperations } from '../target.ts';
+import type { AsyncOperations } from '../test-cluster.ts';
 import { callBroker, leaderOf, requireTopology, retryTransient } from './brokers.ts';
 import type { Cleanup } from './types.ts';
 

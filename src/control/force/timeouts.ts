@@ -3,7 +3,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { Session } from '../session.ts';
-import type { AsyncOperations } from '../target.ts';
+import type { AsyncOperations } from '../test-cluster.ts';
 import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
 import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
 

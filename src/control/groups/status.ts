@@ -1,13 +1,13 @@
 /** Reads a group's state and lag for `waitForGroup`. */
 import { KafkaError } from '../../base/kafka-error.ts';
-import { TEST_API_CLIENT_ID } from '../../base/own-clients.ts';
+import { TEST_API_CLIENT_ID } from '../../base/client-ids.ts';
 import type { BrokerDiagnostics } from '../../broker/operations.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
-import { computeConsumption } from '../../inspect/account/account.ts';
-import type { MissedRecords, SkipCause } from '../../inspect/account/kinds.ts';
+import { computeConsumption } from '../../inspect/account/consumption.ts';
+import type { MissedRecords, SkipCause } from '../../inspect/account/types.ts';
 import { missedIn } from '../../inspect/account/totals.ts';
-import { type DiagnosticsSource, NO_DIAGNOSTICS } from '../../inspect/accounts.ts';
+import { type DiagnosticsSource, NO_DIAGNOSTICS } from '../../inspect/diagnostics.ts';
 import {
   describeGroups,
   type GroupInfo,
@@ -16,7 +16,7 @@ import {
   withOffsets,
 } from '../../inspect/groups.ts';
 import { RecordCounter } from '../../inspect/record-counter.ts';
-import { availablePartitions } from '../../inspect/silent-brokers.ts';
+import { availablePartitions } from '../../inspect/unresponsive-brokers.ts';
 import { readAllTopics, readLogOffsets } from '../../inspect/topics.ts';
 
 /** The expected state of a group. */

@@ -2,12 +2,12 @@ import { pluralize } from '../../base/text/counts.ts';
 import { waitText } from '../../base/text/durations.ts';
 import { withTimeout } from '../../base/waiting/deadline.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { type DiagnosticsSource, missingPositions, readDiagnostics } from '../../inspect/accounts.ts';
+import { type DiagnosticsSource, missingPositions, readDiagnostics } from '../../inspect/diagnostics.ts';
 import { suggestionLines } from '../../inspect/suggestion.ts';
-import { formatList } from '../../inspect/words.ts';
+import { formatList } from '../../inspect/format.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
 import type { Session } from '../session.ts';
-import { StaleMemberGuard } from '../states/leftovers.ts';
+import { StaleMemberGuard } from '../states/stale-members.ts';
 import { waitUntil } from '../waiting.ts';
 import {
   awaitsApplication,

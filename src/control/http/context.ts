@@ -7,12 +7,12 @@ import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ClientEnvironment } from '../../client/index.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { readTestApiPermission, type TestApiPermission } from '../../cluster/control-permission.ts';
+import { readTestApiPermission, type TestApiPermission } from '../../cluster/test-api-permission.ts';
 import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
 import type { Finding } from '../../doctor/types.ts';
-import type { RouteRequest } from '../../http/answer.ts';
+import type { RouteRequest } from '../../http/route.ts';
 import type { HttpTarget } from '../../http/client.ts';
 
 export interface TestApiContext {

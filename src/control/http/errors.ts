@@ -1,7 +1,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import { type HttpResult, statusOf } from '../../http/answer.ts';
-import { StreamedList } from '../listing.ts';
+import { type HttpResult, statusOf } from '../../http/route.ts';
+import { StreamedList } from '../streamed-list.ts';
 
 export const HTTP_STATUS_BY_ERROR: Readonly<Record<string, number>> = {
   INVALID_REQUEST: 400,

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts';
 import { isObject } from '../../base/json-object.ts';
 import { decodeText, TextError } from '../../base/text/decode.ts';
 import { depthOfJson, MAX_JSON_DEPTH } from '../../base/text/json-reader.ts';
-import { HttpError, type RouteRequest } from '../../http/answer.ts';
+import { HttpError, type RouteRequest } from '../../http/route.ts';
 import type { Call } from '../call.ts';
 import { formatInput } from '../options.ts';
 

@@ -9,11 +9,11 @@ import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import { isLoopback } from '../../http/addresses.ts';
-import { isTestApiPath, type RouteRequest } from '../../http/answer.ts';
+import { isTestApiPath, type RouteRequest } from '../../http/route.ts';
 import type { AccessRule, Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
 import { localOperations, OPERATIONS_PATH, remoteBroker } from '../remote.ts';
-import type { BrokerHandle, TestCluster } from '../target.ts';
+import type { BrokerHandle, TestCluster } from '../test-cluster.ts';
 import { findCluster, type LocalBroker, nodeControlForRequest, permissionOf, type TestApiContext } from './context.ts';
 import { brokerOperationRoute, testApiRoutes } from './routes.ts';
 

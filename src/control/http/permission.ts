@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { TestApiPermission } from '../../cluster/control-permission.ts';
-import { HttpError, type RequestHead } from '../../http/answer.ts';
+import type { TestApiPermission } from '../../cluster/test-api-permission.ts';
+import { HttpError, type RequestHead } from '../../http/route.ts';
 import { KEY_HEADER } from '../remote.ts';
 
 /** Compares in constant time. */

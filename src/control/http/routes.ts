@@ -2,15 +2,15 @@
 
 import { isSecretProperty } from '../../base/text/secret-names.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
-import type { TestApiPermission } from '../../cluster/control-permission.ts';
-import { HttpError, type Route, type RouteRequest, TEST_API_PATH } from '../../http/answer.ts';
-import { credentialsOf } from '../../http/logins.ts';
+import type { TestApiPermission } from '../../cluster/test-api-permission.ts';
+import { HttpError, type Route, type RouteRequest, TEST_API_PATH } from '../../http/route.ts';
+import { credentialsOf } from '../../http/authenticator.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
 import { OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { uploadRoute } from '../seeds/upload-route.ts';
 import { Session } from '../session.ts';
-import type { TestCluster } from '../target.ts';
+import type { TestCluster } from '../test-cluster.ts';
 import { toHttpResult } from './errors.ts';
 import { inputOf } from './input.ts';
 import { openApi } from './openapi.ts';

@@ -1,8 +1,8 @@
 import { pollUntil, WITHOUT_PAUSE } from '../../base/waiting/deadline.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import type { PartitionRange } from './lane.ts';
-import { hasOnlyGrown, isUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './outline.ts';
+import type { PartitionRange } from './partition-buffer.ts';
+import { hasOnlyGrown, isUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 import {
   FETCH_BYTES,
   FETCH_PARTITIONS,

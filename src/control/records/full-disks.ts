@@ -7,7 +7,7 @@ import { safeLine } from '../../base/text/escape.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { callBroker } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
-import type { BrokerHandle } from '../target.ts';
+import type { BrokerHandle } from '../test-cluster.ts';
 
 /** A paused broker does not respond. */
 const RESPONSE_TIMEOUT_MS = 2500;

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { contentOfJson } from '../../client/record-json.ts';
 import { integerField } from '../fields.ts';
-import { StreamedList } from '../listing.ts';
+import { StreamedList } from '../streamed-list.ts';
 import { bytes, headerBytes } from './fields.ts';
 import type { ReadRecord } from './records.ts';
 

@@ -1,5 +1,5 @@
 import type { RecordCursor } from '../../records/record-cursor.ts';
-import { PartitionBuffer, type PartitionRange } from './lane.ts';
+import { PartitionBuffer, type PartitionRange } from './partition-buffer.ts';
 import { sizeOf } from './list-limit.ts';
 import { FETCH_BYTES, FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
 

@@ -1,10 +1,10 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { pluralize } from '../../base/text/counts.ts';
-import { withClientDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { countControllers } from '../../cluster/faults/unavailable-nodes.ts';
 import type { Session } from '../session.ts';
-import type { TestCluster } from '../target.ts';
+import type { TestCluster } from '../test-cluster.ts';
 import { checkOwnedTopics, ensureOwnedTopic } from '../use/ownership.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import type { RecordToProduce } from './records.ts';

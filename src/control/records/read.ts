@@ -4,7 +4,7 @@ import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import { RecordCounter } from './counter.ts';
 import { heapLimit, type ListLimit, listTooLargeError, sizeOf } from './list-limit.ts';
 import { PartitionMerger } from './merge.ts';
-import { ignoreUnknownTopic, TopicChangedError } from './outline.ts';
+import { ignoreUnknownTopic, TopicChangedError } from './topic-offsets.ts';
 import { ReadRecord } from './records.ts';
 import { TopicReader } from './topic-reader.ts';
 import { type RecordWait, waitForCount } from './wait.ts';

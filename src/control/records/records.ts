@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { ProducerRecord } from '../../client/producer/producer.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
-import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
+import { mayHaveSchema } from '../../registry/serde/wire-format.ts';
 import { checkFields } from '../call.ts';
 import { formatInput } from '../options.ts';
 import { producerRecord, recordFields } from './fields.ts';

@@ -5,14 +5,14 @@ import { pollUntil } from '../../base/waiting/deadline.ts';
 import { BatchFilter } from '../../client/consumer/batch-filter.ts';
 import { checkBatch, completeBatches } from '../../client/consumer/fetch-partition.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { topicAuthorizationError } from '../../client/refusals/denials.ts';
+import { topicAuthorizationError } from '../../client/refusals/authorization-errors.ts';
 import { partitionName } from '../../client/types.ts';
 import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../network/errors.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
 import type { Session } from '../session.ts';
-import { ignoreUnknownTopic, readTopicOffsets, TopicChangedError, type TopicOffsets } from './outline.ts';
+import { ignoreUnknownTopic, readTopicOffsets, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 import type { ReadRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 

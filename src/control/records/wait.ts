@@ -6,9 +6,9 @@ import { formatInput } from '../options.ts';
 import type { Session } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 import { type CountedBatch, LAST_RECORDS, RecordCounter } from './counter.ts';
-import type { PartitionRange } from './lane.ts';
+import type { PartitionRange } from './partition-buffer.ts';
 import { PartitionMerger } from './merge.ts';
-import { ignoreUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './outline.ts';
+import { ignoreUnknownTopic, POLL_MS, TopicChangedError, type TopicOffsets } from './topic-offsets.ts';
 import { ReadRecord } from './records.ts';
 import type { TopicReader } from './topic-reader.ts';
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { StepBudget } from '../../base/waiting/steps.ts';
-import type { SeedResources } from './keeping/memory.ts';
+import type { SeedResources } from './keeping/seed-store.ts';
 import type { ParsedSeed, ParsedTopic } from './reading/parse.ts';
 import { RECORDS_PER_CHUNK, recordsOf } from './reading/records-file.ts';
 

@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../client/index.ts';
 import { partitionName } from '../../client/types.ts';
 import { type ClearOptions, clearWith } from '../clear.ts';
 import type { Session } from '../session.ts';
-import { checkOwnedGroups } from '../use/own-groups.ts';
+import { checkOwnedGroups } from '../use/owned-groups.ts';
 import { claimTopics } from '../use/ownership.ts';
 import { openSeed } from './keeping/copies.ts';
 import {
@@ -16,10 +16,10 @@ import {
   seedFilePath,
   updateSeedStore,
   withWritten,
-} from './keeping/memory.ts';
+} from './keeping/seed-store.ts';
 import { withPendingMarker } from './keeping/pending.ts';
 import { checkCollisions, type ParsedSeed, type ParsedTopic } from './reading/parse.ts';
-import { executeSeedPlan } from './writing/carry-out.ts';
+import { executeSeedPlan } from './writing/execute.ts';
 import { checkNoMembers, type OffsetRange, resolveOffsets } from './writing/groups.ts';
 import { checkSeedRecords, missingRecords, planSeed, type RecordCounts } from './writing/plan.ts';
 import { needsRegistry, registerSchemas, withRegistryIf } from './writing/schemas.ts';

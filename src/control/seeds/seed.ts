@@ -3,19 +3,19 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Session } from '../session.ts';
-import type { TestCluster } from '../target.ts';
-import { withClusterLock } from '../turns.ts';
+import type { TestCluster } from '../test-cluster.ts';
+import { withClusterLock } from '../cluster-lock.ts';
 import { changedResources } from './changes.ts';
 import { openSeed, withSeedCopies } from './keeping/copies.ts';
-import { migrateLegacySeed } from './keeping/earlier-release.ts';
-import { isVersionOf, readSeedStore, type StoredSeed, updateSeedStore, writeSeedStore } from './keeping/memory.ts';
+import { migrateLegacySeed } from './keeping/legacy-seeds.ts';
+import { isVersionOf, readSeedStore, type StoredSeed, updateSeedStore, writeSeedStore } from './keeping/seed-store.ts';
 import { interruptedMessage, readPendingMarker, removePendingMarker } from './keeping/pending.ts';
 import type { ParsedSeed } from './reading/parse.ts';
-import { seedError } from './reading/place.ts';
+import { seedError } from './reading/source-location.ts';
 import { digestOf, type SeedSource, type StoredSeedSource } from './source.ts';
 import type { SeedResult } from './types.ts';
 import { planSeed, readOffsetRanges } from './writing/plan.ts';
-import { resumeSeed, writeAndStoreSeed } from './writing/remembered.ts';
+import { resumeSeed, writeAndStoreSeed } from './writing/resumable.ts';
 import { findTopics } from './writing/topics.ts';
 
 const MAX_NAMES_SHOWN = 5;

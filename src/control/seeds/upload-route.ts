@@ -1,8 +1,8 @@
 /** The route for uploading a records file in chunks. It is not in the table of calls, because its body is not JSON. */
-import { type Route, type RouteRequest, TEST_API_PATH } from '../../http/answer.ts';
+import { type Route, type RouteRequest, TEST_API_PATH } from '../../http/route.ts';
 import { toHttpResult } from '../http/errors.ts';
 import { Session } from '../session.ts';
-import type { TestCluster } from '../target.ts';
+import type { TestCluster } from '../test-cluster.ts';
 import { appendUploadChunk } from './keeping/uploads.ts';
 
 export const UPLOADS_PATH = `${TEST_API_PATH}/seed/uploads`;

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { defineCall } from '../call.ts';
 import { flag, integerField, name } from '../fields.ts';
-import { takeSnapshot } from './remember.ts';
+import { takeSnapshot } from './take-snapshot.ts';
 import { restore } from './restore.ts';
 
 export const SNAPSHOT_CALLS = {

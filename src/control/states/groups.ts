@@ -13,8 +13,8 @@ import { throwUnlessDone } from '../../operations/outcome.ts';
 import { setOffsets } from '../../operations/reset-group.ts';
 import { deleteEmptyGroups } from '../changes.ts';
 import { callBroker } from '../force/brokers.ts';
-import { type ClusterSnapshot, diffMaps, type GroupSnapshot, keyBy } from './state.ts';
-import type { ClusterView, SnapshotContext } from './visit.ts';
+import { type ClusterSnapshot, diffMaps, type GroupSnapshot, keyBy } from './snapshot.ts';
+import type { ClusterView, SnapshotContext } from './context.ts';
 
 export async function offsetsOf(
   context: SnapshotContext,

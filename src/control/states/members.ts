@@ -7,9 +7,9 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { pluralize } from '../../base/text/counts.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { GroupView } from '../../broker/operations.ts';
-import type { TestCluster } from '../target.ts';
-import { type ClusterSnapshot, type GroupSnapshot, isJsonEqual, readCached, writeCached } from './state.ts';
-import type { ClusterView, SnapshotContext } from './visit.ts';
+import type { TestCluster } from '../test-cluster.ts';
+import { type ClusterSnapshot, type GroupSnapshot, isJsonEqual, readCached, writeCached } from './snapshot.ts';
+import type { ClusterView, SnapshotContext } from './context.ts';
 
 type Members = GroupView['members'];
 

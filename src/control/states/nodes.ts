@@ -1,7 +1,7 @@
 /** Restores the node states and network partitions of a local cluster from a snapshot. */
-import type { TestCluster } from '../target.ts';
-import type { ClusterSnapshot } from './state.ts';
-import type { ClusterView, SnapshotContext } from './visit.ts';
+import type { TestCluster } from '../test-cluster.ts';
+import type { ClusterSnapshot } from './snapshot.ts';
+import type { ClusterView, SnapshotContext } from './context.ts';
 
 export function nodesOf({ nodes, networkPartitions }: TestCluster): ClusterSnapshot['nodes'] {
   return new Map(

@@ -10,9 +10,9 @@ import { callBroker } from '../force/brokers.ts';
 import { FullDiskError, findFullDisks, freeDiskSpace } from '../records/full-disks.ts';
 import { type PendingRestore, readPendingMarker, withPendingMarker } from '../seeds/keeping/pending.ts';
 import type { Session } from '../session.ts';
-import { withClusterLock } from '../turns.ts';
+import { withClusterLock } from '../cluster-lock.ts';
 import { restoreGroups } from './groups.ts';
-import { restoreExternal } from './guest.ts';
+import { restoreExternal } from './external-cluster.ts';
 import { expireNewMembers, markNewMembersStale } from './members.ts';
 import { reapplyNodeFaults, repairNodes } from './nodes.ts';
 import { restoreSeedStore, topicsSeededSince, type WrittenSeeds, writeSeeds } from './seeds.ts';
@@ -25,12 +25,12 @@ import {
   loadSnapshot,
   readCached,
   writeCached,
-} from './state.ts';
+} from './snapshot.ts';
 import { restoreSubjects } from './subjects.ts';
 import { emptyTopics, nonEmptyPartitions, restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
-import { type ClusterView, SnapshotContext } from './visit.ts';
-import { awaitIdle, DEFAULT_PROCESSING_MS, readActivity, warnOfBusyGroups } from './work.ts';
+import { type ClusterView, SnapshotContext } from './context.ts';
+import { awaitIdle, DEFAULT_PROCESSING_MS, readActivity, warnOfBusyGroups } from './client-activity.ts';
 
 /** A restore frees a full disk when a broker has not served for this long. */
 const FULL_DISK_MS = 500;

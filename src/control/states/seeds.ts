@@ -1,13 +1,13 @@
 /** Rewrites a snapshot's seeds into topics that are already restored and empty. */
 import { safeLine } from '../../base/text/escape.ts';
 import { openSeed, pinSeedCopies, removeSeedCopies } from '../seeds/keeping/copies.ts';
-import { readSeedStore, writeSeedStore } from '../seeds/keeping/memory.ts';
+import { readSeedStore, writeSeedStore } from '../seeds/keeping/seed-store.ts';
 import { digestOf } from '../seeds/source.ts';
-import { executeSeedPlan } from '../seeds/writing/carry-out.ts';
+import { executeSeedPlan } from '../seeds/writing/execute.ts';
 import { planSeed } from '../seeds/writing/plan.ts';
-import type { TestCluster } from '../target.ts';
-import { type ClusterSnapshot, diffMaps, isJsonEqual, keyBy } from './state.ts';
-import type { SnapshotContext } from './visit.ts';
+import type { TestCluster } from '../test-cluster.ts';
+import { type ClusterSnapshot, diffMaps, isJsonEqual, keyBy } from './snapshot.ts';
+import type { SnapshotContext } from './context.ts';
 
 function currentSeeds(target: TestCluster): Pick<ClusterSnapshot, 'seeds' | 'seedShapes'> {
   const { seeds, shapes } = readSeedStore(target);

@@ -16,8 +16,8 @@ import { describeDelegationTokens, expireDelegationToken } from '../../client/ad
 import { alterClientQuotas } from '../../client/admin/security/quotas.ts';
 import { alterUserScramCredentials } from '../../client/admin/security/scram.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
-import { type ClusterSnapshot, diffMaps, keyBy, type MapDiff } from './state.ts';
-import type { ClusterView, SnapshotContext } from './visit.ts';
+import { type ClusterSnapshot, diffMaps, keyBy, type MapDiff } from './snapshot.ts';
+import type { ClusterView, SnapshotContext } from './context.ts';
 
 type Settings = Pick<
   ClusterSnapshot,

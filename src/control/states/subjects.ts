@@ -1,8 +1,8 @@
 /** Snapshots and restores the content of the Schema Registry. */
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { withRegistry } from '../seeds/writing/schemas.ts';
-import { type ClusterSnapshot, diffMaps, readCached, writeCached } from './state.ts';
-import type { SnapshotContext } from './visit.ts';
+import { type ClusterSnapshot, diffMaps, readCached, writeCached } from './snapshot.ts';
+import type { SnapshotContext } from './context.ts';
 
 export async function readSubjects({ session, view }: SnapshotContext): Promise<ClusterSnapshot['subjects']> {
   const log = view.logs.find(({ topic }) => topic === SCHEMAS_TOPIC);

@@ -15,8 +15,8 @@ import { addPartitionsAndWait, deleteTopicsById } from '../changes.ts';
 import { advanceLogStartOffsets } from '../records/removal.ts';
 import { describeOutOfSync } from './nodes.ts';
 import { settingsOf } from './settings.ts';
-import { type ClusterSnapshot, diffMaps, isJsonEqual, type Placement } from './state.ts';
-import type { ClusterView, SnapshotContext } from './visit.ts';
+import { type ClusterSnapshot, diffMaps, isJsonEqual, type Placement } from './snapshot.ts';
+import type { ClusterView, SnapshotContext } from './context.ts';
 
 /**
  * A connected client can auto-create a topic between its deletion and its creation. The next round then corrects it.

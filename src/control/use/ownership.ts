@@ -15,8 +15,8 @@ import { ignoreKafkaError } from '../../client/results.ts';
 import { type CreationReport, isTopicExistsError, planTopicCreation } from '../../operations/create-topics.ts';
 import { throwUnlessDone } from '../../operations/outcome.ts';
 import { deleteTopicsAndWait, deleteTopicsById, type TopicIds, topicIdsOf } from '../changes.ts';
-import type { ExternalCluster, TestCluster } from '../target.ts';
-import { appendToJournal, otherRuns, RUN_MARKER_PATTERN, RunJournal, removeRunDirectory } from './run-notes.ts';
+import type { ExternalCluster, TestCluster } from '../test-cluster.ts';
+import { appendToJournal, otherRuns, RUN_MARKER_PATTERN, RunJournal, removeRunDirectory } from './run-journal.ts';
 
 /**
  * A run tags its topics by setting one of these configs to its marker. Both default to "never", and so does a marker in

@@ -1,13 +1,13 @@
-import { DOCTOR_CLIENT_ID } from '../../base/own-clients.ts';
+import { DOCTOR_CLIENT_ID } from '../../base/client-ids.ts';
 import { pluralize } from '../../base/text/counts.ts';
-import { suggestedCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/suggested-command.ts';
 import type { ClientProblem, ClientProblemKind, Quota } from '../../broker/broker-view.ts';
 import { timesText } from '../../inspect/status/messages.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, commandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, commandLine } from '../../inspect/format.ts';
 import { REJECTION_RETENTION_MS } from '../../protocol/expected-errors.ts';
 import { actionsOf } from '../../protocol/fault-actions.ts';
-import type { RuleContext } from '../facts.ts';
+import type { RuleContext } from '../context.ts';
 import type { FindingDraft, Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { aclFor, grantCommand } from './permissions.ts';

@@ -1,11 +1,11 @@
 import { internalLast, isInternalTopic } from '../../base/internal-topics.ts';
 import { plural, pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import { brokersText, diskState, freeSpaceText, majorityOf, quorumText } from '../../inspect/problems/facts.ts';
+import { brokersText, diskState, freeSpaceText, majorityOf, quorumText } from '../../inspect/problems/cluster-health.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import type { PartitionInfo, TopicInfo } from '../../inspect/topics.ts';
-import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
-import type { BrokerInternals, ClusterHealth } from '../facts.ts';
+import { commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
+import type { BrokerInternals, ClusterHealth } from '../context.ts';
 import { type Rule, rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 

@@ -1,4 +1,4 @@
-import type { DoctorGroupInfo, RuleContext } from '../facts.ts';
+import type { DoctorGroupInfo, RuleContext } from '../context.ts';
 import { findingOf, type Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { CLIENT_RULES } from './clients.ts';

@@ -2,10 +2,10 @@ import { plural, pluralize } from '../../base/text/counts.ts';
 import type { DataLoss, ReplicaLoss } from '../../broker/broker-view.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { unexpectedRejections } from '../../inspect/rejections/unexpected.ts';
-import { rejectedClientText } from '../../inspect/rejections/words.ts';
+import { rejectedClientText } from '../../inspect/rejections/messages.ts';
 import { agoText } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, formatList, subcommandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, formatList, subcommandLine } from '../../inspect/format.ts';
 import { type Rule, rule } from '../rule.ts';
 
 const MAX_EVIDENCE = 5;

@@ -1,7 +1,7 @@
 /** Suggests the ACL that lets a rejected client work. It is often not the one for the rejected request. */
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import type { ClientProblem, DeniedPermission } from '../../broker/broker-view.ts';
-import { type CommandPrefix, commandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, commandLine } from '../../inspect/format.ts';
 
 const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
   TOPIC: '--topic',

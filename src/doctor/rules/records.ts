@@ -3,14 +3,14 @@
 import { formatCount, plural, pluralize } from '../../base/text/counts.ts';
 import { byTopic } from '../../client/admin/by-topic.ts';
 import { nameOfPartition } from '../../client/types.ts';
-import type { MissedRecords } from '../../inspect/account/kinds.ts';
+import type { MissedRecords } from '../../inspect/account/types.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/account/messages.ts';
 import { missedIn } from '../../inspect/account/totals.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';
 import type { GroupEvidence } from '../../inspect/status/types.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import { type Rule, rule } from '../rule.ts';
 import { hasRecords } from './groups.ts';
 

@@ -1,11 +1,11 @@
 /** Every unexpected error response is a finding. Two errors have their own rule names and messages. */
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { type UnexpectedRejection, unexpectedRejections } from '../../inspect/rejections/unexpected.ts';
-import { describeRejection, rejectedClientText, rejectionLabel } from '../../inspect/rejections/words.ts';
+import { describeRejection, rejectedClientText, rejectionLabel } from '../../inspect/rejections/messages.ts';
 import { NO_SUGGESTION, suggest } from '../../inspect/suggestion.ts';
-import { nameText, subcommandLine } from '../../inspect/words.ts';
+import { nameText, subcommandLine } from '../../inspect/format.ts';
 import { UNKNOWN_TOPIC_ERRORS } from '../../protocol/expected-errors.ts';
-import type { RuleContext } from '../facts.ts';
+import type { RuleContext } from '../context.ts';
 import type { Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { INTERNAL_TOPIC_HINT } from './streams.ts';

@@ -1,8 +1,8 @@
 import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { formatList, nameText, subcommandLine } from '../../inspect/words.ts';
-import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE } from '../facts.ts';
+import { formatList, nameText, subcommandLine } from '../../inspect/format.ts';
+import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE } from '../context.ts';
 import { type Rule, rule } from '../rule.ts';
 
 /** A second delivery is normal after a member has stopped. */

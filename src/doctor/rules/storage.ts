@@ -6,11 +6,11 @@ import {
   SHARE_STATE_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '../../base/internal-topics.ts';
-import { suggestedCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/suggested-command.ts';
 import type { StorageDamage } from '../../broker/broker-view.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
-import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/words.ts';
-import type { RuleContext } from '../facts.ts';
+import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/format.ts';
+import type { RuleContext } from '../context.ts';
 import { type FindingDraft, rule } from '../rule.ts';
 
 /** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Damage without a loss is then left out. */

@@ -2,7 +2,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { suggest } from '../../inspect/suggestion.ts';
-import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import { type FindingDraft, type Rule, rule } from '../rule.ts';
 
 /** The hint for a missing internal topic. A manually created one gets the wrong number of partitions. */

@@ -4,7 +4,7 @@ import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { ConsumerGroupDescribeResponseInput } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';
-import { notFoundText } from '../modern/refusals.ts';
+import { notFoundText } from '../modern/errors.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupMetadataView } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';

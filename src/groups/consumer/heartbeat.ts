@@ -10,14 +10,14 @@ import type {
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
-import { fencedEpochError, requireNotEmpty } from '../modern/refusals.ts';
+import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { settingsOf } from '../modern/settings.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH } from './consumer-member.ts';
-import { type MemberUpdate, maybeReconcile, updateSubscription } from './member-steps.ts';
+import { type MemberUpdate, maybeReconcile, updateSubscription } from './member-update.ts';
 import { leave } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
 import { type Subscriber, subscribeDynamic, subscribeStatic } from './subscribe.ts';

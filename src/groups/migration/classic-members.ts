@@ -16,7 +16,7 @@ import type { LeavingMember } from '../classic/leave.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
 import type { ClassicMemberMetadata, ConsumerGroupMember } from '../consumer/consumer-member.ts';
-import { type MemberUpdate, maybeReconcile, updateSubscription } from '../consumer/member-steps.ts';
+import { type MemberUpdate, maybeReconcile, updateSubscription } from '../consumer/member-update.ts';
 import { removeMembers, scheduleJoinTimeout, scheduleSyncTimeout } from '../consumer/membership.ts';
 import type { OwnedPartitions } from '../consumer/reconcile.ts';
 import { subscribeDynamic, subscribeStatic } from '../consumer/subscribe.ts';

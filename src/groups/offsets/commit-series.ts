@@ -3,7 +3,7 @@
  * partition leaders delivered.
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { isOffsetTool } from '../../base/own-clients.ts';
+import { isOffsetTool } from '../../base/client-ids.ts';
 
 /** A group retains about this many series, and at least a few for each partition. */
 const TOTAL_SERIES = 2000;

@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
-import type { MemberConnection } from '../group-accounts.ts';
+import type { MemberConnection } from '../group-history.ts';
 import { newOffsetCommitRecord } from '../group-records.ts';
 import type { ShardContext } from '../shard-context.ts';
 

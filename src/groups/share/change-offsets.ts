@@ -13,7 +13,7 @@ import type {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponseInput,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
-import { errorFields } from '../answers.ts';
+import { errorFields } from '../responses.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { findShareGroup, NO_STATE_PARTITIONS, ShareGroup, shareGroup } from './share-group.ts';
 import { deleteState, initializeState, type PartitionStartOffset, topicsWithState } from './state-partitions.ts';

@@ -12,7 +12,7 @@ import type {
   DescribeShareGroupOffsetsResponseInput,
 } from '../../protocol/messages/90-describe-share-group-offsets.ts';
 import type { ShareStateSummary } from '../../share/persister.ts';
-import { errorFields } from '../answers.ts';
+import { errorFields } from '../responses.ts';
 import type { GroupCoordinatorOptions } from '../types.ts';
 
 type Services = Pick<GroupCoordinatorOptions, 'metadata' | 'persister' | 'endOffsets'>;

@@ -19,7 +19,7 @@ import {
   type TopicPartitions,
   toTopicPartitions,
 } from '../modern/partitions.ts';
-import { fencedEpochError, requireNotEmpty } from '../modern/refusals.ts';
+import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { assignmentDelayMs, settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';

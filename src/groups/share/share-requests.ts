@@ -19,10 +19,10 @@ import type {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponseInput,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
-import { errorFields, errorResponseWithMessage } from '../answers.ts';
+import { errorFields, errorResponseWithMessage } from '../responses.ts';
 import { describeEach } from '../modern/describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';
-import { notFoundText } from '../modern/refusals.ts';
+import { notFoundText } from '../modern/errors.ts';
 import type { GroupShard } from '../shard.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupCoordinatorOptions, GroupRequestContext } from '../types.ts';

@@ -3,7 +3,7 @@
 import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { StreamsGroupDescribeResponseInput } from '../../protocol/messages/89-streams-group-describe.ts';
-import { notFoundText } from '../modern/refusals.ts';
+import { notFoundText } from '../modern/errors.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { StreamsGroup } from './streams-group.ts';
 import type { StreamsGroupMember } from './streams-member.ts';

@@ -1,7 +1,7 @@
 /** Checks and reads the fields of a StreamsGroupHeartbeat. A null field has not changed since the member's last heartbeat. */
 import { invalidRequest } from '../../base/kafka-error.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
-import { requireNotEmpty } from '../modern/refusals.ts';
+import { requireNotEmpty } from '../modern/errors.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../modern/static-members.ts';
 import type { GroupRequestContext } from '../types.ts';
 import type { StreamsGroupMember } from './streams-member.ts';

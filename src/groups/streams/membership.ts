@@ -1,7 +1,7 @@
 /** Joining and leaving a streams group. */
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
-import { fencedEpochError } from '../modern/refusals.ts';
+import { fencedEpochError } from '../modern/errors.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, requireReleased, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ownedTasks } from './heartbeat-request.ts';

@@ -6,7 +6,7 @@ import type { Group } from '../group.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
-import { notFoundText } from '../modern/refusals.ts';
+import { notFoundText } from '../modern/errors.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type { ShardContext } from '../shard-context.ts';

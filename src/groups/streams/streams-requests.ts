@@ -8,9 +8,9 @@ import type {
   StreamsGroupTopologyDescriptionUpdateRequest,
   StreamsGroupTopologyDescriptionUpdateResponseInput,
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
-import { errorResponse, errorResponseWithMessage } from '../answers.ts';
+import { errorResponse, errorResponseWithMessage } from '../responses.ts';
 import { describeEach } from '../modern/describe.ts';
-import { requireNotEmpty } from '../modern/refusals.ts';
+import { requireNotEmpty } from '../modern/errors.ts';
 import type { GroupShard } from '../shard.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { describeStreamsGroup, type StreamsGroupDescription } from './describe.ts';

@@ -4,7 +4,7 @@
  */
 import type { DeliveryView, PartitionOwner } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
-import { type OffsetRanges, offsetRange, subtract, union } from './spans.ts';
+import { type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 
 /** A member of any group, with the time at which it first got the partition. */
 export type Member = Omit<PartitionOwner, 'partitions'>;

@@ -1,6 +1,6 @@
 /** Indexes the fetch and commit histories of all brokers by group and partition. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { isOffsetTool } from '../../base/own-clients.ts';
+import { isOffsetTool } from '../../base/client-ids.ts';
 import type {
   BrokerDiagnostics,
   CoordinatedGroup,
@@ -13,7 +13,7 @@ import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
 import type { TopicInfo } from '../topics.ts';
 import { type FetchChain, fetchChainsOf, type Member } from './fetch-chains.ts';
-import type { PartitionHistory } from './ledger.ts';
+import type { PartitionHistory } from './classification.ts';
 
 /** A coordinator truncates a member's recorded assignment at these sizes. */
 const ASSIGNMENT_LIMITS = { topics: 20, partitions: 50 };

@@ -2,8 +2,8 @@
 import { plural, pluralize } from '../../base/text/counts.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
-import { formatList } from '../words.ts';
-import type { MissedRecords, PartitionConsumption, UnknownCause } from './kinds.ts';
+import { formatList } from '../format.ts';
+import type { MissedRecords, PartitionConsumption, UnknownCause } from './types.ts';
 import { droppedCountOf, missedIn } from './totals.ts';
 
 type Entry = TopicPartition & { readonly account?: PartitionConsumption | undefined };

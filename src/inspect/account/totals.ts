@@ -1,5 +1,5 @@
 /** Sums per-partition consumption, for a whole group or one of its topics. */
-import type { DroppedRecords, MissedRecords, PartitionConsumption, RecordCounts } from './kinds.ts';
+import type { DroppedRecords, MissedRecords, PartitionConsumption, RecordCounts } from './types.ts';
 
 interface Entry {
   readonly committed: number | null;

@@ -4,7 +4,7 @@ import { describeLogDirsOnConnection, type LogDirDescription } from '../../clien
 import { effectiveTimeoutMs } from '../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
-import { type LogDirInfo, type NodeInfo, toLogDirInfo } from './facts.ts';
+import { type LogDirInfo, type NodeInfo, toLogDirInfo } from './cluster-health.ts';
 
 /** A frozen broker blocks the caller for this long, unless the user has set a longer timeout. */
 const TIMEOUT_MS = 1000;

@@ -12,7 +12,7 @@ import { partitionName } from '../../client/types.ts';
 import type { Wait, WaitSubject } from '../../client/waits.ts';
 import { PeerError } from '../../network/errors.ts';
 import type { PartitionInfo } from '../topics.ts';
-import { formatList } from '../words.ts';
+import { formatList } from '../format.ts';
 import {
   brokersText,
   diskProblem,
@@ -21,8 +21,8 @@ import {
   isOnlyController,
   majorityOf,
   quorumText,
-} from './facts.ts';
-import type { ClusterProbe } from './survey.ts';
+} from './cluster-health.ts';
+import type { ClusterProbe } from './probe.ts';
 
 export interface Reason {
   readonly text: string;

@@ -1,5 +1,5 @@
 /** Merges the rejected requests of all brokers, and keeps those that healthy clients do not cause. */
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import type { RejectionSummary } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';

@@ -2,7 +2,7 @@
 import { compareNumbers, isNumber } from '../../base/text/decimal.ts';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { unquoted } from '../../base/text/json-reader.ts';
-import { parseInstant } from '../../base/text/moments.ts';
+import { parseInstant } from '../../base/text/timestamps.ts';
 import { wildcard } from '../wildcard.ts';
 import type { QueriedRecord } from './conditions.ts';
 

@@ -1,5 +1,5 @@
 import { isNumber } from '../../base/text/decimal.ts';
-import { parseTimestampInput, timestampHint } from '../../base/text/moments.ts';
+import { parseTimestampInput, timestampHint } from '../../base/text/timestamps.ts';
 import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
 import { wildcard } from '../wildcard.ts';
 import type { Condition } from './conditions.ts';

@@ -4,7 +4,7 @@ import { formatCount } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import type { OpenTransaction } from '../transactions.ts';
-import { type CommandPrefix, commandLine, formatList, nameText } from '../words.ts';
+import { type CommandPrefix, commandLine, formatList, nameText } from '../format.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';
 import * as messages from './messages.ts';
 import type { LaggingPartition } from './offset-history.ts';

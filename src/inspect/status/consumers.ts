@@ -5,7 +5,7 @@
 
 import type { FetchHistoryView, MemberSession } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
-import { CONNECTING_MS } from '../account/further-topics.ts';
+import { CONNECTING_MS } from '../account/inferred-topics.ts';
 import { maxOf } from './offset-history.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 

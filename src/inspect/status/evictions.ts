@@ -2,7 +2,7 @@
 import { formatCount } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { MemberSession } from '../../broker/operations.ts';
-import type { CommandPrefix } from '../words.ts';
+import type { CommandPrefix } from '../format.ts';
 import { isOpenedBy } from './consumers.ts';
 import * as messages from './messages.ts';
 import { firstArrival, type LaggingPartition, lastCommitMs, maxOf } from './offset-history.ts';

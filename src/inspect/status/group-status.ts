@@ -7,7 +7,7 @@ import {
   withCounts,
 } from '../account/messages.ts';
 import { droppedCountOf, missedIn, totalsOf } from '../account/totals.ts';
-import { type CommandPrefix, formatList } from '../words.ts';
+import { type CommandPrefix, formatList } from '../format.ts';
 import { blockedOffsets, blockedRecords, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
 import { type Consumer, consumersOf } from './consumers.ts';

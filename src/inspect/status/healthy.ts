@@ -4,7 +4,7 @@ import { pluralize } from '../../base/text/counts.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import { withCounts } from '../account/messages.ts';
 import { droppedCountOf, totalsOf } from '../account/totals.ts';
-import { formatList, nameText } from '../words.ts';
+import { formatList, nameText } from '../format.ts';
 import type { Consumer } from './consumers.ts';
 import * as messages from './messages.ts';
 import { hasLag, type LaggingPartition, lastCommitMs, maxOf, sumOf } from './offset-history.ts';

@@ -3,7 +3,7 @@
 import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { nameOfPartition } from '../../client/types.ts';
-import type { CommandPrefix } from '../words.ts';
+import type { CommandPrefix } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';
 import * as messages from './messages.ts';

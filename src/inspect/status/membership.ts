@@ -5,7 +5,7 @@ import { durationText } from '../../base/text/durations.ts';
 import type { MemberSession } from '../../broker/operations.ts';
 import { nameOfPartition } from '../../client/types.ts';
 import { mayHaveOwned } from '../account/histories.ts';
-import { type CommandPrefix, commandLine, formatList } from '../words.ts';
+import { type CommandPrefix, commandLine, formatList } from '../format.ts';
 import { isSameClient } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
 import * as messages from './messages.ts';

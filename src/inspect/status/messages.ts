@@ -4,7 +4,7 @@ import { formatCount, pluralize } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { nameOfPartition, type TopicPartition } from '../../client/types.ts';
 import type { Suggestion } from '../suggestion.ts';
-import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../words.ts';
+import { type CommandPrefix, consumeLine, formatList, nameText, subcommandLine } from '../format.ts';
 import { type LaggingPartition, lagMsOf, maxOf, sumOf } from './offset-history.ts';
 import type { GroupEvidence, PartitionOffset } from './types.ts';
 

@@ -2,12 +2,12 @@
 import { effectiveTimeoutMs } from '../../client/admin/snapshot.ts';
 import { type KafkaClient, nameOfPartition } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
-import { type ConsumptionOptions, computeConsumption } from '../account/account.ts';
-import type { DiagnosticsSource } from '../accounts.ts';
+import { type ConsumptionOptions, computeConsumption } from '../account/consumption.ts';
+import type { DiagnosticsSource } from '../diagnostics.ts';
 import type { GroupInfo } from '../groups.ts';
 import { RecordCounter } from '../record-counter.ts';
 import { recordTimes } from '../record-times.ts';
-import type { CommandPrefix } from '../words.ts';
+import type { CommandPrefix } from '../format.ts';
 import { evidenceOf } from './evidence.ts';
 import { isFinishedConsoleGroup, statusOf } from './group-status.ts';
 import { firstArrival, hasLag } from './offset-history.ts';

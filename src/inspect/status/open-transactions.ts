@@ -5,7 +5,7 @@ import { type ConfigResource, ConfigResourceType, describeConfigs } from '../../
 import { findUnstableOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { type CallOptions, type KafkaClient, nameOfPartition, type TopicPartition } from '../../client/index.ts';
-import { getAuthorizedOperations } from '../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../client/refusals/authorized-operations.ts';
 import { ignoreKafkaError, successfulResults } from '../../client/results.ts';
 import { readTopics } from '../topics.ts';
 import {

@@ -2,10 +2,10 @@
 import type { BrokerDiagnostics, RejectionSummary } from '../../broker/operations.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import { LOST_MEMBERSHIP_ERRORS, MAX_STREAK_GAP_MS } from '../../protocol/expected-errors.ts';
-import { type DiagnosticsSource, readDiagnostics } from '../accounts.ts';
+import { type DiagnosticsSource, readDiagnostics } from '../diagnostics.ts';
 import { type UnexpectedRejection, unexpectedRejections } from '../rejections/unexpected.ts';
-import { describeRejection, rejectionLabel } from '../rejections/words.ts';
-import { type CommandPrefix, nameText } from '../words.ts';
+import { describeRejection, rejectionLabel } from '../rejections/messages.ts';
+import { type CommandPrefix, nameText } from '../format.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
 /** A consumer's APIs by step, with causes before their effects. */

@@ -6,7 +6,7 @@
 import { durationText } from '../../base/text/durations.ts';
 import type { FetchHistoryView } from '../../broker/operations.ts';
 import { nameOfPartition } from '../../client/types.ts';
-import { type CommandPrefix, formatList } from '../words.ts';
+import { type CommandPrefix, formatList } from '../format.ts';
 import type { CommitCadence } from './commit-cadence.ts';
 import { type Consumer, openFetchHistories } from './consumers.ts';
 import { committedAhead, fetchesOnDemand, isReplaying, isRetryingRecord, pausesOnPurpose } from './libraries.ts';

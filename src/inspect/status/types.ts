@@ -1,7 +1,7 @@
 /** The input from which a group's status is derived. It is serialized as JSON; all times are wall-clock times. */
 import type { CoordinatedGroup, FetchHistoryView, OffsetSample, RejectionSummary } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
-import type { PartitionConsumption } from '../account/kinds.ts';
+import type { PartitionConsumption } from '../account/types.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { StatusFields } from './kinds.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
-import { suggestedCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/suggested-command.ts';
 import { isFree } from '../../cluster/spec/ports.ts';
 import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../configs/log-dirs.ts';
 import { listOf } from '../../configs/properties.ts';

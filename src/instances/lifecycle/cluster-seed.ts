@@ -2,7 +2,7 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ClusterNodes } from '../../cluster/node-control.ts';
 import { launcherProperties, launcherServers } from '../../cluster/security/access.ts';
-import { launchedTestCluster } from '../../control/cluster-target.ts';
+import { launchedTestCluster } from '../../control/launched-test-cluster.ts';
 import { hasPendingMarker, interruptedMessage, readPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type StartSeed, writeStartSeed } from './start-seed.ts';

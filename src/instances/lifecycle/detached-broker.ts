@@ -12,7 +12,7 @@ import { requestStop } from '../../base/system/processes/signals.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { Launch } from '../../cluster/processes/launch.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
-import type { StartupInfo } from '../announcement.ts';
+import type { StartupInfo } from '../startup-info.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError } from '../error.ts';
 import type { ServeOptions } from '../options/broker-options.ts';

@@ -10,7 +10,7 @@ import { findProcess } from '../../base/system/processes/process-identity.ts';
 import { commandName } from '../../cluster/processes/command-name.ts';
 import { takeLauncherLock } from '../../cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../cluster/processes/liveness.ts';
-import type { StartupInfo } from '../announcement.ts';
+import type { StartupInfo } from '../startup-info.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode } from '../instance.ts';

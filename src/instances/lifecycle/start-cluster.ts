@@ -18,7 +18,7 @@ import { hasPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import { planOf } from '../../node/options/cluster-plan.ts';
 import type { OptionName, StartOptions } from '../../node/options/table.ts';
 import { optionsAcceptedBy } from '../../node/options/table.ts';
-import { passwordResetText } from '../../security/setup/choice.ts';
+import { passwordResetText } from '../../security/setup/security-options.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';

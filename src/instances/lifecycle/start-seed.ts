@@ -2,7 +2,7 @@
 import { safeLine } from '../../base/text/escape.ts';
 import { hasPendingMarker } from '../../control/seeds/keeping/pending.ts';
 import type { SeedSource } from '../../control/seeds/source.ts';
-import type { TestCluster } from '../../control/target.ts';
+import type { TestCluster } from '../../control/test-cluster.ts';
 import type { LifecycleContext } from '../context.ts';
 
 export interface StartSeed {
@@ -30,7 +30,7 @@ export async function writeStartSeed(
   void stopped?.then(session.end);
   try {
     if (hasPendingMarker(target.directory?.()))
-      reportAll(await (await import('../../control/seeds/finish.ts')).resumeAtStartup(session, startedMs));
+      reportAll(await (await import('../../control/seeds/resume.ts')).resumeAtStartup(session, startedMs));
     if (seed !== undefined) reportAll(await (await import('../../control/seeds/seed.ts')).seedAtStart(session, seed));
   } finally {
     unhook();

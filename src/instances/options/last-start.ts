@@ -5,7 +5,7 @@ import { maskSecrets } from '../../base/text/secret-names.ts';
 import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
 import type { OptionName } from '../../node/options/table.ts';
 import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
-import type { StartupInfo } from '../announcement.ts';
+import type { StartupInfo } from '../startup-info.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type InstanceError, rejectionError } from '../error.ts';
 import { digestOf } from '../instance-records.ts';

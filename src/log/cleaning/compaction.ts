@@ -6,7 +6,7 @@ import type { LogEnvironment } from '../partition-log-types.ts';
 import type { LastRecord } from '../producers/producer-state.ts';
 import type { InDoubtRange } from '../recovery/log-damage.ts';
 import type { LogRepairer } from '../recovery/log-repairer.ts';
-import { markTailMissing } from '../recovery/lost-end.ts';
+import { markTailMissing } from '../recovery/segment-tail.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import { type FilterRules, filterBatch } from './batch-filter.ts';

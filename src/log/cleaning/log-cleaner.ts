@@ -3,8 +3,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
-import { DueLogQueue } from '../upkeep/due-logs.ts';
-import { SLICE_MS } from '../upkeep/sliced-work.ts';
+import { DueLogQueue } from '../upkeep/due-log-queue.ts';
+import { SLICE_MS } from '../upkeep/time-sliced-queue.ts';
 import {
   awaitCallback,
   BYTES_PER_STEP,

@@ -1,5 +1,5 @@
 import type { Timer } from '../../base/clock.ts';
-import { isFileBusy } from '../../base/system/files/held-files.ts';
+import { isFileBusy } from '../../base/system/files/busy-file-retrier.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
 /** The poll interval while a sync is in progress in the directory. */

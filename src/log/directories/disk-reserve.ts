@@ -10,7 +10,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
-import { TimeSlicedQueue } from '../upkeep/sliced-work.ts';
+import { TimeSlicedQueue } from '../upkeep/time-sliced-queue.ts';
 
 export interface DiskReserveOptions {
   readonly fileSystem: FileSystem;

@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { LogCleaner } from '../cleaning/log-cleaner.ts';
 import type { DataDirectories } from '../directories/data-directories.ts';
 import type { DataDirectory } from '../directories/data-directory.ts';
-import { removeLater, suffixedLogDirPath } from '../directories/retired-directory.ts';
+import { removeLater, suffixedLogDirPath } from '../directories/directory-removal.ts';
 import { withStorageErrors } from '../log-core.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import { partitionOfFutureDirectory } from '../segments/log-files.ts';

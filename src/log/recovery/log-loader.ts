@@ -25,9 +25,9 @@ import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import type { DamageReport } from './damage-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
-import { appearsCompacted } from './holes.ts';
+import { appearsCompacted } from './missing-ranges.ts';
 import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
-import { hasPreallocatedTail, markDamagedFrom, markTailMissing } from './lost-end.ts';
+import { hasPreallocatedTail, markDamagedFrom, markTailMissing } from './segment-tail.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];

@@ -9,8 +9,8 @@ import { parseBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { DamagedRange } from '../segments/segment-health.ts';
 import type { InDoubtRange, LogDamage } from './log-damage.ts';
-import { markTailMissing } from './lost-end.ts';
-import { TransactionOutcomeChecker } from './outcome-check.ts';
+import { markTailMissing } from './segment-tail.ts';
+import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
 
 /**
  * Knows the damaged parts of a log, and replaces them with batches from other replicas.

@@ -2,7 +2,7 @@ import { PartitionMetadata } from '../directories/partition-metadata.ts';
 import { LogCore, withStorageErrors } from '../log-core.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
-import { markTailMissing } from './lost-end.ts';
+import { markTailMissing } from './segment-tail.ts';
 
 /** Rechecks the damage that an earlier run recorded, because the files may have been restored since. */
 function recheckRecordedDamage(core: LogCore): void {

@@ -1,6 +1,6 @@
 import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { LogConfig } from '../../configs/topic-configs.ts';
-import { scheduleRemoval } from '../directories/retired-directory.ts';
+import { scheduleRemoval } from '../directories/directory-removal.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { DamageReport } from '../recovery/damage-registry.ts';
 import { isTruncated } from '../recovery/index-check.ts';

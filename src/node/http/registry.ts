@@ -2,7 +2,7 @@ import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { SCHEMA_LOOKUP, SERIALIZER_HINT } from '../../doctor/rules/permissions.ts';
-import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } from '../../http/answer.ts';
+import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } from '../../http/route.ts';
 import { sendRequest } from '../../http/client.ts';
 import { type AccessRule, acceptsJson, type Mount } from '../../http/mount.ts';
 import type { WebUiContext } from '../../page/context.ts';

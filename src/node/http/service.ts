@@ -10,15 +10,15 @@ import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Finding } from '../../doctor/types.ts';
-import { HttpError, REJECTION_HEADER, type RequestHead } from '../../http/answer.ts';
+import { HttpError, REJECTION_HEADER, type RequestHead } from '../../http/route.ts';
 import { type GuardedBroker, HttpGuard } from '../../http/guard.ts';
 import type { Mount, Peer } from '../../http/mount.ts';
 import { HttpServer } from '../../http/server.ts';
-import { type CommandPrefix, commandLine } from '../../inspect/words.ts';
+import { type CommandPrefix, commandLine } from '../../inspect/format.ts';
 import { webUiAccess } from '../../page/access.ts';
 import { webUiAssets } from '../../page/assets.ts';
 import type { RegistryConnection } from '../../registry/sources/http-client.ts';
-import type { HttpApp } from './site.ts';
+import type { HttpApp } from './app.ts';
 
 const DIAGNOSTICS_ONLY =
   'This broker serves no web UI, schema registry or test calls over HTTP. Start it with startBroker({ page: true }) to get them.';
@@ -107,7 +107,7 @@ export class HttpService {
   }
 
   #loadApp(): Promise<HttpApp> {
-    this.#app ??= import('./site.ts').then(({ HttpApp: LoadedApp }) => new LoadedApp(this.#options));
+    this.#app ??= import('./app.ts').then(({ HttpApp: LoadedApp }) => new LoadedApp(this.#options));
     return this.#app;
   }
 }

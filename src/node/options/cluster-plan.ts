@@ -1,7 +1,7 @@
 /** Translates startup options for the cluster launcher. */
 import type { NodeFlags } from '../../cluster/layout.ts';
 import type { ClusterPlan } from '../../cluster/spec/plan.ts';
-import type { SecurityFlags } from '../../security/setup/choice.ts';
+import type { SecurityFlags } from '../../security/setup/security-options.ts';
 import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
 
 /** The security options that the user set explicitly. */

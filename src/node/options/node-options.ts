@@ -1,8 +1,8 @@
 import { unsyncedFileSystem } from '../../base/system/files/file-system.ts';
 import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
 import { lenienciesOf } from '../../configs/leniencies.ts';
-import { NO_SECURITY } from '../../security/setup/choice.ts';
-import type { AllowedDowngrade } from '../security/directory-protection.ts';
+import { NO_SECURITY } from '../../security/setup/security-options.ts';
+import type { AllowedDowngrade } from '../security/security-state.ts';
 import type { SecurityRequest } from '../security/prepare.ts';
 import type { NodeOptions } from '../start-node.ts';
 import { securityOf } from './cluster-plan.ts';

@@ -6,7 +6,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { TopicSpec } from '../../configs/topic-spec.ts';
 import type { FaultRule } from '../../control/faults/types.ts';
 import type { SeedSource } from '../../control/seeds/source.ts';
-import type { User } from '../../security/setup/choice.ts';
+import type { User } from '../../security/setup/security-options.ts';
 import type { NodeOptions } from '../start-node.ts';
 
 /** The options that mean the same for `startBroker` and `startCluster`. */

@@ -7,8 +7,8 @@ import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerEnvironment } from '../../broker/index.ts';
 import { dataDirsOf } from '../../configs/log-dirs.ts';
-import { isSecured, type SecurityFlags } from '../../security/setup/choice.ts';
-import type { AllowedDowngrade } from './directory-protection.ts';
+import { isSecured, type SecurityFlags } from '../../security/setup/security-options.ts';
+import type { AllowedDowngrade } from './security-state.ts';
 import type { SecuredBroker } from './secure-broker.ts';
 
 export interface SecurityRequest {

@@ -12,8 +12,8 @@ import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
 import { dataDirsOf, hasMetadataRecords } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
-import { ensureCertificates } from '../../security/certificates/kept-certificates.ts';
-import { isSecured, makeNodePassword, validateSecurityFlags } from '../../security/setup/choice.ts';
+import { ensureCertificates } from '../../security/certificates/generated-certificates.ts';
+import { isSecured, makeNodePassword, validateSecurityFlags } from '../../security/setup/security-options.ts';
 import {
   checkClientFiles,
   clientFilesIn,
@@ -29,7 +29,7 @@ import {
   type SecurityState,
   securityFeaturesOf,
   writeSecurityState,
-} from './directory-protection.ts';
+} from './security-state.ts';
 import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 
 export interface SecuredBroker {

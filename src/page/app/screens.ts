@@ -1,6 +1,6 @@
 import type { ComponentType } from 'preact';
 import type { ServerInfo } from '../api.ts';
-import { lazy } from './parts/later.tsx';
+import { lazy } from './parts/lazy.tsx';
 import { Doctor } from './screens/doctor.tsx';
 import { Faults } from './screens/faults.tsx';
 import { Records } from './screens/records/records.tsx';

@@ -2,7 +2,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { STEP_COUNT, STEP_MS, stepOf } from '../../base/recent-values.ts';
 import { pluralize } from '../../base/text/counts.ts';
 import type { BrokerView, StepRange, TimeSeries } from '../../broker/broker-view.ts';
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { partitionsWithLag } from '../group-status.ts';
 import { readGroups } from '../groups/group-summary.ts';
@@ -10,8 +10,8 @@ import { recordCounterOf } from '../record-counts.ts';
 import { TopicGroups } from '../topics/topic-groups.ts';
 import { readTopicStates } from '../topics/topic-state.ts';
 import type { ChartData, Marker } from './api.ts';
-import { type BrokerHistory, fetchBrokerHistories, type HistoryQuery, localHistory } from './parts.ts';
-import { ESTIMATE_NOTE, SampledCharts } from './watched.ts';
+import { type BrokerHistory, fetchBrokerHistories, type HistoryQuery, localHistory } from './broker-history.ts';
+import { ESTIMATE_NOTE, SampledCharts } from './sampled.ts';
 
 /** The limit of topics and of groups in one query. */
 const MAX_NAMES = 100;

@@ -3,7 +3,7 @@ import type { ClientSummary, ClientsEvent } from '../api.ts';
 import type { ApplicationSummary, ObservedConnection } from './api.ts';
 import { programsOf } from './applications.ts';
 import { limitNames } from './client-summaries.ts';
-import type { ClientsSnapshot } from './survey.ts';
+import type { ClientsSnapshot } from './client-collector.ts';
 
 /** The limit of connections that the screen lists. */
 const MAX_CLIENTS = 500;

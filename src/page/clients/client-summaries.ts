@@ -1,8 +1,8 @@
-import { classifyClient } from '../../base/own-clients.ts';
+import { classifyClient } from '../../base/client-ids.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import type { ClientSummary } from '../api.ts';
-import type { RequestTap } from './wiretap.ts';
+import type { RequestTap } from './request-tap.ts';
 
 const MAX_TOPICS = 20;
 /** The client ids with which nodes talk to each other, here and in Apache Kafka. */

@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
-import { type EventStream, HttpError, type HttpResult, type RouteRequest } from '../../http/answer.ts';
+import { type EventStream, HttpError, type HttpResult, type RouteRequest } from '../../http/route.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { LiveLoop, liveEvent } from '../live-loop.ts';
@@ -8,8 +8,8 @@ import type { ConnectionsResponse, RequestLogResponse } from './api.ts';
 import { listClients } from './client-list.ts';
 import { findConnection, summarizeConnection } from './client-summaries.ts';
 import { fetchRequestLog, Lease, streamRemoteRequests } from './other-broker.ts';
-import { ClientCollector } from './survey.ts';
-import type { RequestTap } from './wiretap.ts';
+import { ClientCollector } from './client-collector.ts';
+import type { RequestTap } from './request-tap.ts';
 
 const PUSH_INTERVAL_MS = 250;
 
@@ -47,7 +47,7 @@ class ClientsScreen {
 
   // The tap needs the schemas of all requests, so it is loaded on first use.
   async #tap(): Promise<RequestTap> {
-    const { RequestTap } = await import('./wiretap.ts');
+    const { RequestTap } = await import('./request-tap.ts');
     const collector = ClientCollector.of(this.#context);
     const broker = this.#broker;
     collector.tap ??= new RequestTap(

@@ -2,7 +2,7 @@
  * Relays the request log of a connection on another broker to the browser, which may not be able to reach that broker.
  */
 import type { Clock, Timer } from '../../base/clock.ts';
-import { type EventStream, HttpError } from '../../http/answer.ts';
+import { type EventStream, HttpError } from '../../http/route.ts';
 import { getJson } from '../../http/client.ts';
 import type { RequestsEvent } from '../api.ts';
 import type { WebUiContext } from '../context.ts';

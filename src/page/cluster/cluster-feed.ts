@@ -1,5 +1,5 @@
-import { TimeSlicer } from '../../base/waiting/slices.ts';
-import type { EventStream } from '../../http/answer.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
+import type { EventStream } from '../../http/route.ts';
 import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';

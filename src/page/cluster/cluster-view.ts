@@ -1,12 +1,12 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { TimeSlicer } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import type { AuthorizedOperations } from '../../client/refusals/allowed.ts';
+import type { AuthorizedOperations } from '../../client/refusals/authorized-operations.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
 import type { ClusterNode, ClusterView } from '../api.ts';
 

@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import type { RouteFactory } from '../context.ts';
 import { ClusterFeed } from './cluster-feed.ts';
 import { MetadataHistory } from './history.ts';

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import type { QuorumStatus } from '../../broker/broker-view.ts';
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { ClusterEvent, ClusterView } from '../api.ts';

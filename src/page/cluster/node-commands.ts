@@ -1,8 +1,8 @@
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { findCluster, nodeControlForRequest } from '../../control/http/context.ts';
 import { schemeOf } from '../../http/addresses.ts';
-import { HttpError, type RouteRequest } from '../../http/answer.ts';
+import { HttpError, type RouteRequest } from '../../http/route.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { WebUiContext } from '../context.ts';
 

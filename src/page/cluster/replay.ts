@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';

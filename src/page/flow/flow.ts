@@ -1,14 +1,14 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { HttpResult } from '../../http/answer.ts';
+import type { HttpResult } from '../../http/route.ts';
 import type { FaultState } from '../api.ts';
 import type { TopicActivity, TopicFetchActivity } from '../clients/api.ts';
 import { type Application, distinctNames, programsOf } from '../clients/applications.ts';
-import { ClientCollector } from '../clients/survey.ts';
+import { ClientCollector } from '../clients/client-collector.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
-import { faultsOfApplication, faultsOfEdge, isDisruptive } from './fault-marks.ts';
-import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './group-watch.ts';
+import { faultsOfApplication, faultsOfEdge, isDisruptive } from './fault-matching.ts';
+import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './lag-monitor.ts';
 
 /** A consumer without a group has no status. It is stuck when its fetch offset has not advanced for this long. */
 const STUCK_MS = 10_000;

@@ -1,6 +1,6 @@
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { topicsOfGroup } from '../../inspect/account/account.ts';
+import { topicsOfGroup } from '../../inspect/account/consumption.ts';
 import { totalsOf } from '../../inspect/account/totals.ts';
 import { type GroupInfo, readListedGroups } from '../../inspect/groups.ts';
 import type { RecordCounter } from '../../inspect/record-counter.ts';

@@ -1,6 +1,6 @@
 import { partitionName } from '../../client/index.ts';
-import type { EventStream, RouteRequest } from '../../http/answer.ts';
-import { topicsOfGroup } from '../../inspect/account/account.ts';
+import type { EventStream, RouteRequest } from '../../http/route.ts';
+import { topicsOfGroup } from '../../inspect/account/consumption.ts';
 import { planGroupDeletion } from '../../operations/delete-groups.ts';
 import { applyReset } from '../../operations/reset-group.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';

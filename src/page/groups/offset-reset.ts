@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../base/json-object.ts';
 import { nameOfPartition } from '../../client/types.ts';
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import type { AdminContext } from '../../operations/outcome.ts';
 import { planReset, type ResetPlan, type ResetSpec, readGroup } from '../../operations/reset-plan.ts';
 import type { OffsetChange, OffsetReset } from '../api.ts';

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { isJson } from '../../base/text/json-reader.ts';
-import { suggestedCommand } from '../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../base/text/suggested-command.ts';
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { type ReadRecord, recordToJson } from '../../client/record-json.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { recordToJson } from '../../client/record-json.ts';
-import type { Download } from '../../http/answer.ts';
+import type { Download } from '../../http/route.ts';
 import type { Query } from '../../inspect/search/query.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';

@@ -1,9 +1,9 @@
 import { isInternalTopic } from '../../base/internal-topics.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
-import { HttpError, type HttpResult, type Route, type RouteRequest } from '../../http/answer.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
+import { HttpError, type HttpResult, type Route, type RouteRequest } from '../../http/route.ts';
 import { parseQuery, type Query, QueryError } from '../../inspect/search/query.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
-import { connectOptions } from '../../inspect/words.ts';
+import { connectOptions } from '../../inspect/format.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { RouteFactory, WebUiContext } from '../context.ts';

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { isRetriable } from '../../client/index.ts';
-import type { EventStream } from '../../http/answer.ts';
+import type { EventStream } from '../../http/route.ts';
 import type { Query } from '../../inspect/search/query.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';

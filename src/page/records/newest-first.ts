@@ -1,4 +1,4 @@
-import type { TimeSlicer } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import type { Query } from '../../inspect/search/query.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';

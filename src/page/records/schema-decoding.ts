@@ -1,6 +1,6 @@
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import type { DecodedRecord, RecordDecoder, RecordHeader } from '../../registry/index.ts';
-import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../registry/serde/schema-marks.ts';
+import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../registry/serde/wire-format.ts';
 import { SchemaSourceError } from '../../registry/sources/source.ts';
 import type { ContentFormat } from '../api.ts';
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { type Random, randomUuid } from '../../base/random.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
-import { type EventStream, HttpError } from '../../http/answer.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
+import { type EventStream, HttpError } from '../../http/route.ts';
 import type { SearchProgress } from '../api.ts';
 import type { NewestFirstScan } from './newest-first.ts';
 

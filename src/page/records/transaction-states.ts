@@ -1,8 +1,8 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 import { groupBy } from '../../base/get-or-insert.ts';
-import type { TimeSlicer } from '../../base/waiting/slices.ts';
+import type { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { nameOfPartition, partitionName } from '../../client/index.ts';
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';

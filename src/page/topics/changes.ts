@@ -1,5 +1,5 @@
 /** Turns the bodies that a browser sends into changes of a topic. */
-import { HttpError } from '../../http/answer.ts';
+import { HttpError } from '../../http/route.ts';
 import { planAlteration } from '../../operations/alter-topics.ts';
 import { planTopicCreation } from '../../operations/create-topics.ts';
 import type { AdminContext, ChangePlan, PlanItem } from '../../operations/outcome.ts';

@@ -7,7 +7,7 @@ import { successfulResults } from '../../client/results.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
-import type { EventStream } from '../../http/answer.ts';
+import type { EventStream } from '../../http/route.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
 import { hasController, type WebUiContext } from '../context.ts';
 import { liveEvent } from '../live-loop.ts';

@@ -1,4 +1,4 @@
-import type { EventStream } from '../../http/answer.ts';
+import type { EventStream } from '../../http/route.ts';
 import type { TopicSummary, TopicsEvent } from '../api.ts';
 import { hasController, type WebUiContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';

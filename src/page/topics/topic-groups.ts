@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { topicsOfGroup } from '../../inspect/account/account.ts';
+import { topicsOfGroup } from '../../inspect/account/consumption.ts';
 import type { WebUiContext } from '../context.ts';
 import { readGroups } from '../groups/group-summary.ts';
 

@@ -1,5 +1,5 @@
 import { isInternalTopic } from '../../base/internal-topics.ts';
-import { TimeSlicer } from '../../base/waiting/slices.ts';
+import { TimeSlicer } from '../../base/waiting/time-slicer.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { successfulResults } from '../../client/results.ts';
 import {

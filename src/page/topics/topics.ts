@@ -1,6 +1,6 @@
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
-import type { Route, RouteRequest } from '../../http/answer.ts';
+import type { Route, RouteRequest } from '../../http/route.ts';
 import { RETENTION_CONFIGS, retentionOf, retentionText } from '../../inspect/topic-overview.ts';
 import { planTopicDeletion } from '../../operations/delete-topics.ts';
 import { planTopicPurge } from '../../operations/empty-topics.ts';

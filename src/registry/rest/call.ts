@@ -2,7 +2,7 @@ import { type JsonObject, parseObject } from '../../base/json-object.ts';
 import { decodeText, TextError } from '../../base/text/decode.ts';
 import { badRequest, invalidSubject, invalidVersion, tooLarge, unknownRoute } from '../errors.ts';
 import { isDeeperThan } from '../json.ts';
-import type { TimeSlicer } from '../steps.ts';
+import type { TimeSlicer } from '../time-slicer.ts';
 import type { ParsedSchemaCache } from '../store/parsed-schemas.ts';
 import type { SchemasRecord } from '../store/records.ts';
 import type { SchemaState } from '../store/state.ts';

@@ -6,8 +6,8 @@ import { parseRecordJson, tryParseJson } from '../formats/json-text.ts';
 import { restoreUnedited } from '../formats/restore.ts';
 import type { FileSchema } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
-import { DECODED_FIELD, isEdited, type WarningHandler } from './line-remarks.ts';
-import type { KeyOrValue } from './schema-marks.ts';
+import { DECODED_FIELD, isEdited, type WarningHandler } from './line-warnings.ts';
+import type { KeyOrValue } from './wire-format.ts';
 
 export interface EncoderOptions {
   /** The subject or id of the schema for the values; the topic's own subject by default. */

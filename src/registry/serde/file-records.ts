@@ -11,7 +11,7 @@ import {
   rejectConflictingEdits,
   restorePrecision,
 } from './content-text.ts';
-import { schemaPrefixLength } from './schema-marks.ts';
+import { schemaPrefixLength } from './wire-format.ts';
 
 export interface FileContent {
   readonly json: string;

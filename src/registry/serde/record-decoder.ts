@@ -6,7 +6,7 @@ import { SchemasTopic, type SchemasTopicOptions } from '../store/schemas-topic.t
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, DEFAULT_CONTEXT, inContext } from '../subject-names.ts';
 import type { EncodingOptions, ValueShape } from '../types.ts';
-import { ID_BYTES, type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from './schema-marks.ts';
+import { ID_BYTES, type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from './wire-format.ts';
 
 /** A key or value that was written with a schema. */
 export interface DecodedRecord {

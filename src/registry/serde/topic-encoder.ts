@@ -16,9 +16,9 @@ import {
   schemaIdHeaderOf,
   warnAboutChangedBytes,
   warnIfSchemaIdDiffers,
-} from './line-remarks.ts';
+} from './line-warnings.ts';
 import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
-import { hasSchema, type KeyOrValue, withSchemaHeader } from './schema-marks.ts';
+import { hasSchema, type KeyOrValue, withSchemaHeader } from './wire-format.ts';
 
 /**
  * The writer schema of a key or value, resolved in this cluster. The id in an input line may be from another cluster or

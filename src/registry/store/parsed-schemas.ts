@@ -1,7 +1,7 @@
 import { avroFormat } from '../formats/avro/index.ts';
 import { jsonSchemaFormat } from '../formats/json-schema/index.ts';
 import { protobufFormat } from '../formats/protobuf/index.ts';
-import { runToCompletion, type SteppedTask } from '../steps.ts';
+import { runToCompletion, type SteppedTask } from '../time-slicer.ts';
 import { referencedSubject } from '../subject-names.ts';
 import {
   InvalidSchemaError,

@@ -5,7 +5,7 @@
  */
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { REGISTRY_CLIENT_ID, withClientId } from '../../base/own-clients.ts';
+import { REGISTRY_CLIENT_ID, withClientId } from '../../base/client-ids.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts';
@@ -13,7 +13,7 @@ import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
-import { withClientDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import type { Connection } from '../../network/connection.ts';
 import { errorOf, isRetriable, isStaleMetadata, namedError } from '../../network/errors.ts';
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';

@@ -3,7 +3,7 @@ import { attempt } from '../../base/errors.ts';
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { RegistryError, subjectNotFound } from '../errors.ts';
 import { integerIn, objectIn, stringIn } from '../json.ts';
-import { fetchAllPages, fetchRemainingPages } from '../pages.ts';
+import { fetchAllPages, fetchRemainingPages } from '../pagination.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import {
   NOT_A_REGISTRY,

@@ -1,6 +1,6 @@
 import { decodeText, readUserFile } from '../../base/text/decode.ts';
 import { decodeProperties, MAX_PROPERTIES_BYTES, type Properties } from '../../configs/properties.ts';
-import { isJavaStoreName, isLibrdkafkaName } from './spellings.ts';
+import { isJavaStoreName, isLibrdkafkaName } from './aliases.ts';
 
 /** A file with such a property uses Java's syntax. kcat accepts a JAAS line only in order to read such files. */
 const isJavaOnlyProperty = (name: string): boolean => name === 'sasl.jaas.config' || isJavaStoreName(name);

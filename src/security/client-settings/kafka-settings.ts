@@ -1,8 +1,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { SettingsLayer } from './layers.ts';
-import { translateSaslSettings } from './login.ts';
+import { translateSaslSettings } from './sasl-settings.ts';
 import { describeSetting, mergeLayers, protocolOf } from './merging.ts';
-import { NON_KAFKA_SETTINGS, type Setting } from './spellings.ts';
+import { NON_KAFKA_SETTINGS, type Setting } from './aliases.ts';
 import { storeSettings } from './tls-files.ts';
 
 type Settings = ReadonlyMap<string, Setting>;

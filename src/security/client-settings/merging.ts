@@ -2,7 +2,7 @@
  * Merges layers of settings, resolving aliases. It reads no file and rejects nothing, so that warnings can use it, too.
  */
 import type { SettingsLayer } from './layers.ts';
-import { isRpkName, preferredSetting, type Setting, settingsOf } from './spellings.ts';
+import { isRpkName, preferredSetting, type Setting, settingsOf } from './aliases.ts';
 
 const TRUST_STORE = ['ssl.truststore.location', 'ssl.truststore.certificates'];
 const KEY_STORE = ['ssl.keystore.location', 'ssl.keystore.key', 'ssl.keystore.certificate.chain'];

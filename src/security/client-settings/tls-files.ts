@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readTextFile, TextError } from '../../base/text/decode.ts';
 import { describeSetting } from './merging.ts';
-import { isRpkName, type Setting } from './spellings.ts';
+import { isRpkName, type Setting } from './aliases.ts';
 
 type Settings = ReadonlyMap<string, Setting>;
 type Changes = Record<string, string | undefined>;

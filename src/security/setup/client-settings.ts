@@ -9,7 +9,7 @@ import {
   SECURITY_FILE_NAMES,
 } from '../../base/system/files/safe-removal.ts';
 import { propertiesText } from '../../configs/properties.ts';
-import { jaasConfig, type User } from './choice.ts';
+import { jaasConfig, type User } from './security-options.ts';
 import { protocolName } from './node-properties.ts';
 
 /** The credentials and the TLS settings that a client needs for a listener. */

@@ -3,9 +3,9 @@
 import { networkInterfaces } from 'node:os';
 import { configError } from '../../base/kafka-error.ts';
 import { listOf } from '../../configs/properties.ts';
-import type { CertificateFiles } from '../certificates/kept-certificates.ts';
+import type { CertificateFiles } from '../certificates/generated-certificates.ts';
 import { FOLLOWS_SCRAM_OPTION } from '../sasl/jaas.ts';
-import { jaasConfig, NODE_USER, type SecurityFlags, type User } from './choice.ts';
+import { jaasConfig, NODE_USER, type SecurityFlags, type User } from './security-options.ts';
 
 type Properties = ReadonlyMap<string, string>;
 type Pairs = [name: string, value: string][];

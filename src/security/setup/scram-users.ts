@@ -7,7 +7,7 @@ import type {
   AlterUserScramCredentialsResponseInput,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { MIN_ITERATIONS, SCRAM_HASHES } from '../sasl/scram-keys.ts';
-import type { User } from './choice.ts';
+import type { User } from './security-options.ts';
 
 const SALT_BYTES = 24;
 

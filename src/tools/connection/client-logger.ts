@@ -4,7 +4,7 @@ import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { deferHint } from '../framework/warnings.ts';
 import { logLine } from '../kafka/java/log-line.ts';
-import { BrokerStatusReporter } from './broker-watch.ts';
+import { BrokerStatusReporter } from './broker-status-reporter.ts';
 import { permissionHints } from './security/missing-permissions.ts';
 
 /** The class of org.apache.kafka.clients that logs a line. All other lines come from NetworkClient. */

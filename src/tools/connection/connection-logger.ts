@@ -2,7 +2,7 @@ import { silentLogger } from '../../base/logger.ts';
 import type { ClientLogger, ConnectionEvent } from '../../client/environment.ts';
 import { isRetriable } from '../../network/errors.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { isRequestStalled } from './broker-watch.ts';
+import { isRequestStalled } from './broker-status-reporter.ts';
 import { clientLogger } from './client-logger.ts';
 
 /** During an outage there is a failure every second. A longer gap means that the broker was back in between. */

@@ -4,7 +4,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
 import { parseHostPort, resolveHost } from '../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { withClientDefaults } from '../../client/own-defaults.ts';
+import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import type { Properties } from '../../configs/properties.ts';
 import { hasReason, reportInvalidSettings } from '../../network/errors.ts';
 import { hostPortText, MAX_PORT, tunnelTo } from '../../network/tunnels.ts';
@@ -13,7 +13,7 @@ import { CommandError } from '../framework/error.ts';
 import { isListening, LOCAL_HOST } from '../instances/local-broker.ts';
 import { resolveAndAnnounceTarget, type TargetUsage } from '../targeting/announce.ts';
 import { settingsOf, type Target } from '../targeting/target.ts';
-import { TargetError } from '../targeting/words.ts';
+import { TargetError } from '../targeting/target-options.ts';
 import { clientLogger } from './client-logger.ts';
 import { commandConfigExportLine } from './security/local-settings.ts';
 import { WaitReporter } from './wait-reporter.ts';
@@ -79,7 +79,7 @@ async function noBrokerError(addresses: string, io: CommandContext): Promise<Err
     const message = `no broker at ${addresses}: nothing listens at ${hostPortText(first)}`;
     return new CommandError('BROKER_UNREACHABLE', message, { hint, outcome: 'refused' });
   }
-  const { explainNoBroker } = await import('../instances/absent-nodes.ts');
+  const { explainNoBroker } = await import('../instances/offline-nodes.ts');
   const { message, hint } = explainNoBroker(addresses, first, io.env);
   return new CommandError('BROKER_UNREACHABLE', message, { hint, outcome: 'refused' });
 }

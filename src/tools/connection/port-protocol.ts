@@ -1,6 +1,6 @@
 import { connect as connectTcp } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
-import { USER_AGENT } from '../../base/own-clients.ts';
+import { USER_AGENT } from '../../base/client-ids.ts';
 import { probeSocket, probeTls } from '../../client/refusals/listener-probe.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';

@@ -9,7 +9,7 @@ import { InstanceError } from '../../instances/error.ts';
 import { hasReason, TlsError } from '../../network/errors.ts';
 import { NAME_MISMATCH_HINT, nameMismatchText } from '../connection/security/authentication-errors.ts';
 import { CommandError, type ErrorCode } from './error.ts';
-import { fileErrorMessage } from './system-failure.ts';
+import { fileErrorMessage } from './file-errors.ts';
 
 function isUnreachable(error: unknown): boolean {
   return causesOf(error).some((cause) => hasReason(cause, 'no-broker', 'advertised-unreachable'));

@@ -46,7 +46,7 @@ async function warningFor(
   partitions: readonly Unavailable[],
   io: CommandContext,
 ): Promise<string> {
-  const { stoppedNodeOf } = await import('../instances/absent-nodes.ts');
+  const { stoppedNodeOf } = await import('../instances/offline-nodes.ts');
   const isLeaderless = partitions.every((partition) => partition.isLeaderless);
   const state = isLeaderless
     ? `${plural(partitions.length, 'has', 'have')} no leader; waiting for one`

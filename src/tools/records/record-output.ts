@@ -4,7 +4,7 @@ import { pluralize } from '../../base/text/counts.ts';
 import { withTimeout } from '../../base/waiting/deadline.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { OutputBuffer } from './output-buffer.ts';
-import { StopSignal } from './stop.ts';
+import { StopSignal } from './stop-signal.ts';
 
 /**
  * Bounds of the write size when offsets are committed. The minimum plus one record fits in PIPE_BUF, up to which a pipe

@@ -3,7 +3,7 @@
  * stale.
  */
 
-import { PROBE_ID } from '../../base/own-clients.ts';
+import { PROBE_ID } from '../../base/client-ids.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { bootstrapServersIn } from '../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { ReachabilityTracker } from '../../client/connections/address-watch.ts';
+import { ReachabilityTracker } from '../../client/connections/reachability-tracker.ts';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
 import { ClusterGuard, type GuardOptions } from '../../client/connections/cluster-guard.ts';
 import type { LocalInstance } from '../../instances/instance.ts';

@@ -10,7 +10,7 @@ import type { CommandContext } from '../framework/context.ts';
 import { fileLayer } from './command-config.ts';
 import { isAddressSubset, sharesAddress } from './local-default.ts';
 import { expandVariables, REGISTRY_SETTING, readProfileFile } from './profile-file.ts';
-import { ClusterNotRunningError, TargetError } from './words.ts';
+import { ClusterNotRunningError, TargetError } from './target-options.ts';
 
 export interface NamedCluster {
   readonly name: string;

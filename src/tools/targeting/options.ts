@@ -5,7 +5,7 @@ import { parseTunnels, tunnelText } from '../../network/tunnels.ts';
 import { option, optionGroup, withAliases } from '../framework/options/option.ts';
 import { collectPairs, notEmpty } from '../framework/options/values.ts';
 import type { TargetState } from './target.ts';
-import { mergedOptions } from './words.ts';
+import { mergedOptions } from './target-options.ts';
 
 /** Adds the value of `--connect-to` to the earlier ones. Throws InvalidArgumentError. */
 export function collectTunnels(text: string, earlier?: string): string {

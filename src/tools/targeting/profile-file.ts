@@ -13,7 +13,7 @@ import { CONNECT_TO_SETTING } from '../../network/tunnels.ts';
 import { bootstrapServersIn } from '../../security/client-settings/addresses.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
-import { TargetError } from './words.ts';
+import { TargetError } from './target-options.ts';
 
 export const REGISTRY_SETTING = 'schema.registry.url';
 /** The form in which Kafka's EnvVarConfigProvider names a variable. */

@@ -1,6 +1,6 @@
 /** Commands that ottla suggests for pasting. They must reach the running command's cluster, with as few options as possible. */
-import { suggestedCommand } from '../../base/text/offered-command.ts';
-import type { CommandPrefix } from '../../inspect/words.ts';
+import { suggestedCommand } from '../../base/text/suggested-command.ts';
+import type { CommandPrefix } from '../../inspect/format.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { credentialOptionsOf, isDefaultAddress, type Target, tunnelOptionsOf } from './target.ts';
 

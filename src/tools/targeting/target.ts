@@ -31,7 +31,7 @@ import { guardOf } from './identity.ts';
 import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
 import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster.ts';
 import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';
-import { mergedOptions, TargetError, type TargetOptions } from './words.ts';
+import { mergedOptions, TargetError, type TargetOptions } from './target-options.ts';
 
 /** The sources of a target's address, in order of precedence. */
 export type Origin =

@@ -16,7 +16,7 @@ import {
 } from '../../../src/broker/listeners/listener.ts';
 import { NetworkMemory } from '../../../src/broker/listeners/network-memory.ts';
 import { tcpListen } from '../../../src/broker/listeners/tcp-server.ts';
-import { RequestScheduler } from '../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../src/broker/listeners/request-scheduler.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { untilTrue } from '../../support/wait.ts';
 

@@ -10,7 +10,7 @@ import { ClientProblems } from '../../../src/broker/listeners/client-problems.ts
 import { Connection } from '../../../src/broker/listeners/connection.ts';
 import type { ConnectionInfo } from '../../../src/broker/listeners/connection-info.ts';
 import { NetworkMemory } from '../../../src/broker/listeners/network-memory.ts';
-import { RequestScheduler } from '../../../src/broker/listeners/turns.ts';
+import { RequestScheduler } from '../../../src/broker/listeners/request-scheduler.ts';
 import { ManualClock } from '../../support/clock.ts';
 
 const MIB = 1024 * 1024;

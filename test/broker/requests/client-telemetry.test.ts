@@ -5,7 +5,7 @@ import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
-import { TimeSlicer } from '../../../src/base/waiting/slices.ts';
+import { TimeSlicer } from '../../../src/base/waiting/time-slicer.ts';
 import { ClientTelemetry } from '../../../src/broker/requests/telemetry/client-telemetry.ts';
 import { BrokerConfig } from '../../../src/metadata/configs/broker-config.ts';
 import { MetadataImage, RESOURCE_CLIENT_METRICS } from '../../../src/metadata/metadata-image.ts';

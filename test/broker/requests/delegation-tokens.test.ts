@@ -12,7 +12,7 @@ import {
 } from '../../../src/protocol/messages/40-expire-delegation-token.ts';
 import { mayManageTokens } from '../../../src/security/delegation-tokens.ts';
 import { ANONYMOUS } from '../../../src/security/principal.ts';
-import { connectAs, SECURED_CONFIGS } from '../../support/guarded-broker.ts';
+import { connectAs, SECURED_CONFIGS } from '../../support/secured-broker.ts';
 import type { KafkaConnection } from '../../support/raw-client.ts';
 import { clusters } from '../cluster-harness.ts';
 

@@ -6,7 +6,7 @@ import type { ConnectionInfo } from '../../../src/broker/listeners/connection-in
 import { inProcessConnection } from '../../../src/broker/peers/broker-channel.ts';
 import { type Rejection, RejectionCounter } from '../../../src/broker/requests/rejections/rejection-counter.ts';
 import { unexpectedRejections } from '../../../src/inspect/rejections/unexpected.ts';
-import { describeRejection } from '../../../src/inspect/rejections/words.ts';
+import { describeRejection } from '../../../src/inspect/rejections/messages.ts';
 import { ErrorCode, type ErrorName, errorInfo } from '../../../src/protocol/error-codes.ts';
 import { visitOutcomes } from '../../../src/protocol/outcomes.ts';
 import type { Fields } from '../../../src/protocol/schema.ts';

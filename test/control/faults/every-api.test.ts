@@ -9,7 +9,7 @@ import {
   INTER_NODE_APIS,
   RESOURCE_FIELDS_BY_API,
   type ResourceFields,
-} from '../../../src/protocol/request-parts.ts';
+} from '../../../src/protocol/request-resources.ts';
 import type { Fields } from '../../../src/protocol/schema.ts';
 import { includesVersion } from '../../../src/protocol/versions.ts';
 import { sharedBroker } from './harness.ts';

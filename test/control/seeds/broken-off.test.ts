@@ -1,7 +1,7 @@
 /** Goal: a start finishes a broken-off reseed or restore only when that undoes nothing that came after the break. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { SeedUndoLog } from '../../../src/control/seeds/writing/traces.ts';
+import { SeedUndoLog } from '../../../src/control/seeds/writing/undo-log.ts';
 import { type Broker, KafkaError, startBroker } from '../../../src/index.ts';
 import { setOffsets } from '../../../src/operations/reset-group.ts';
 import { committed, folderWith, valuesOf, withAdmin } from './harness.ts';

@@ -7,10 +7,10 @@ import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/grou
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
 import { BROKER_HANDLE } from '../../../src/control/remote.ts';
-import { SnapshotContext } from '../../../src/control/states/visit.ts';
-import type { BrokerHandle } from '../../../src/control/target.ts';
+import { SnapshotContext } from '../../../src/control/states/context.ts';
+import type { BrokerHandle } from '../../../src/control/test-cluster.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { scramAuthenticate } from '../../support/raw-login.ts';
+import { scramAuthenticate } from '../../support/raw-sasl.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { clientOf } from '../../support/secured-http.ts';
 import { LONG_TIMEOUT } from '../../support/wait.ts';

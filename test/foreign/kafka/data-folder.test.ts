@@ -8,7 +8,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { seedFile } from '../../control/seeds/harness.ts';
-import type { DataDirState, WrittenState } from '../../support/folder-state.ts';
+import type { DataDirState, WrittenState } from '../../support/data-dir-state.ts';
 import {
   apacheKafka,
   BackgroundProcess,

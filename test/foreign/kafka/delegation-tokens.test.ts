@@ -6,7 +6,7 @@ import type { CreateDelegationTokenResponse } from '../../../src/protocol/messag
 import type { DescribeDelegationTokenResponse } from '../../../src/protocol/messages/41-describe-delegation-token.ts';
 import { apis } from '../../../src/protocol/messages/all.ts';
 import { tokenHmac } from '../../../src/security/delegation-tokens.ts';
-import { connectAs, SECURED_CONFIGS, SecuredBroker } from '../../support/guarded-broker.ts';
+import { connectAs, SECURED_CONFIGS, SecuredBroker } from '../../support/secured-broker.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
 import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir } from '../../support/processes.ts';
 import {

@@ -9,7 +9,7 @@ import { apiNames } from '../../../src/protocol/api-keys.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
 import { ottla } from '../../support/ottla.ts';
 import { apacheKafka, createTempDir, freePort, isMissing, removeTempDir, run } from '../../support/processes.ts';
-import { isReadOnlyApi } from '../../support/reading-apis.ts';
+import { isReadOnlyApi } from '../../support/read-only-apis.ts';
 import { TestIo, type ToolResult } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 import {

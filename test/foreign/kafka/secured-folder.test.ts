@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
-import { MECHANISMS, mechanismsOf } from '../../support/logins.ts';
+import { MECHANISMS, mechanismsOf } from '../../support/sasl-clients.ts';
 import {
   apacheKafka,
   BackgroundProcess,

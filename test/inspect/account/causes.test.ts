@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { CommitSeries, DeliveryView, PartitionOwner } from '../../../src/broker/operations.ts';
 import { fetchChainsOf } from '../../../src/inspect/account/fetch-chains.ts';
-import { classifyOffsets, type PartitionHistory } from '../../../src/inspect/account/ledger.ts';
+import { classifyOffsets, type PartitionHistory } from '../../../src/inspect/account/classification.ts';
 
 interface Run {
   readonly groupId?: string;

@@ -1,7 +1,7 @@
 /** Goal: the memory behind the account has limits, and a replica that forgets says since when it is complete. */
 import { describe, expect, test } from 'vitest';
-import { TEST_API_CLIENT_ID } from '../../../src/base/own-clients.ts';
-import type { Recipient } from '../../../src/broker/listeners/readings.ts';
+import { TEST_API_CLIENT_ID } from '../../../src/base/client-ids.ts';
+import type { Recipient } from '../../../src/broker/listeners/fetch-history.ts';
 import { Deliveries } from '../../../src/broker/partitions/deliveries.ts';
 import { CommitHistory } from '../../../src/groups/offsets/commit-series.ts';
 import { ManualClock } from '../../support/clock.ts';

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
-import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/secured-broker.ts';
 import { seedsOf } from '../../support/seeds.ts';
 import { testModels } from './models.ts';
 

@@ -1,6 +1,6 @@
 /** Goal: the picture of the flow folds only boxes that would look the same, and its problems are counted as the doctor does. */
 import { expect, test } from 'vitest';
-import { buildFlowGraph, severityCounts } from '../../../src/page/app/screens/flow/drawing.ts';
+import { buildFlowGraph, severityCounts } from '../../../src/page/app/screens/flow/graph.ts';
 import type { FlowEdge, FlowEvent } from '../../../src/page/flow/api.ts';
 
 /** The names in each box of applications that all read one topic. */

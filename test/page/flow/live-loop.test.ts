@@ -1,6 +1,6 @@
 /** Goal: a live screen goes on soon after an update that has waited for a dead broker. */
 import { expect, test } from 'vitest';
-import type { EventStream } from '../../../src/http/answer.ts';
+import type { EventStream } from '../../../src/http/route.ts';
 import type { WebUiContext } from '../../../src/page/context.ts';
 import { LiveLoop } from '../../../src/page/live-loop.ts';
 import { ManualClock } from '../../support/clock.ts';

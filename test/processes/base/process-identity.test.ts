@@ -11,7 +11,7 @@ import {
   identityAt,
   isSameProcess,
 } from '../../../src/base/system/processes/process-identity.ts';
-import { formatMarker } from '../../../src/base/system/processes/process-mark.ts';
+import { formatMarker } from '../../../src/base/system/processes/process-marker.ts';
 import { withLauncherLock } from '../../../src/cluster/processes/launcher-lock.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 

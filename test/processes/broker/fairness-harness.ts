@@ -11,7 +11,7 @@ import type { Fields, InputFields, MessageSchema } from '../../../src/protocol/s
 import { PLAIN_MODULE } from '../../../src/security/sasl/jaas.ts';
 import { type ServedBroker, serve } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../../support/raw-client.ts';
-import { saslHandshake, sendToken } from '../../support/raw-login.ts';
+import { saslHandshake, sendToken } from '../../support/raw-sasl.ts';
 
 const MIB = 1024 * 1024;
 /** The minimum number of rounds of the bystander; fewer would give no useful median. */

@@ -5,7 +5,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RecordCounter } from '../../../src/control/records/counter.ts';
-import { PartitionBuffer } from '../../../src/control/records/lane.ts';
+import { PartitionBuffer } from '../../../src/control/records/partition-buffer.ts';
 import { PartitionMerger } from '../../../src/control/records/merge.ts';
 import { ReadRecord } from '../../../src/control/records/records.ts';
 import { TopicReader } from '../../../src/control/records/topic-reader.ts';

@@ -1,8 +1,8 @@
 /** Goal: a call by HTTP may wait longer than a login may take, and it reads the records that its own broker has decompressed. */
 import { expect, onTestFinished, test } from 'vitest';
-import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
+import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/sasl-guard.ts';
 import { startNode } from '../../../src/node/start-node.ts';
-import { NO_SECURITY } from '../../../src/security/setup/choice.ts';
+import { NO_SECURITY } from '../../../src/security/setup/security-options.ts';
 import { call, startOwned } from '../../control/harness.ts';
 import { JumpingClock } from '../../security/sasl/harness.ts';
 import { ottla } from '../../support/processes.ts';

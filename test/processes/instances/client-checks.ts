@@ -8,7 +8,7 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/messages/19-create-topics.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../../src/protocol/messages/32-describe-configs.ts';
 import { KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
-import { saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-login.ts';
+import { saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-sasl.ts';
 import { LONG_TIMEOUT } from '../../support/wait.ts';
 import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, type ModelInstance } from './model.ts';
 import { CONFIGS } from './setups.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { plainJaasConfig } from '../../../src/security/setup/node-properties.ts';
-import { saslProperties, visibleTopics } from '../../support/logins.ts';
+import { saslProperties, visibleTopics } from '../../support/sasl-clients.ts';
 import { createTempDir, ottla, removeTempDir, serve } from '../../support/processes.ts';
 
 let parent: string;

@@ -8,7 +8,7 @@ import { systemRandom } from '../../../src/base/random.ts';
 import { createCa, issueCertificate } from '../../../src/security/certificates/certificates.ts';
 import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
 import { createTempDir, freePort, ottla, removeTempDir } from '../../support/processes.ts';
-import { jwt } from '../../support/raw-login.ts';
+import { jwt } from '../../support/raw-sasl.ts';
 
 const HANDLERS = 'org.apache.kafka.common.security.oauthbearer';
 

@@ -7,7 +7,7 @@ import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../../src/protocol/messages/00-produce.ts';
 import { batchOf } from '../../support/batches.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/logins.ts';
+import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/sasl-clients.ts';
 import { BackgroundProcess, createTempDir, ottla, removeTempDir, repository, serve } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 

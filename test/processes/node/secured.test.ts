@@ -6,7 +6,7 @@ import { isSecretProperty } from '../../../src/base/text/secret-names.ts';
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { redactArgs } from '../../../src/tools/framework/process-title.ts';
 import { withoutSecrets as hiddenInError } from '../../../src/tools/kafka/admin/without-secrets.ts';
-import { MECHANISMS, mechanismsOf, visibleTopics } from '../../support/logins.ts';
+import { MECHANISMS, mechanismsOf, visibleTopics } from '../../support/sasl-clients.ts';
 import {
   BackgroundProcess,
   createTempDir,

@@ -1,6 +1,6 @@
 /**
  * Goal: schemas of 1 MB are stored, normalized, compared and read again. A comparison has a budget of steps, so a quadratic one
- * fails here. The rest of the work is split into steps, and `steps.test.ts` shows that other clients are served between them.
+ * fails here. The rest of the work is split into steps, and `time-slicer.test.ts` shows that other clients are served between them.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => broker.close());
 
 const counted = vi.hoisted(() => ({ steps: 0 }));
-vi.mock(import('../../../src/registry/steps.ts'), async (original) => {
+vi.mock(import('../../../src/registry/time-slicer.ts'), async (original) => {
   const module = await original();
   class CountedSteps extends module.TimeSlicer {
     constructor(clock: Clock) {

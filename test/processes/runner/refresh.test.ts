@@ -68,7 +68,7 @@ function projectWithRunner() {
     'test/tiers',
     'test/support/repeat.ts',
     'test/runner',
-    'test/support/own-time.ts',
+    'test/support/load-tolerant-clock.ts',
     'test/support/system.ts',
     'src/base/clock.ts',
   ])

@@ -6,7 +6,7 @@ import { alterUserScramCredentials } from '../../../src/client/admin/security/sc
 import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster } from '../../../src/index.ts';
 import * as suite from '../../../src/testing/setups/suite.ts';
 import { createKafka } from '../../support/kafkajs.ts';
-import { MECHANISMS, mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/logins.ts';
+import { MECHANISMS, mechanismsOf, saslProperties, visibleTopics, withClient } from '../../support/sasl-clients.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 

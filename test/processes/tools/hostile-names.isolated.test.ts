@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
-import { suggestedCommand } from '../../../src/base/text/offered-command.ts';
+import { suggestedCommand } from '../../../src/base/text/suggested-command.ts';
 import { recordToJson } from '../../../src/client/record-json.ts';
 import { propertiesText } from '../../../src/configs/properties.ts';
 import type { GroupDetail } from '../../../src/page/api.ts';
@@ -28,7 +28,7 @@ import {
 import { BufferedOutput } from '../../../src/tools/framework/process-io.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { toolNames } from '../../support/commands.ts';
-import { SECURED_CONFIGS, saslPlainSettings } from '../../support/guarded-broker.ts';
+import { SECURED_CONFIGS, saslPlainSettings } from '../../support/secured-broker.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { ottla } from '../../support/ottla.ts';
 import {

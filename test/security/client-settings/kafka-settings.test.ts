@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import { isSecretProperty, maskSecrets } from '../../../src/base/text/secret-names.ts';
-import { externalClusterSettings } from '../../../src/control/use/real-kafka.ts';
+import { externalClusterSettings } from '../../../src/control/use/external-run.ts';
 import {
   BOOTSTRAP_PROPERTY_NAMES,
   bootstrapServersIn,
@@ -13,12 +13,12 @@ import {
 } from '../../../src/security/client-settings/addresses.ts';
 import { readClientConfigFile } from '../../../src/security/client-settings/client-file.ts';
 import { kafkaSettings } from '../../../src/security/client-settings/kafka-settings.ts';
-import { canonicalName, THIRD_PARTY_NAMES } from '../../../src/security/client-settings/spellings.ts';
+import { canonicalName, THIRD_PARTY_NAMES } from '../../../src/security/client-settings/aliases.ts';
 import { readStores } from '../../../src/security/key-stores/stores.ts';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas.ts';
 import { KAFKA_ONLY_SETTINGS, LIBRDKAFKA_ONLY_SETTINGS } from '../../../src/tools/targeting/settings/unimplemented.ts';
 import { EFFECTIVE_NAMES } from '../../../src/tools/targeting/settings/warnings.ts';
-import { saslProperties } from '../../support/logins.ts';
+import { saslProperties } from '../../support/sasl-clients.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { AUTHORITY, certificateOf } from '../../support/secured-http.ts';
 import { seedOf } from '../../support/seeds.ts';

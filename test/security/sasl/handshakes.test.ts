@@ -9,7 +9,7 @@ import { saslAuthenticateRequest } from '../../../src/protocol/messages/36-sasl-
 import { apis } from '../../../src/protocol/messages/all.ts';
 import type { Credentials } from '../../../src/security/sasl/mechanism.ts';
 import { connectTo } from '../../support/raw-client.ts';
-import { bearer, jwt, saslHandshake, scramFinal, sendToken } from '../../support/raw-login.ts';
+import { bearer, jwt, saslHandshake, scramFinal, sendToken } from '../../support/raw-sasl.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { addUsers, CONVERSATIONS, converse, loginConfigs } from './handshakes.ts';
 import { Nodes } from './harness.ts';

@@ -24,7 +24,7 @@ import {
   scramAuthenticate,
   scramFinal,
   sendToken,
-} from '../../support/raw-login.ts';
+} from '../../support/raw-sasl.ts';
 import { until } from '../../support/wait.ts';
 
 const RSA = generateKeyPairSync('rsa', { modulusLength: 2048 });

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/login-guard.ts';
+import { AUTHENTICATION_TIMEOUT_MS } from '../../../src/broker/listeners/sasl-guard.ts';
 import { createDelegationToken } from '../../../src/client/admin/security/delegation-tokens.ts';
 import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../src/client/client.ts';
@@ -15,7 +15,7 @@ import { OAUTH_BEARER_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/se
 import { loadTool } from '../../support/commands.ts';
 import { freePort } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
-import { addScramUser, bearer, jwt, saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-login.ts';
+import { addScramUser, bearer, jwt, saslHandshake, scramAuthenticate, sendToken } from '../../support/raw-sasl.ts';
 import { withSlashes } from '../../support/system.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';

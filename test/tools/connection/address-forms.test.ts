@@ -1,7 +1,7 @@
 /** Goal: every command takes the address forms of Kafka's client, and lists whose commas PowerShell has turned into blanks. */
 import { beforeAll, expect, test } from 'vitest';
 import { parseHostPort } from '../../../src/client/connections/bootstrap.ts';
-import { externalClusterSettings } from '../../../src/control/use/real-kafka.ts';
+import { externalClusterSettings } from '../../../src/control/use/external-run.ts';
 import { parseTunnels } from '../../../src/network/tunnels.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottla } from '../../support/ottla.ts';

@@ -11,7 +11,7 @@ import { type Broker, startBroker } from '../../../src/index.ts';
 import { registerNode } from '../../../src/instances/running-nodes.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';
-import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/secured-broker.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { clientOf, settingsFile } from '../../support/secured-http.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';

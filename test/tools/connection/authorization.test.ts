@@ -8,7 +8,7 @@ import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
 import type { Tool } from '../../../src/tools/kafka/runner/tool.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';
-import { SecuredBroker, saslPlainSettings } from '../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../support/secured-broker.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
 let broker: SecuredBroker;

@@ -9,7 +9,7 @@ import { metadataRequest, metadataResponse } from '../../../src/protocol/message
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { certified, stores } from '../../broker/tls/harness.ts';
 import { FakeCluster } from '../../client/fake-cluster.ts';
-import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/secured-broker.ts';
 import { twoBrokers } from '../../support/two-brokers.ts';
 
 const { addressOf, machine, run } = twoBrokers();

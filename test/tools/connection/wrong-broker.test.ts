@@ -6,7 +6,7 @@ import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
-import { SECURED_CONFIGS, saslPlainSettings } from '../../support/guarded-broker.ts';
+import { SECURED_CONFIGS, saslPlainSettings } from '../../support/secured-broker.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 
 const clock = fastForwardClock();

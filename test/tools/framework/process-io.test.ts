@@ -3,7 +3,7 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, test, vi } from 'vitest';
 import type { ShutdownSignal } from '../../../src/tools/framework/context.ts';
-import { GracefulShutdown } from '../../../src/tools/framework/end-request.ts';
+import { GracefulShutdown } from '../../../src/tools/framework/graceful-shutdown.ts';
 import { type GuardedProcess, InterruptGuard, scheduleExit } from '../../../src/tools/framework/process-io.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { CapturedOutput, TestIo } from '../../support/tool-io.ts';

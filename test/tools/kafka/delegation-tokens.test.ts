@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool } from '../../../src/tools/kafka/delegation-tokens/command.ts';
-import { SecuredBroker } from '../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../support/secured-broker.ts';
 
 const CREATE = '--create --max-life-time-period -1';
 const DATE = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d`;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { command as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../src/tools/ottla/produce/command.ts';
-import { withClient } from '../../support/logins.ts';
+import { withClient } from '../../support/sasl-clients.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 
 let bench: ToolBench;

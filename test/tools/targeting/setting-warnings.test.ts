@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { THIRD_PARTY_NAMES } from '../../../src/security/client-settings/spellings.ts';
+import { THIRD_PARTY_NAMES } from '../../../src/security/client-settings/aliases.ts';
 import { clientProperties, librdkafkaProperties } from '../../../src/security/setup/client-settings.ts';
 import { KAFKA_ONLY_SETTINGS, LIBRDKAFKA_ONLY_SETTINGS } from '../../../src/tools/targeting/settings/unimplemented.ts';
 import { type ClientUse, EFFECTIVE_NAMES, settingWarnings } from '../../../src/tools/targeting/settings/warnings.ts';

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
 import { disconnectError } from '../../../src/network/errors.ts';
-import { BrokerStatusReporter } from '../../../src/tools/connection/broker-watch.ts';
+import { BrokerStatusReporter } from '../../../src/tools/connection/broker-status-reporter.ts';
 import type { TerminalFlags } from '../../../src/tools/framework/context.ts';
 import { printProgress, startProgress, withProgress } from '../../../src/tools/terminal/progress.ts';
 import { TestIo } from '../../support/tool-io.ts';

@@ -27,7 +27,7 @@ import { systemClock } from '../../clock.ts';
 import { readAtMost } from './bounded-read.ts';
 import { type Descriptors, processDescriptors as descriptors } from './descriptors.ts';
 import { type FileLock, lockExistingFile, lockFile } from './file-lock.ts';
-import { BusyFileRetrier } from './held-files.ts';
+import { BusyFileRetrier } from './busy-file-retrier.ts';
 
 /** An open file. Positions and sizes are bytes. All methods throw Node's system errors (`ENOSPC`, `EIO`, …). */
 export interface FileHandle {

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { inheritableDescriptors } from './proc-files.ts';
 import { identifyChild, type ProcessIdentity } from './process-identity.ts';
-import { MARKER_VARIABLE, openMarker } from './process-mark.ts';
+import { MARKER_VARIABLE, openMarker } from './process-marker.ts';
 
 export interface DetachedOptions {
   readonly stdin?: 'pipe' | 'ignore';

@@ -7,7 +7,7 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { systemClock } from '../../clock.ts';
 import { commandLineOf, isSuspended, startTicksOf } from './proc-files.ts';
-import { formatMarker, isMarkerHeld, ownMarker, parseMarker } from './process-mark.ts';
+import { formatMarker, isMarkerHeld, ownMarker, parseMarker } from './process-marker.ts';
 
 /**
  * A process. `startedAt` distinguishes it from a later process with the same id. It has one of these forms:

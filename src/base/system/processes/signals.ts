@@ -6,7 +6,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { type Clock, systemClock, type Timer } from '../../clock.ts';
 import { findProcess, identifySelf, isPidInUse, type ProcessIdentity } from './process-identity.ts';
-import { parseMarker } from './process-mark.ts';
+import { parseMarker } from './process-marker.ts';
 
 const POLL_MS = 250;
 const KILL_WAIT_MS = 2000;

@@ -3,7 +3,7 @@ import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
 import type { FromNode } from '../../config/node-context.ts';
-import type { IdleFetchSet } from '../resting-fetches.ts';
+import type { IdleFetchSet } from '../idle-fetches.ts';
 import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';

@@ -1,4 +1,4 @@
-import type { IdleFetch, IdleFetchSet } from '../resting-fetches.ts';
+import type { IdleFetch, IdleFetchSet } from '../idle-fetches.ts';
 
 /**
  * The state of one follower on the leader. It comes from the follower's fetches. While the partition is idle at the log

@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { classifyClient } from '../../../base/own-clients.ts';
+import { classifyClient } from '../../../base/client-ids.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../../protocol/expected-errors.ts';
 import type { ProduceRequest, ProduceResponseInput } from '../../../protocol/messages/00-produce.ts';
 import { type ErrorResource, visitOutcomes } from '../../../protocol/outcomes.ts';
-import { isInterNodeRequest } from '../../../protocol/request-parts.ts';
+import { isInterNodeRequest } from '../../../protocol/request-resources.ts';
 import type { MessageSchema } from '../../../protocol/schema.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../records/record-batch.ts';
 import { THIS_NODE } from '../../../security/principal.ts';

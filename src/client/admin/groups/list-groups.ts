@@ -4,7 +4,7 @@ import { throwIfError, withReason } from '../../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
-import { queryAllBrokers } from '../every-broker.ts';
+import { queryAllBrokers } from '../all-brokers.ts';
 import { knownCoordinators } from '../snapshot.ts';
 
 const FIRST_VERSION_WITH_TYPES_FILTER = 5;

@@ -8,7 +8,7 @@ import { metadataRequest, metadataResponse } from '../../../protocol/messages/03
 import type { KafkaClient } from '../../client.ts';
 import { metadataBody } from '../../metadata.ts';
 import type { CallOptions } from '../../types.ts';
-import { queryAllBrokers } from '../every-broker.ts';
+import { queryAllBrokers } from '../all-brokers.ts';
 import { OffsetSpec } from './offsets.ts';
 
 const POLL_MS = 10;

@@ -8,14 +8,14 @@ import { findCoordinatorRequest, findCoordinatorResponse } from '../../../protoc
 import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
-import { FIRST_VERSION_WITH_FEATURES } from '../../connections/version-memory.ts';
+import { FIRST_VERSION_WITH_FEATURES } from '../../connections/api-versions-cache.ts';
 import {
   CoordinatorType,
   coordinatedSubject,
   FIRST_VERSION_WITH_KEY_TYPE,
   FIRST_VERSION_WITH_SEVERAL_KEYS,
 } from '../../lookups.ts';
-import { withDeniedGroup } from '../../refusals/denials.ts';
+import { withDeniedGroup } from '../../refusals/authorization-errors.ts';
 import type { Wait } from '../../waits.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */

@@ -6,7 +6,7 @@ import { ClientError, configError, isRetriable, reportInvalidSettings } from '..
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
 import { throwIfReadOnly } from '../../read-only.ts';
-import { isAuthorizationError } from '../../refusals/denials.ts';
+import { isAuthorizationError } from '../../refusals/authorization-errors.ts';
 import { InterruptibleSleep } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { RecordVisitor } from '../fetch-partition.ts';

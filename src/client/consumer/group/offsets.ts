@@ -5,7 +5,7 @@ import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/mes
 import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
 import { byTopic, partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
-import { withDeniedTopic } from '../../refusals/denials.ts';
+import { withDeniedTopic } from '../../refusals/authorization-errors.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
 

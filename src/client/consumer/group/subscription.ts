@@ -2,7 +2,7 @@ import { errorOf, isRetriable, namedError } from '../../../network/errors.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import type { KafkaClient } from '../../client.ts';
 import { topicErrorsEvent } from '../../metadata.ts';
-import { checkTopicsAllowed } from '../../refusals/denials.ts';
+import { checkTopicsAllowed } from '../../refusals/authorization-errors.ts';
 
 /** The topics that a consumer reads: a list of names, or a pattern that must match the whole name. */
 export type SubscriptionRequest =

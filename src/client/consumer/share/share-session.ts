@@ -8,7 +8,7 @@ import { ErrorCode } from '../../../protocol/error-codes.ts';
 import { shareFetchRequest, shareFetchResponse } from '../../../protocol/messages/78-share-fetch.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../../protocol/messages/79-share-acknowledge.ts';
 import type { KafkaClient } from '../../client.ts';
-import { withDeniedGroup, withDeniedTopic } from '../../refusals/denials.ts';
+import { withDeniedGroup, withDeniedTopic } from '../../refusals/authorization-errors.ts';
 import type { TopicPartition } from '../../types.ts';
 import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
 import type { ShareConfig } from './share-config.ts';

@@ -5,7 +5,7 @@ import { decodeText, readUserFile, TextError } from '../../../base/text/decode.t
 import { decodeProperties, type Properties } from '../../../configs/properties.ts';
 import { ClusterError } from '../../layout.ts';
 import { hostPathOf } from '../document/mounts.ts';
-import { MAX_FILE_BYTES } from '../document/reading.ts';
+import { MAX_FILE_BYTES } from '../document/parse-context.ts';
 import type { ComposeService } from '../project/service.ts';
 
 /** A security setting of a compose file that ottla cannot provide. The message is the reason. */

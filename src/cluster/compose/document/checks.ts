@@ -1,6 +1,6 @@
 /** Validates compose files against the schema, and reports what Docker rejects. */
 import { similarName } from '../../../base/text/closest.ts';
-import { excerpt, type ParseContext } from './reading.ts';
+import { excerpt, type ParseContext } from './parse-context.ts';
 import { PROJECT, SERVICE, type ValueSchema } from './schema.ts';
 import type { KeyPath, Layer } from './yaml-file.ts';
 import { isMap, mapOf, type YamlMap } from './yaml-values.ts';

@@ -8,7 +8,7 @@ import type { BadLine } from './env-file.ts';
 import { Interpolation, type VariableLookup } from './interpolation.ts';
 import { mergeInto, removeAt, removeRepeatedItems } from './merge.ts';
 import { withAbsoluteSource } from './mounts.ts';
-import { nestingError, type ParseContext } from './reading.ts';
+import { nestingError, type ParseContext } from './parse-context.ts';
 import { dotEnvIn, withEnvFiles } from './variables.ts';
 import { type KeyPath, type Layer, readLayers } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, newMap, textOf, variablesOf, type YamlMap } from './yaml-values.ts';

@@ -1,6 +1,6 @@
 /** Files of `NAME=value` lines: `.env`, `--env-file` and `env_file`. */
 import { Interpolation, type VariableLookup } from './interpolation.ts';
-import type { ParseContext } from './reading.ts';
+import type { ParseContext } from './parse-context.ts';
 
 /** A line that Docker rejects. The text names no value, because a value may be a password. */
 export interface BadLine {

@@ -1,6 +1,6 @@
 import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { ClusterError } from '../../layout.ts';
-import { excerpt, nestingError, type ParseContext } from './reading.ts';
+import { excerpt, nestingError, type ParseContext } from './parse-context.ts';
 import { isMap, newMap } from './yaml-values.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

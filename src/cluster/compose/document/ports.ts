@@ -1,6 +1,6 @@
 /** The `ports` of a service. */
 import { isIP } from 'node:net';
-import { excerpt } from './reading.ts';
+import { excerpt } from './parse-context.ts';
 import { isMap, textOf } from './yaml-values.ts';
 
 /** A port that a service publishes on this machine. */

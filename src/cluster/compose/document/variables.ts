@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { ClusterError } from '../../layout.ts';
 import { type BadLine, readEnvFile } from './env-file.ts';
 import { type Environment, lookupIn, type VariableLookup } from './interpolation.ts';
-import type { ParseContext } from './reading.ts';
+import type { ParseContext } from './parse-context.ts';
 
 const PIPE = /^\/dev\/(?:stdin$|fd\/)|\/self\/fd\//;
 

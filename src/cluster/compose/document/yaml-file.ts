@@ -5,7 +5,7 @@ import type { MapTree, Scalar, Tree } from '../../../base/text/tree.ts';
 import { yamlTrees } from '../../../base/text/yaml-reader.ts';
 import { runStepsSync } from '../../../base/waiting/steps.ts';
 import { ClusterError } from '../../layout.ts';
-import type { ParseContext } from './reading.ts';
+import type { ParseContext } from './parse-context.ts';
 import { plainScalar } from './scalars.ts';
 import { isMap, mapOf, newMap, type YamlMap } from './yaml-values.ts';
 

@@ -6,7 +6,7 @@ import type { ComposeService } from '../project/service.ts';
 import type { ClientListener } from './listeners.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
 import type { KafkaService } from './plan-nodes.ts';
-import type { PortAllocator } from './port-choice.ts';
+import type { PortAllocator } from './port-allocator.ts';
 
 export interface ContainerPortContext {
   /** Undefined to keep what the cluster had. */

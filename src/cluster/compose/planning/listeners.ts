@@ -1,7 +1,7 @@
 import { DEFAULT_PORT } from '../../spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { serviceKindOf } from '../container/images.ts';
-import { excerpt } from '../document/reading.ts';
+import { excerpt } from '../document/parse-context.ts';
 import type { ComposeService } from '../project/service.ts';
 
 /** A listener for clients, as configured in the file. */

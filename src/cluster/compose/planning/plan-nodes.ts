@@ -3,17 +3,17 @@ import type { Random } from '../../../base/random.ts';
 import { randomUuid } from '../../../base/random.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { internalReplicationFactor, internalTopicProperties } from '../../../configs/internal-replication.ts';
-import { makeNodePassword } from '../../../security/setup/choice.ts';
+import { makeNodePassword } from '../../../security/setup/security-options.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../layout.ts';
 import { makeNode } from '../../spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../container/image-variables.ts';
 import { clusterIdVariable, keepsData, nodeIdOf } from '../container/images.ts';
-import { authorizerOf, hasSecurity, SECURITY_PROPERTY } from '../container/protection.ts';
+import { authorizerOf, hasSecurity, SECURITY_PROPERTY } from '../container/security.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ServicePorts } from './listeners.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
-import type { PortAllocator } from './port-choice.ts';
+import type { PortAllocator } from './port-allocator.ts';
 import type { ServedListener } from './served-listeners.ts';
 
 /** Properties that the launcher sets itself, because addresses inside containers are useless outside. */

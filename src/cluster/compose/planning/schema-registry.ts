@@ -2,7 +2,7 @@ import type { NodeSpec } from '../../layout.ts';
 import type { PublishedPort } from '../document/ports.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ExistingCluster, PlannedCluster } from './plan.ts';
-import type { PortAllocator } from './port-choice.ts';
+import type { PortAllocator } from './port-allocator.ts';
 
 const DEFAULT_REGISTRY_PORT = 8081;
 

@@ -1,7 +1,7 @@
 import { ClusterError, type NamedListener } from '../../layout.ts';
 import { DEFAULT_PORT } from '../../spec/plan.ts';
 import { UnsupportedSecurityError } from '../container/mounted-files.ts';
-import { hasSecurity, listenerSecurityOf } from '../container/protection.ts';
+import { hasSecurity, listenerSecurityOf } from '../container/security.ts';
 import type { ClientListener } from './listeners.ts';
 import type { KafkaService } from './plan-nodes.ts';
 

@@ -5,7 +5,7 @@ import { ClusterError } from '../../layout.ts';
 import { checkMerged } from '../document/checks.ts';
 import { DocumentReader } from '../document/document.ts';
 import { type Environment, Interpolation, type VariableLookup } from '../document/interpolation.ts';
-import { type ComposeProblem, excerpt, ParseContext } from '../document/reading.ts';
+import { type ComposeProblem, excerpt, ParseContext } from '../document/parse-context.ts';
 import { projectVariables, reportBadLines } from '../document/variables.ts';
 import { type Layer, readLayers } from '../document/yaml-file.ts';
 import { isMap, type YamlMap } from '../document/yaml-values.ts';

@@ -3,7 +3,7 @@ import { similarName } from '../../../base/text/closest.ts';
 import { ClusterError } from '../../layout.ts';
 import { serviceKindOf } from '../container/images.ts';
 import { isVolumeName } from '../document/mounts.ts';
-import type { ParseContext } from '../document/reading.ts';
+import type { ParseContext } from '../document/parse-context.ts';
 import { booleanOf, isMap, mapOf, namesOf, textOf, type YamlMap } from '../document/yaml-values.ts';
 import type { ComposeFile } from './file.ts';
 import type { ComposeService } from './service.ts';

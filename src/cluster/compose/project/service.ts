@@ -6,7 +6,7 @@ import { readEnvFile } from '../document/env-file.ts';
 import type { VariableLookup } from '../document/interpolation.ts';
 import { type Mount, mountOf } from '../document/mounts.ts';
 import { type PublishedPort, readPorts } from '../document/ports.ts';
-import { excerpt, type ParseContext } from '../document/reading.ts';
+import { excerpt, type ParseContext } from '../document/parse-context.ts';
 import { isMap, itemsOf, mapOf, namesOf, textOf, variablesOf, type YamlMap } from '../document/yaml-values.ts';
 import { splitWords } from '../shell/shell.ts';
 

@@ -3,7 +3,7 @@
  * simple commands such as `echo`, `seq` and `cut` are evaluated. Conditions are ignored: the commands of all branches count.
  * Everything else is UNKNOWN.
  */
-import { BUILTINS } from './printers.ts';
+import { BUILTINS } from './builtins.ts';
 import { type Command, type Commands, type Input, parseScript, wordsOf } from './syntax.ts';
 import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './words.ts';
 

@@ -1,6 +1,6 @@
 /** Detects whether a single broker's data has changed since an earlier time. */
 import type { StateView } from '../../../broker/operations.ts';
-import { digestOf } from '../../states/state.ts';
+import { digestOf } from '../../states/snapshot.ts';
 
 /** A digest of all that a reseed or a restore would remove or change. Undefined for share groups, whose state the view lacks. */
 export function brokerContentDigest({ topics, logs, groups, configs }: StateView): string | undefined {

@@ -10,12 +10,12 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem as disk, type FileHandle } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SEED_COPY_PREFIX } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { TestCluster } from '../../target.ts';
+import type { TestCluster } from '../../test-cluster.ts';
 import { chunksOf, MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../reading/chunks.ts';
 import { parseSource } from '../reading/load.ts';
 import type { ParsedSeed } from '../reading/parse.ts';
 import { contentDigest, type DiskFile, type SeedSource, type StoredSeedSource } from '../source.ts';
-import { readSeedStore, type StoredSeed, seedFilePath } from './memory.ts';
+import { readSeedStore, type StoredSeed, seedFilePath } from './seed-store.ts';
 
 const COPY_CHUNK_BYTES = 256 * 1024;
 

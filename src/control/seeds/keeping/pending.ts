@@ -13,7 +13,7 @@ import { ephemeralFileSystem, nodeFileSystem } from '../../../base/system/files/
 import { OWNER_ONLY, SNAPSHOT_FILE_PREFIX } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Session } from '../../session.ts';
-import type { TestCluster } from '../../target.ts';
+import type { TestCluster } from '../../test-cluster.ts';
 
 const FILE_NAME = `${SNAPSHOT_FILE_PREFIX}pending.json`;
 const TOUCH_MS = 100;

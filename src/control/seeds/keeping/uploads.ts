@@ -4,11 +4,11 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem as disk } from '../../../base/system/files/file-system.ts';
 import { SEED_COPY_PREFIX } from '../../../base/system/files/safe-removal.ts';
 import { formatInput } from '../../options.ts';
-import type { TestCluster } from '../../target.ts';
+import type { TestCluster } from '../../test-cluster.ts';
 import { MAX_RECORD_FILES_BYTES, TOO_MANY_BYTES } from '../reading/chunks.ts';
 import type { DiskFile } from '../source.ts';
 import { createPrivateFile } from './copies.ts';
-import { seedFilePath } from './memory.ts';
+import { seedFilePath } from './seed-store.ts';
 
 const EXTENSION = '.upload';
 /** An upload that has not grown for this long is abandoned. */

@@ -6,8 +6,8 @@ import { characterName, safeLine } from '../../../base/text/escape.ts';
 import { isJson, JsonError } from '../../../base/text/json-reader.ts';
 import { jsonTree, TooDeepError, type Tree } from '../../../base/text/tree.ts';
 import { runStepsAsync, StepBudget } from '../../../base/waiting/steps.ts';
-import { describeJsonError } from './json-mistake.ts';
-import { INVISIBLE, messageAt, seedError, truncateText, type Warnings } from './place.ts';
+import { describeJsonError } from './json-error.ts';
+import { INVISIBLE, messageAt, seedError, truncateText, type Warnings } from './source-location.ts';
 
 const MAX_YAML_LENGTH = 4 * 1024 * 1024;
 export const RECORDS_FILE_HINT =

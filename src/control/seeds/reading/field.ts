@@ -3,7 +3,7 @@ import type { KafkaError } from '../../../base/kafka-error.ts';
 import { isNull, type Tree } from '../../../base/text/tree.ts';
 import { formatInput, suggestName } from '../../options.ts';
 import { bytes } from '../../records/fields.ts';
-import { type SourceLocation, seedError, truncateText } from './place.ts';
+import { type SourceLocation, seedError, truncateText } from './source-location.ts';
 
 const JSON_LITERAL = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
 const BYTES = bytes('The text of !!binary.');

@@ -18,7 +18,7 @@ import type { SeedSource } from '../source.ts';
 import type { FileContent } from './chunks.ts';
 import { RECORDS_FILE_HINT, readDocument, withInvisibleCharacterHint } from './document.ts';
 import { hintFor, SeedField } from './field.ts';
-import { messageAt, type SourceLocation, seedError, Warnings } from './place.ts';
+import { messageAt, type SourceLocation, seedError, Warnings } from './source-location.ts';
 import { type ParsedRecord, readRecord } from './records.ts';
 import type { RecordsFile } from './records-file.ts';
 import { isBareName, legacyTypeOf, schemaTypeOf } from './schema-type.ts';

@@ -13,12 +13,12 @@ import { RecordInput } from '../../../base/text/lines/input.ts';
 import { LineError } from '../../../base/text/lines/line-scanner.ts';
 import { isImplausibleTimestamp, unitHint } from '../../../base/text/time-units.ts';
 import { type EncodingInfo, NoValueError, recordFromJson, recordFromValidJson } from '../../../client/record-json.ts';
-import { withoutStaleSchemaHeaders } from '../../../registry/serde/schema-marks.ts';
+import { withoutStaleSchemaHeaders } from '../../../registry/serde/wire-format.ts';
 import { formatInput } from '../../options.ts';
 import { chunksOf, type FileContent } from './chunks.ts';
 import { SeedField } from './field.ts';
-import { describeJsonError } from './json-mistake.ts';
-import { messageAt, type SourceLocation, seedError, type Warnings } from './place.ts';
+import { describeJsonError } from './json-error.ts';
+import { messageAt, type SourceLocation, seedError, type Warnings } from './source-location.ts';
 import { type ParsedRecord, VALUE_FIELD_HINT } from './records.ts';
 import { type SeedTimestamp, timeOf } from './times.ts';
 

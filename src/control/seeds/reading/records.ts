@@ -6,7 +6,7 @@ import { formatInput, suggestName } from '../../options.ts';
 import { producerRecord, recordToWrite } from '../../records/fields.ts';
 import { RECORD } from '../fields.ts';
 import type { SeedField } from './field.ts';
-import { INVISIBLE, type SourceLocation } from './place.ts';
+import { INVISIBLE, type SourceLocation } from './source-location.ts';
 import { type SeedTimestamp, timeOf } from './times.ts';
 
 const HEADER = { entries: { name: true, value: true } };

@@ -3,7 +3,7 @@
  * start with them.
  */
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isWrittenByLegacyRelease } from '../keeping/earlier-release.ts';
+import { isWrittenByLegacyRelease } from '../keeping/legacy-seeds.ts';
 import type { SeedSource } from '../source.ts';
 import { loadSeed } from './load.ts';
 

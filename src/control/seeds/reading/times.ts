@@ -1,5 +1,5 @@
 /** Parses the timestamps of seed records. */
-import { parseTimestampInput, timestampHint } from '../../../base/text/moments.ts';
+import { parseTimestampInput, timestampHint } from '../../../base/text/timestamps.ts';
 import { isImplausibleTimestamp, unitHint } from '../../../base/text/time-units.ts';
 import type { SeedField } from './field.ts';
 

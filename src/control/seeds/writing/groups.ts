@@ -7,7 +7,7 @@ import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { setOffsets } from '../../../operations/reset-group.ts';
 import { hintFor } from '../reading/field.ts';
 import { checkPartition, type ParsedGroup } from '../reading/parse.ts';
-import { seedError } from '../reading/place.ts';
+import { seedError } from '../reading/source-location.ts';
 import type { KnownTopic } from './topics.ts';
 
 /** The range that a seed's relative offsets refer to: its own records, or the existing ones when it writes none. */

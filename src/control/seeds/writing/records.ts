@@ -12,7 +12,7 @@ import { BatchBuilder } from '../../../records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
 import type { Session } from '../../session.ts';
 import { checkPartition, type ParsedTopic } from '../reading/parse.ts';
-import { messageAt, type SourceLocation, seedError, type Warnings } from '../reading/place.ts';
+import { messageAt, type SourceLocation, seedError, type Warnings } from '../reading/source-location.ts';
 import type { ParsedRecord } from '../reading/records.ts';
 import { RECORDS_PER_CHUNK } from '../reading/records-file.ts';
 import type { RecordSource } from './schemas.ts';

@@ -12,7 +12,7 @@ import { defaultEnvironment } from '../../../client/environment.ts';
 import type { SchemaRegistry, TopicEncoder } from '../../../registry/index.ts';
 import type { Session } from '../../session.ts';
 import type { ParsedSchema, ParsedTopic } from '../reading/parse.ts';
-import { seedError } from '../reading/place.ts';
+import { seedError } from '../reading/source-location.ts';
 import type { ParsedRecord } from '../reading/records.ts';
 import { type PassOptions, recordsOf } from '../reading/records-file.ts';
 

@@ -13,7 +13,7 @@ import { errorOf } from '../../../network/errors.ts';
 import { throwUnlessDone } from '../../../operations/outcome.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
 import { addPartitionsAndWait, alterConfigsAndWait } from '../../changes.ts';
-import type { TestCluster } from '../../target.ts';
+import type { TestCluster } from '../../test-cluster.ts';
 import {
   checkOwnedTopics,
   claimTopics,
@@ -21,9 +21,9 @@ import {
   deleteOwnedTopics,
   withRunMarker,
 } from '../../use/ownership.ts';
-import type { SeededTopicSpec } from '../keeping/memory.ts';
+import type { SeededTopicSpec } from '../keeping/seed-store.ts';
 import type { ParsedTopic } from '../reading/parse.ts';
-import { seedError } from '../reading/place.ts';
+import { seedError } from '../reading/source-location.ts';
 
 const MAX_ROUNDS = 5;
 

@@ -3,7 +3,7 @@ import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { compareTopicIds, partitionOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec } from './assignor.ts';
-import { MemberAssignmentBalancer } from './load-order.ts';
+import { MemberAssignmentBalancer } from './member-assignment-balancer.ts';
 
 /** The largest number of rounds over all topics, a constant in Kafka. After it, an imbalance may remain. */
 const MAX_ROUNDS = 16;

@@ -6,7 +6,7 @@ import uPlot from 'uplot';
 import { formatCount, pluralize } from '../../../base/text/counts.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { ChartData, Marker, SeriesName } from '../../charts/api.ts';
-import { fillChartGaps } from '../../charts/with-earlier.ts';
+import { fillChartGaps } from '../../charts/fill-gaps.ts';
 import { request, useFetch } from '../server.ts';
 import { formatTime } from '../times.ts';
 import { groupMarkers, timeAxisMinutes, yAxisMax } from './chart-layout.ts';

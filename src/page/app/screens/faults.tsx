@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { formatCount, pluralize } from '../../../base/text/counts.ts';
-import { normalizeConfigValue, validateConfigValue } from '../../../base/text/plain-value.ts';
+import { normalizeConfigValue, validateConfigValue } from '../../../base/text/config-values.ts';
 import type { FaultAction } from '../../../protocol/fault-actions.ts';
 import type { FaultState } from '../../api.ts';
 import { useKeys } from '../keys.ts';

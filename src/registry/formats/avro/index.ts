@@ -14,7 +14,7 @@
  */
 
 import { messageOf } from '../../../base/errors.ts';
-import { runToCompletion, type SteppedTask } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
   EncodingOptions,
   ParsedSchema,

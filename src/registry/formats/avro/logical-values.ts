@@ -2,7 +2,7 @@
 
 import { scaledInteger } from '../../../base/text/decimal.ts';
 import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
-import { parseInstant } from '../../../base/text/moments.ts';
+import { parseInstant } from '../../../base/text/timestamps.ts';
 import type { LogicalType } from './logical-types.ts';
 
 /** Numbers with more bytes would take long to convert. */

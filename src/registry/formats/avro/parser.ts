@@ -1,5 +1,5 @@
 import { type Json, JsonNumber, type JsonObject } from '../../../base/text/json-values.ts';
-import type { SteppedTask } from '../../steps.ts';
+import type { SteppedTask } from '../../time-slicer.ts';
 import { InvalidSchemaError, withErrorNode } from '../../types.ts';
 import { parseJson } from '../json-text.ts';
 import { printAvroJson, printIdentity } from './printer.ts';

@@ -2,7 +2,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { AS_WRITTEN, printJson } from '../../../base/text/json-values.ts';
 import { stringIn } from '../../json.ts';
-import { runToCompletion, type SteppedTask } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import type {
   ComparisonOptions,
   ConsoleOptions,
@@ -14,10 +14,10 @@ import type {
 import { parseJson, parseRecordJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describeChange } from './descriptions.ts';
-import { RefResolver } from './documents.ts';
+import { RefResolver } from './ref-resolver.ts';
 import type { SchemaNode } from './nodes.ts';
 import { readSchema } from './reader.ts';
-import { JsonSchemaValidator } from './value-check.ts';
+import { JsonSchemaValidator } from './validator.ts';
 
 export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',

@@ -1,6 +1,6 @@
 import { type Json, JsonNumber, type JsonObject, printJson } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { childSchema, type LocatedSchema } from './documents.ts';
+import { childSchema, type LocatedSchema } from './ref-resolver.ts';
 import type { Limits } from './nodes.ts';
 
 const MAX_SHOWN_LENGTH = 100;

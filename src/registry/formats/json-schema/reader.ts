@@ -1,7 +1,7 @@
 import { type Json, printJson } from '../../../base/text/json-values.ts';
-import type { SteppedTask } from '../../steps.ts';
+import type { SteppedTask } from '../../time-slicer.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import type { LocatedSchema, RefResolver } from './documents.ts';
+import type { LocatedSchema, RefResolver } from './ref-resolver.ts';
 import { invalidKeywordError, Keywords } from './keywords.ts';
 import type { AdditionalRule, ReferenceNode, SchemaNode } from './nodes.ts';
 

@@ -1,7 +1,7 @@
 /** The values of the keyword `format` that are checked. Others say nothing about a value, as the specification allows. */
 
 import { isIPv4, isIPv6 } from 'node:net';
-import { parseInstant } from '../../../base/text/moments.ts';
+import { parseInstant } from '../../../base/text/timestamps.ts';
 
 const TIME = /^([01]\d|2[0-3]):([0-5]\d):([0-5]\d|60)(?:\.\d+)?(?:z|([+-])([01]\d|2[0-3]):([0-5]\d))$/i;
 const LABEL = /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/i;

@@ -1,7 +1,7 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
 import { messageOf } from '../../../base/errors.ts';
-import { runToCompletion, type SteppedTask } from '../../steps.ts';
+import { runToCompletion, type SteppedTask } from '../../time-slicer.ts';
 import {
   type ConsoleOptions,
   type EncodingOptions,

@@ -1,5 +1,5 @@
 import type { KafkaClient } from '../../../client/index.ts';
-import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -18,7 +18,7 @@ export async function hiddenByAclsSuffix(client: KafkaClient): Promise<string> {
  * none.
  */
 async function formerTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
-  const { previousTopicsHint } = await import('../../instances/resize-advice.ts');
+  const { previousTopicsHint } = await import('../../instances/resize-hints.ts');
   const text = previousTopicsHint(({ clusterId }) => clusterId === client.metadata.clusterId, env);
   return text === undefined ? '' : ` ${text}`;
 }

@@ -1,7 +1,7 @@
 /** Derives the missing ACLs from the authorization errors in a response, and the command that grants each. */
-import { REGISTRY_CLIENT_ID } from '../../../base/own-clients.ts';
+import { REGISTRY_CLIENT_ID } from '../../../base/client-ids.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/suggested-command.ts';
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';

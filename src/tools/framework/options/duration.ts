@@ -7,7 +7,7 @@ import {
   parseTimestampInput,
   TIMESTAMP_FORMATS,
   timestampHint,
-} from '../../../base/text/moments.ts';
+} from '../../../base/text/timestamps.ts';
 import type { CommandContext } from '../context.ts';
 
 export function warnIfAmbiguous(io: CommandContext, warning: string | undefined): void {

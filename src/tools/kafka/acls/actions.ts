@@ -24,7 +24,7 @@ import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
 import type { AclsCommandLine } from './options.ts';
 import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
-import { aclWarnings } from './slips.ts';
+import { aclWarnings } from './acl-warnings.ts';
 
 type AclsContext = AdminActionContext<AclsCommandLine>;
 

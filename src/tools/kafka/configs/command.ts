@@ -1,5 +1,5 @@
 import { addressOf } from '../admin/admin-session.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { withoutSecrets } from '../admin/without-secrets.ts';
 import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../java/errors.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';

@@ -18,7 +18,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { printLine } from '../../framework/render.ts';
 import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
-import { unavailableBrokerMessage } from '../admin/wrong-names.ts';
+import { unavailableBrokerMessage } from '../admin/not-found-messages.ts';
 import { javaClassOf, javaMessageOf } from '../java/errors.ts';
 import { printProblem } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';

@@ -1,7 +1,7 @@
 import { BufferPool } from '../../../base/buffer-pool.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import { StandaloneConsumer } from '../../../client/consumer/lone-consumer.ts';
+import { StandaloneConsumer } from '../../../client/consumer/standalone-consumer.ts';
 import type { KafkaClient, TopicPartition } from '../../../client/index.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';

@@ -2,7 +2,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { readSchemaId, withHeader } from '../../../registry/serde/record-decoder.ts';
-import { type KeyOrValue, schemaPrefixLength } from '../../../registry/serde/schema-marks.ts';
+import { type KeyOrValue, schemaPrefixLength } from '../../../registry/serde/wire-format.ts';
 import type { SchemaIdOrGuid, SchemaSource } from '../../../registry/sources/source.ts';
 import type { ConsoleOptions } from '../../../registry/types.ts';
 import type { CommandContext } from '../../framework/context.ts';

@@ -4,7 +4,7 @@ import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { timeoutOf, userConsumerProperties } from '../console/settings.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { terseError } from '../runner/failures.ts';

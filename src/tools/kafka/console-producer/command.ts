@@ -3,7 +3,7 @@ import { Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { GracefulShutdown } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../terminal/progress.ts';
 import { formatOfClass } from '../console/schema-formats.ts';
@@ -15,7 +15,7 @@ import { javaFailure, terseError, uncaughtException } from '../runner/failures.t
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
 import { DeliveryReport, LineProducer, type LineSerializer } from './producing.ts';
-import { singlePartitionHint } from './remarks.ts';
+import { singlePartitionHint } from './warnings.ts';
 import { checkArgs, hasBatchSize, type ProducerCommandLine, producerProperties, readerProperties } from './settings.ts';
 
 export const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {

@@ -1,4 +1,4 @@
-import { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
+import { KeyValueSplitter } from '../../../base/text/lines/key-value-splitter.ts';
 import type { HeaderToWrite } from '../../../client/index.ts';
 
 /** An error for a line that is not a record, or for contradictory reader properties. Kafka throws a KafkaException here. */

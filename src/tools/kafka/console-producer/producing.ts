@@ -1,17 +1,17 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
+import type { KeyValueSplitter } from '../../../base/text/lines/key-value-splitter.ts';
 import { LineError, LineScanner, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printDeferredHints } from '../../framework/warnings.ts';
-import { BatchSizer } from '../../records/large-batches.ts';
-import type { InteractiveLines } from '../../records/typed-lines.ts';
+import { BatchSizer } from '../../records/batch-sizer.ts';
+import type { InteractiveLines } from '../../records/interactive-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
-import { connectTopicWithWarning } from './remarks.ts';
+import { connectTopicWithWarning } from './warnings.ts';
 
 const CALLBACK_LOGGER = 'org.apache.kafka.clients.producer.internals.ErrorLoggingCallback';
 
@@ -108,7 +108,7 @@ export class LineProducer {
   // Interactive lines are sent as soon as Enter is pressed, round-robin, so that the user can see records spread over
   // the partitions.
   async #runInteractive(): Promise<void> {
-    const { InteractiveLines } = await import('../../records/typed-lines.ts');
+    const { InteractiveLines } = await import('../../records/interactive-lines.ts');
     this.#producer.isRoundRobin = true;
     this.#terminalInput = new InteractiveLines(this.#io, '>');
     for await (const lines of this.#terminalInput.read()) {

@@ -3,7 +3,7 @@ import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { idPrefix } from '../../../registry/serde/record-decoder.ts';
-import type { KeyOrValue } from '../../../registry/serde/schema-marks.ts';
+import type { KeyOrValue } from '../../../registry/serde/wire-format.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import type { Format } from '../console/schema-formats.ts';

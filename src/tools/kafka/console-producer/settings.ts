@@ -3,7 +3,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings, readSettingsFile } from '../../targeting/command-config.ts';
 import { addressOf } from '../admin/admin-session.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import type { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
 

@@ -4,7 +4,7 @@ import { parseObject } from '../../../base/json-object.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { referencesIn } from '../../../registry/rest/request-fields.ts';
-import type { KeyOrValue } from '../../../registry/serde/schema-marks.ts';
+import type { KeyOrValue } from '../../../registry/serde/wire-format.ts';
 import { readSchemaText } from '../../../registry/sources/schema-files.ts';
 import { parseWithReferences } from '../../../registry/subjects/check.ts';
 import type { SchemaRequest } from '../../../registry/subjects/subjects-client.ts';

@@ -4,7 +4,7 @@ import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { type ConsoleSession, EMPTY_TOPIC_MESSAGE, runConsole, warnIfTopicMissing } from '../console/console-run.ts';
 import { timeoutOf, userConsumerProperties } from '../console/settings.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
@@ -12,7 +12,7 @@ import { formatterOf } from '../formatters/formatters.ts';
 import { constructionFailure, illegalArgument } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { ShareStatusReporter } from './notes.ts';
+import { ShareStatusReporter } from './status-reporter.ts';
 import { CONSOLE_SHARE_CONSUMER_OPTIONS } from './options.ts';
 
 type ShareConsumerCommandLine = CommandLine<typeof CONSOLE_SHARE_CONSUMER_OPTIONS>;

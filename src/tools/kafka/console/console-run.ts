@@ -1,11 +1,11 @@
 import { silentLogger } from '../../../base/logger.ts';
-import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/suggested-command.ts';
 import { withTimeout } from '../../../base/waiting/deadline.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { deferHint } from '../../framework/warnings.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
 import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';

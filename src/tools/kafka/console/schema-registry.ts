@@ -11,7 +11,7 @@ import { CommandError, usageError } from '../../framework/error.ts';
 import { messageWithHint } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { checkWritable, openBrokerRegistry } from '../../ottla/serde/broker-registry.ts';
-import { usableRegistry } from '../../ottla/serde/choice.ts';
+import { usableRegistry } from '../../ottla/serde/schema-sources.ts';
 import { parseRegistryUrls, registryOf } from '../../ottla/serde/registry-access.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { REGISTRY_SETTING } from '../../targeting/profile-file.ts';

@@ -1,7 +1,7 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
 import { addressOf } from '../admin/admin-session.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import { deleteOffsets } from '../group-tools/delete.ts';
 import {

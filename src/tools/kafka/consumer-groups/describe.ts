@@ -175,13 +175,13 @@ async function printTopFinding({ client, io }: GroupsContext, groupId: string): 
     import('../../../doctor/diagnose.ts'),
     import('../../../doctor/diagnosis.ts'),
     import('../../../doctor/rules/index.ts'),
-    import('../../ottla/doctor/inside.ts'),
+    import('../../ottla/doctor/broker-diagnoses.ts'),
     import('../../ottla/doctor/print.ts'),
     import('../../../inspect/status/observer.ts'),
-    import('../../instances/local-accounts.ts'),
+    import('../../instances/local-diagnostics.ts'),
   ]);
   const target = io.target.resolved;
-  const { isRemote } = await import('../../instances/local-pages.ts');
+  const { isRemote } = await import('../../instances/local-http-endpoints.ts');
   if (target !== undefined && (await isRemote(target, client, io)))
     (await import('../../../inspect/metadata-only.ts')).setMetadataOnly(client);
   const options = target === undefined ? [] : credentialOptionsOf(target);

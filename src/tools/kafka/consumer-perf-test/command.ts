@@ -3,7 +3,7 @@ import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_TIMEOUT_MS } from '../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS } from '../../framework/graceful-shutdown.ts';
 import { javaRegex } from '../java/regex.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
@@ -22,7 +22,7 @@ import {
   type Totals,
   warnIfIncomplete,
   ZERO_TOTALS,
-} from '../perf-test/measuring.ts';
+} from '../perf-test/common.ts';
 import { messageAndTrace } from '../runner/failures.ts';
 import { CONSUMER_PERF_OPTIONS } from './options.ts';
 

@@ -50,7 +50,7 @@ function run(line: DeleteRecordsCommandLine, io: CommandContext): Promise<void> 
   return withAdmin(io, addressOf(line), async (admin) => {
     const deletions = line.has('offset-json-file')
       ? readDeletions(line, io)
-      : await import('./questions.ts').then(({ promptForDeletions }) => promptForDeletions(admin, io));
+      : await import('./prompts.ts').then(({ promptForDeletions }) => promptForDeletions(admin, io));
     if (line.output === 'text') io.stdout.write('Executing records delete operation\n');
     const results = await withProgress(io, { label: 'Deleting records' }, () => deleteRecords(admin, deletions));
     if (line.output === 'json') {

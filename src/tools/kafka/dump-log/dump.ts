@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { CommandContext } from '../../framework/context.ts';
-import { DumpErrors } from './findings.ts';
+import { DumpErrors } from './dump-errors.ts';
 import { dumpOffsetIndex, dumpTimeIndex } from './indexes.ts';
 import { dumpLog } from './log-file.ts';
 import type { DumpCommandLine, DumpOptions } from './options.ts';

@@ -5,7 +5,7 @@ import { RecordCursor } from '../../../records/record-cursor.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { JavaException } from '../java/errors.ts';
 import { batchesOf, openForReading, readEntireFile } from './batch-reader.ts';
-import type { DumpErrors } from './findings.ts';
+import type { DumpErrors } from './dump-errors.ts';
 import { noSuchElement, startOffsetOf } from './log-file.ts';
 import type { DumpOptions } from './options.ts';
 

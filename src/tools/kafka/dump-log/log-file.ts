@@ -10,7 +10,7 @@ import type { MessageParser } from '../formatters/coordinator-parser.ts';
 import { JavaException, numberFormatException, parseInteger } from '../java/errors.ts';
 import { batchesOf, openForReading } from './batch-reader.ts';
 import { controlText } from './control-text.ts';
-import type { DumpErrors } from './findings.ts';
+import type { DumpErrors } from './dump-errors.ts';
 import type { DumpOptions } from './options.ts';
 
 const INT_MAX = 0x7fffffff;

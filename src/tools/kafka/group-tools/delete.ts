@@ -7,7 +7,7 @@ import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { printLine } from '../../framework/render.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
-import { missingGroupText } from '../admin/wrong-names.ts';
+import { missingGroupText } from '../admin/not-found-messages.ts';
 import { JavaException, rootCauseMessage } from '../java/errors.ts';
 import { printProblem } from '../runner/failures.ts';
 import { printJson } from '../runner/json-output.ts';

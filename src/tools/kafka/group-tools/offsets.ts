@@ -6,7 +6,7 @@ import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
-import { unknownTopicMessage } from '../admin/wrong-names.ts';
+import { unknownTopicMessage } from '../admin/not-found-messages.ts';
 import { logLine } from '../java/log-line.ts';
 import { futureException, type GroupsContext, runtimeException, throwableText } from './context.ts';
 

@@ -3,7 +3,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { exceptionName, hasReason } from '../../../network/errors.ts';
-import { fileErrorMessage } from '../../framework/system-failure.ts';
+import { fileErrorMessage } from '../../framework/file-errors.ts';
 
 /**
  * An expected failure that Kafka's tools print with the name of a Java class, such as `java.lang.IllegalArgumentException: The

@@ -6,7 +6,7 @@ import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { clientSettings, printDeprecation } from '../../targeting/command-config.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { resourceNameLookup } from '../admin/cluster-names.ts';
+import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { arrayIn, findDuplicates, objectOf, operationFailed, partitionIn, readJsonFile } from '../admin/json-file.ts';
 import { adminCommandFailed, executionException, JavaException, javaToString } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';

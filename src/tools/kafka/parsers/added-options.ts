@@ -4,7 +4,7 @@
  */
 import { parseTunnels } from '../../../network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
-import { mergedOptions, type TargetOptions } from '../../targeting/words.ts';
+import { mergedOptions, type TargetOptions } from '../../targeting/target-options.ts';
 import { findLegacyOption, legacyOptionsOf } from '../old-spellings/translate.ts';
 import type { ToolDeclaration } from '../runner/tool.ts';
 import type { OptionToken } from './jopt-tokens.ts';

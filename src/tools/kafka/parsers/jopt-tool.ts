@@ -126,7 +126,7 @@ async function runWithPrompts<D extends OptionDeclarations>(
     if (!(error instanceof MissingOptionError && io.terminal.stdin && io.terminal.stdout && line.output === 'text'))
       throw error;
     await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-    const { promptForOption } = await import('../runner/questions.ts');
+    const { promptForOption } = await import('../runner/prompts.ts');
     return runWithPrompts(action, line.with(await promptForOption(error, excludedActions, io)), excludedActions, io);
   }
 }

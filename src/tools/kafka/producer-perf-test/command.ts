@@ -7,7 +7,7 @@ import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { Throttle } from '../../records/throttle.ts';
 import { commandConfigPath, fileLayer } from '../../targeting/command-config.ts';
-import type { TargetOptions } from '../../targeting/words.ts';
+import type { TargetOptions } from '../../targeting/target-options.ts';
 import { metricsTable } from '../java/padded-table.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';

@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { CommandError } from '../../framework/error.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
-import { LOOKUP_OPTIONS } from '../admin/wrong-names.ts';
+import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
 import { adminCommandFailed, executionException } from '../java/errors.ts';
 import type { ReassignContext } from './options.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';

@@ -1,4 +1,4 @@
-import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/suggested-command.ts';
 import { loadCommand } from '../../commands.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';

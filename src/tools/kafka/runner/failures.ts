@@ -5,7 +5,7 @@ import { hasReason } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode, type KafkaToolOutput } from '../../framework/error.ts';
 import { printError } from '../../framework/render.ts';
-import { fileErrorMessage } from '../../framework/system-failure.ts';
+import { fileErrorMessage } from '../../framework/file-errors.ts';
 import { javaClassOf, javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
 
 function codeOf(error: unknown): ErrorCode {

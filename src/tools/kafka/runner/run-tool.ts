@@ -4,7 +4,7 @@ import { type CommandContext, ioWith, type ToolOutput } from '../../framework/co
 import { CommandError } from '../../framework/error.ts';
 import { errorJson } from '../../framework/render.ts';
 import { withDiagnostics } from '../../framework/run-command.ts';
-import { NEEDS_NO_TARGET, TargetError } from '../../targeting/words.ts';
+import { NEEDS_NO_TARGET, TargetError } from '../../targeting/target-options.ts';
 import { warnOfLegacyUsages } from '../old-spellings/translate.ts';
 import { addedOptionsOf } from '../parsers/added-options.ts';
 import { printFailure, uncaughtException } from './failures.ts';

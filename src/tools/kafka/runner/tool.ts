@@ -5,7 +5,7 @@ import type { CommandContext, ToolOutput } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
 import type { Examples } from '../../framework/options/examples.ts';
 import type { ClientUse } from '../../targeting/settings/warnings.ts';
-import type { TargetOptions } from '../../targeting/words.ts';
+import type { TargetOptions } from '../../targeting/target-options.ts';
 import type { LegacyUsages } from '../old-spellings/translate.ts';
 import type { AddedOptions, ScannedCommandLine } from '../parsers/added-options.ts';
 import type { ArgumentParser } from '../parsers/argparse/types.ts';

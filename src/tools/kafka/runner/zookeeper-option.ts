@@ -11,7 +11,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { hasLocalBroker, LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { portsOf } from '../../targeting/identity.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
-import { TargetError } from '../../targeting/words.ts';
+import { TargetError } from '../../targeting/target-options.ts';
 
 /** A local instance that a `--zookeeper` address may refer to. */
 export interface ZooKeeperOwner {

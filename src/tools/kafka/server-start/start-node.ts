@@ -4,7 +4,7 @@ import { CommanderError } from 'commander';
 import { launchDaemon } from '../../../instances/lifecycle/start-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
-import { checkCommandLine } from '../../framework/line-checks.ts';
+import { checkCommandLine } from '../../framework/command-line-checks.ts';
 import { CommandParser } from '../../framework/parser.ts';
 import { reportError } from '../../framework/run-command.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';

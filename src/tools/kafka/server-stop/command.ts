@@ -14,7 +14,7 @@ import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instan
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
-import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-words.ts';
+import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-args.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { tokenize } from '../parsers/jopt-tokens.ts';

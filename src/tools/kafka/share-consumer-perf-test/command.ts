@@ -1,7 +1,7 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { constructionFailure, illegalArgument } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
@@ -20,7 +20,7 @@ import {
   type Totals,
   warnIfIncomplete,
   ZERO_TOTALS,
-} from '../perf-test/measuring.ts';
+} from '../perf-test/common.ts';
 import { messageAndTrace } from '../runner/failures.ts';
 import { SHARE_CONSUMER_PERF_TEST_OPTIONS } from './options.ts';
 

@@ -11,7 +11,7 @@ import { resultsFor } from '../../../client/results.ts';
 import { nameOfPartition, partitionName } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
-import { missingGroup } from '../admin/wrong-names.ts';
+import { missingGroup } from '../admin/not-found-messages.ts';
 import { type Column, printColumns } from '../group-tools/columns.ts';
 import { type GroupsContext, printError, throwableText } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';

@@ -20,7 +20,7 @@ export async function readDeliveries(
   { groupId, members }: GroupDescription,
 ): Promise<ExplainedDeliveries | undefined> {
   const [{ localBrokerHttpTargets }, { fetchDeliveries, explainDeliveries }] = await Promise.all([
-    import('../../instances/local-pages.ts'),
+    import('../../instances/local-http-endpoints.ts'),
     import('../../../doctor/share-deliveries.ts'),
   ]);
   // The offsets are printed even when the cluster cannot be described.

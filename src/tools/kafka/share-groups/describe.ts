@@ -11,7 +11,7 @@ import type { ExplainedDeliveries } from '../../../doctor/types.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printParagraph } from '../../framework/render.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';
-import { LOOKUP_OPTIONS } from '../admin/wrong-names.ts';
+import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
 import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
 import { type GroupsContext, printError } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson, statesAsJson } from '../group-tools/describe.ts';

@@ -4,7 +4,7 @@ import { comparePartitions } from '../../../client/types.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
-import { missingGroup } from '../admin/wrong-names.ts';
+import { missingGroup } from '../admin/not-found-messages.ts';
 import { futureException, type GroupsContext } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
 import {

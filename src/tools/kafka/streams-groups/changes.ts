@@ -8,7 +8,7 @@ import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { printLine } from '../../framework/render.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
-import { missingGroupText } from '../admin/wrong-names.ts';
+import { missingGroupText } from '../admin/not-found-messages.ts';
 import {
   futureException,
   type GroupsContext,

@@ -117,7 +117,7 @@ export const tool = joptTool(SPEC, async (parsed, io) => {
   if (io.terminal.stderr && parsed.has('alter') && changesConfigs && !altersConfigs(parsed, io))
     throw useKafkaConfigsError(parsed, io);
   const prompts = canPrompt(io) && parsed.count(...ACTIONS) === 1;
-  const line = prompts ? await (await import('./questions.ts')).promptForMissingArgs(parsed, io) : parsed;
+  const line = prompts ? await (await import('./prompts.ts')).promptForMissingArgs(parsed, io) : parsed;
   const action = checkArgs(line, io);
   await (await import('./actions.ts')).runAction(action, line, io);
 });

@@ -7,7 +7,7 @@ import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } f
 import type { TopicDescription, TopicPartitionInfo } from '../../../client/admin/topics/describe-topics.ts';
 import { listPartitionReassignments, type PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, type Node, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { displayWidth } from '../../terminal/table-width.ts';
 import { type Cell, draw, loadChalk, terminalTable } from '../../terminal/terminal.ts';

@@ -1,7 +1,7 @@
 /** Translates `kafka-topics create NAME` and `kafka-topics list` to Kafka's `--create` and `--list`. */
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { findStrayArg, looksLikeAddress, strayArgMessage } from '../../framework/options/stray-words.ts';
+import { findStrayArg, looksLikeAddress, strayArgMessage } from '../../framework/options/stray-args.ts';
 import { scanOptions, type TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { OUTPUT_OPTION } from '../parsers/jopt-tool.ts';
 import { text } from '../parsers/option-types.ts';

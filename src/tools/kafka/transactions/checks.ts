@@ -10,7 +10,7 @@ import { CommandError } from '../../framework/error.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, isTerminalOutput, promptYesNo } from '../../terminal/terminal.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
-import { didYouMean, LOOKUP_OPTIONS, unavailableBrokerMessage, unknownTopicMessage } from '../admin/wrong-names.ts';
+import { didYouMean, LOOKUP_OPTIONS, unavailableBrokerMessage, unknownTopicMessage } from '../admin/not-found-messages.ts';
 
 /** Ends the tool when its topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
 export async function checkResourcesExist({ admin, parsed, io }: SubcommandContext): Promise<void> {

@@ -3,7 +3,7 @@ import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts'
 import type { TopicPartition } from '../../../client/types.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { GracefulShutdown } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { javaTrace } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';

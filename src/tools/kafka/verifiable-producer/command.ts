@@ -5,7 +5,7 @@ import { exceptionName } from '../../../network/errors.ts';
 import { bootstrapServersIn } from '../../../security/client-settings/addresses.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { GracefulShutdown } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { Throttle } from '../../records/throttle.ts';
 import { clientSettings, fileLayer } from '../../targeting/command-config.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';

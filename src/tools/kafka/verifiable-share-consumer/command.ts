@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { GracefulShutdown } from '../../framework/end-request.ts';
+import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { openAdminWith } from '../admin/admin-session.ts';
 import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../java/errors.ts';

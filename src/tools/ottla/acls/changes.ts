@@ -2,7 +2,7 @@
 import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { type Acl, keyOfAcl, operationOption } from '../../../client/admin/security/acls.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { type AclScope, changeAcls } from '../../../operations/change-acls.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
@@ -11,7 +11,7 @@ import { type CommandResult, printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { resourceText } from '../../kafka/acls/acl-table.ts';
 import { aclJson } from '../../kafka/acls/acl-text.ts';
-import { aclWarnings } from '../../kafka/acls/slips.ts';
+import { aclWarnings } from '../../kafka/acls/acl-warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 import {

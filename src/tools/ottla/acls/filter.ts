@@ -4,11 +4,11 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { QUOTES_HINT, splitList } from '../../../base/text/lists.ts';
 import { type Acl, AclOperation, AclPattern, AclResource, aclName } from '../../../client/admin/security/acls.ts';
-import { formatList, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/format.ts';
 import type { AclScope } from '../../../operations/change-acls.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
-import { hostWarning, principalWarning, resourceNameWarning } from '../../kafka/acls/slips.ts';
+import { hostWarning, principalWarning, resourceNameWarning } from '../../kafka/acls/acl-warnings.ts';
 import type { AclOptions } from './options.ts';
 import { hasOperations, operationsOn, optionsByPermission, principalOf, resourcesOf } from './selection.ts';
 

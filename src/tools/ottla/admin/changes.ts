@@ -1,8 +1,8 @@
 /** Applies a planned operation, and turns its reports into the result of a command. */
 
 import { safeText } from '../../../base/text/escape.ts';
-import { nameText } from '../../../inspect/words.ts';
-import { usesZooKeeper } from '../../../operations/facts.ts';
+import { nameText } from '../../../inspect/format.ts';
+import { usesZooKeeper } from '../../../operations/cluster-checks.ts';
 import {
   type AdminContext,
   type ItemReport,
@@ -40,7 +40,7 @@ export function adminContextOf({ admin, io, initialMetadata, hasUserTimeout }: A
  * The hint for a replication factor above the number of brokers. For a local instance it also says how to add brokers.
  */
 export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | 'io'>, factor = 1): Promise<string> {
-  const { moreBrokersHint } = await import('../../instances/resize-advice.ts');
+  const { moreBrokersHint } = await import('../../instances/resize-hints.ts');
   return `Use a smaller -r. ${moreBrokersHint(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
 }
 

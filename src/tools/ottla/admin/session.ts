@@ -2,12 +2,12 @@
 import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
-import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
-import { type InitialMetadata, readInitialMetadata } from '../../../inspect/silent-brokers.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
+import { type InitialMetadata, readInitialMetadata } from '../../../inspect/unresponsive-brokers.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { similarWord } from '../../framework/suggestions.ts';
-import { isRemote } from '../../instances/local-pages.ts';
+import { isRemote } from '../../instances/local-http-endpoints.ts';
 import type { Target } from '../../targeting/target.ts';
 import type { AdminOptions } from './options.ts';
 

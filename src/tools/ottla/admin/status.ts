@@ -7,10 +7,10 @@ import { isMetadataOnly, setMetadataOnly } from '../../../inspect/metadata-only.
 import { GroupObserver } from '../../../inspect/status/observer.ts';
 import type { GroupStatus } from '../../../inspect/status/types.ts';
 import type { Unavailable } from '../../../inspect/unavailable.ts';
-import { formatList, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/format.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { localDiagnostics } from '../../instances/local-accounts.ts';
-import { isRemote } from '../../instances/local-pages.ts';
+import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import { wrappedLines } from '../../terminal/table-width.ts';
 import type { AdminSession } from './session.ts';

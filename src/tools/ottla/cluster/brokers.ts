@@ -7,7 +7,7 @@ import { localInstances } from '../../../instances/instances.ts';
 import { CommandError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange } from '../../framework/options/values.ts';
-import { replacementHint } from '../../instances/resize-advice.ts';
+import { replacementHint } from '../../instances/resize-hints.ts';
 import { interruptible } from './interruption.ts';
 import { eventResult } from './print.ts';
 import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';

@@ -6,7 +6,7 @@ import { countControllers } from '../../../cluster/faults/unavailable-nodes.ts';
 import { isBroker, type NodeSpec, webUiUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../cluster/status.ts';
-import { diskProblemText, majorityOf, quorumText } from '../../../inspect/problems/facts.ts';
+import { diskProblemText, majorityOf, quorumText } from '../../../inspect/problems/cluster-health.ts';
 import type { ClientAccess } from '../../../instances/client-access.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';

@@ -16,7 +16,7 @@ import { option, storedAs } from '../../framework/options/option.ts';
 import { integerInRange } from '../../framework/options/values.ts';
 import { printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { checkBrokerCount, printStartHints } from '../../instances/resize-advice.ts';
+import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import { startOptions } from '../start-options/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
 import { interruptible } from './interruption.ts';

@@ -128,7 +128,7 @@ type Values = readonly string[] | ((context: CompletionContext) => readonly stri
 const configs =
   (entity: string | undefined, form: 'name' | 'name=value'): Values =>
   async (context) =>
-    (await import('./config-words.ts')).configCandidates(context, entity, form);
+    (await import('./config-candidates.ts')).configCandidates(context, entity, form);
 const addresses: Values = ({ io }) => [...new Set([...localClusters(io.env).map(addressesOf), LOCAL_BROKER])];
 
 /** ottla's own commands select a completion by the name of a value, and Kafka's tools by the name of the option. */

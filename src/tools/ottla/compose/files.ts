@@ -1,7 +1,7 @@
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Environment } from '../../../cluster/compose/document/interpolation.ts';
-import { ParseContext } from '../../../cluster/compose/document/reading.ts';
+import { ParseContext } from '../../../cluster/compose/document/parse-context.ts';
 import { projectVariables } from '../../../cluster/compose/document/variables.ts';
 import { normalizeProjectName, type ProjectOptions, readComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError } from '../../../cluster/layout.ts';

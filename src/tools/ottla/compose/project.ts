@@ -13,7 +13,7 @@ import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { instanceIn } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { areSameServices, hasSameBroker, legacyProjectName } from './first-release.ts';
+import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-projects.ts';
 
 /** Compose metadata of a cluster, stored in compose.json in its directory. */
 export interface ComposeMetadata {

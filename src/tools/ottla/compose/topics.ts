@@ -6,7 +6,7 @@ import type { Cluster } from '../../../cluster/cluster.ts';
 import { clusterAdminClient } from '../../../cluster/cluster-client.ts';
 import type { DeclaredConfigs, DeclaredTopic } from '../../../cluster/compose/planning/topics.ts';
 import { waitForTopics } from '../../../cluster/readiness.ts';
-import { readInitialMetadata } from '../../../inspect/silent-brokers.ts';
+import { readInitialMetadata } from '../../../inspect/unresponsive-brokers.ts';
 import { setConfigs } from '../../../operations/alter-steps.ts';
 import { planTopicCreation } from '../../../operations/create-topics.ts';
 import { resourceReport } from '../../../operations/outcome.ts';

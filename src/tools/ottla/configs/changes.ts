@@ -1,13 +1,13 @@
 /** `ottla configs set` and `ottla configs unset`. */
 import { similarName } from '../../../base/text/closest.ts';
 import { splitList } from '../../../base/text/lists.ts';
-import { validateConfigValue } from '../../../base/text/plain-value.ts';
+import { validateConfigValue } from '../../../base/text/config-values.ts';
 import { isSecretProperty } from '../../../base/text/secret-names.ts';
 import { type AlterConfigOp, AlterConfigOpType, type ConfigEntry } from '../../../client/admin/configs.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
 import { BROKER_TABLE, withoutListenerPrefix } from '../../../configs/config-tables.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { adjustedConfigs, changeConfigs, overrideSourceOf } from '../../../operations/change-configs.ts';
 import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';

@@ -8,7 +8,7 @@ import {
 } from '../../../client/admin/configs.ts';
 import { BROKER_TABLE, GROUP_TABLE, isBrokerProperty } from '../../../configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
-import { formatList, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/format.ts';
 import { withPermissionHint } from '../../../operations/outcome.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { AdminSession } from '../admin/session.ts';

@@ -1,4 +1,4 @@
-import { explainConfigValue } from '../../../base/text/plain-value.ts';
+import { explainConfigValue } from '../../../base/text/config-values.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
 import { overrideSourceOf } from '../../../operations/change-configs.ts';

@@ -1,6 +1,6 @@
 /** The topic, broker or group whose configs a subcommand works on. */
 import { InvalidArgumentError, type Option } from 'commander';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect, notEmpty } from '../../framework/options/values.ts';

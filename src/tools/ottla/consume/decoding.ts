@@ -3,9 +3,9 @@ import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord, RecordDecoder } from '../../../registry/index.ts';
-import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../registry/serde/schema-marks.ts';
+import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../registry/serde/wire-format.ts';
 import type { FileSchema } from '../../../registry/sources/source.ts';
-import type { SchemaFiles } from '../serde/choice.ts';
+import type { SchemaFiles } from '../serde/schema-sources.ts';
 import {
   copyRecord,
   type DecodedPart,

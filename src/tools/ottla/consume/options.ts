@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import type { ParsedTimestamp } from '../../../base/text/moments.ts';
+import type { ParsedTimestamp } from '../../../base/text/timestamps.ts';
 import type { OutputFormat } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { StartPosition } from '../../records/offset-ranges.ts';

@@ -1,7 +1,7 @@
 import { safeText } from '../../../base/text/escape.ts';
 import { LINE_FEED } from '../../../base/text/lines/ascii.ts';
 import { valueSpan } from '../../../client/consumer/fetched-record.ts';
-import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
+import { schemaHeader } from '../../../registry/serde/wire-format.ts';
 import { JsonLineWriter } from '../../records/json-line.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
 import type { DisplayRecord } from './sources.ts';

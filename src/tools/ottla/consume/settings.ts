@@ -1,7 +1,7 @@
 /** Reconciles the options of `ottla consume` with the equivalent consumer configs. */
-import { timestampFromNow } from '../../../base/text/moments.ts';
+import { timestampFromNow } from '../../../base/text/timestamps.ts';
 import { parseOffsetReset } from '../../../client/consumer/fetcher-config.ts';
-import { withClientDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { describeSetting, mergeLayers } from '../../../security/client-settings/merging.ts';
 import type { TargetWithSettings } from '../../connection/ottla-session.ts';

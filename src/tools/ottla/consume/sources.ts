@@ -1,7 +1,7 @@
 import { ByteSearch, FetchedRecord } from '../../../client/consumer/fetched-record.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord } from '../../../registry/index.ts';
-import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../../registry/serde/schema-marks.ts';
+import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../../registry/serde/wire-format.ts';
 import type { ConsumeOptions } from './options.ts';
 
 const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_SUFFIX));

@@ -8,7 +8,7 @@ import { Wait } from '../../../client/waits.ts';
 import type { Call } from '../../../control/call.ts';
 import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
 import { parseErrorResponse } from '../../../control/remote.ts';
-import { TEST_API_PATH } from '../../../http/answer.ts';
+import { TEST_API_PATH } from '../../../http/route.ts';
 import {
   type HttpCall,
   type HttpResponse,
@@ -26,7 +26,7 @@ import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { isListening } from '../../instances/local-broker.ts';
 import { toCommandError } from '../../records/messages.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
-import { TargetError } from '../../targeting/words.ts';
+import { TargetError } from '../../targeting/target-options.ts';
 
 /** The timeout of a call, in addition to its own `timeoutMs`. */
 const TIMEOUT_MS = 120_000;

@@ -3,18 +3,18 @@
  * misconfigured, not down.
  */
 
-import { UNKNOWN_HOST } from '../../../client/connections/address-watch.ts';
+import { UNKNOWN_HOST } from '../../../client/connections/reachability-tracker.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from '../../../client/connections/broker-identity.ts';
-import { isSameAddress } from '../../../client/connections/link.ts';
+import { isSameAddress } from '../../../client/connections/connection-state.ts';
 import type { ConnectionEvent, Exchange } from '../../../client/environment.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { otherClusterFinding, unreachableFinding } from '../../../doctor/addresses.ts';
 import { requestOptions } from '../../../doctor/collect-cluster.ts';
-import type { ClusterHealth } from '../../../doctor/facts.ts';
+import type { ClusterHealth } from '../../../doctor/context.ts';
 import { findingOf } from '../../../doctor/rule.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { hostPortText } from '../../../network/tunnels.ts';
-import { isUnknownHost } from '../../connection/broker-watch.ts';
+import { isUnknownHost } from '../../connection/broker-status-reporter.ts';
 
 /** Records the outcomes of the doctor's own connections to advertised addresses. */
 export class AdvertisedAddresses {

@@ -1,13 +1,13 @@
 import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
-import { DOCTOR_CLIENT_ID } from '../../../base/own-clients.ts';
+import { DOCTOR_CLIENT_ID } from '../../../base/client-ids.ts';
 import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { CLUSTER_CHECK_SETTING } from '../../../client/connections/cluster-guard.ts';
 import type { ConnectionEvent } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { withClientDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { Doctor, type DoctorResult } from '../../../doctor/diagnose.ts';
 import { finalizeDiagnosis, mergeBrokerDiagnoses } from '../../../doctor/diagnosis.ts';
 import { CLIENTS_NOT_EXAMINED } from '../../../doctor/gaps.ts';
@@ -25,7 +25,7 @@ import { principalOf } from '../../connection/security/missing-permissions.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
-import { localDiagnostics } from '../../instances/local-accounts.ts';
+import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import {
@@ -34,7 +34,7 @@ import {
   unreachableAddressFindings,
   withUnreachableAddresses,
 } from './advertised.ts';
-import { type BrokerDiagnoses, fetchBrokerDiagnoses } from './inside.ts';
+import { type BrokerDiagnoses, fetchBrokerDiagnoses } from './broker-diagnoses.ts';
 import { diagnosisText } from './print.ts';
 
 /** A local broker responds within milliseconds. A remote one gets Kafka's default connection setup timeout. */

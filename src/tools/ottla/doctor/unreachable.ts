@@ -11,7 +11,7 @@ import { tunnelTo } from '../../../network/tunnels.ts';
 import { detectPortProtocol } from '../../connection/port-protocol.ts';
 import { commandConfigExportLine } from '../../connection/security/local-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { offlineNodeAt } from '../../instances/absent-nodes.ts';
+import { offlineNodeAt } from '../../instances/offline-nodes.ts';
 import { isListening, LOCAL_HOST, securityOptionsHint, serveCommand } from '../../instances/local-broker.ts';
 import { javaMessageOf } from '../../kafka/java/errors.ts';
 import { type ConnectionRule, connectionProblemOf } from './connection-problems.ts';

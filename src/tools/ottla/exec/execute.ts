@@ -57,7 +57,7 @@ export async function execute(command: readonly string[], options: StartFlags, i
     interrupted = signal;
   }, 'the brokers to stop cleanly');
   try {
-    const start = io.env['OTTLA_USE'] ? (await import('./real-kafka.ts')).useExternalCluster : startPrivateCluster;
+    const start = io.env['OTTLA_USE'] ? (await import('./external-cluster.ts')).useExternalCluster : startPrivateCluster;
     const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];

@@ -5,17 +5,17 @@ import { type ContainerAddresses, containerAddressesOf } from '../../../cluster/
 import { launchCluster } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
-import { launchedTestCluster } from '../../../control/cluster-target.ts';
+import { launchedTestCluster } from '../../../control/launched-test-cluster.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { planOf } from '../../../node/options/cluster-plan.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
-import { NO_SECURITY } from '../../../security/setup/choice.ts';
+import { NO_SECURITY } from '../../../security/setup/security-options.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { missingBridgeText } from '../../instances/container-access.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { openTestApiPort, report } from './control-port.ts';
+import { openTestApiPort, report } from './test-api-port.ts';
 import { addressVariables } from './variables.ts';
 
 /** Brokers on free ports with a temporary data directory. */

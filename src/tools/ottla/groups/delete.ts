@@ -1,4 +1,4 @@
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { planGroupDeletion } from '../../../operations/delete-groups.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';

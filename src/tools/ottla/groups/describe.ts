@@ -3,7 +3,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
 import { suggestionLines } from '../../../inspect/suggestion.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';

@@ -1,6 +1,6 @@
 import { pluralize } from '../../../base/text/counts.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
-import { groupStateLabel } from '../../../inspect/state-words.ts';
+import { groupStateLabel } from '../../../inspect/state-labels.ts';
 import { STATUS_LABELS } from '../../../inspect/status/kinds.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';

@@ -4,7 +4,7 @@ import {
   type ParsedTimestamp,
   parseTimestampInput,
   timestampHint,
-} from '../../../base/text/moments.ts';
+} from '../../../base/text/timestamps.ts';
 
 export type Position =
   | { readonly kind: 'to-earliest' | 'to-latest' }

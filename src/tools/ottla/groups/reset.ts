@@ -1,10 +1,10 @@
 import { InvalidArgumentError, type Option } from 'commander';
 import { pluralize } from '../../../base/text/counts.ts';
 import { splitList } from '../../../base/text/lists.ts';
-import type { DefaultZone } from '../../../base/text/moments.ts';
+import type { DefaultZone } from '../../../base/text/timestamps.ts';
 import { nameOfPartition } from '../../../client/types.ts';
 import type { GroupInfo } from '../../../inspect/groups.ts';
-import { formatList, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/format.ts';
 import { activeGroupError } from '../../../operations/delete-groups.ts';
 import type { Outcome } from '../../../operations/outcome.ts';
 import { applyReset } from '../../../operations/reset-group.ts';

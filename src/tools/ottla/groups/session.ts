@@ -7,15 +7,15 @@ import { ignoreKafkaError, successfulResults } from '../../../client/results.ts'
 import { explainUnavailableBrokers } from '../../../inspect/cause.ts';
 import { type GroupOverview, type VisibleGroups, visibleGroups } from '../../../inspect/group-overview.ts';
 import { describeGroups } from '../../../inspect/groups.ts';
-import { awaitedBrokers } from '../../../inspect/silent-brokers.ts';
+import { awaitedBrokers } from '../../../inspect/unresponsive-brokers.ts';
 import { rejectedMissingGroups } from '../../../inspect/status/rejections.ts';
 import { isPattern } from '../../../inspect/wildcard.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { isMissingGroup } from '../../../operations/delete-groups.ts';
 import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import { localDiagnostics } from '../../instances/local-accounts.ts';
+import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { canPrompt, promptName } from '../../terminal/terminal.ts';
 import type { AdminOptions } from '../admin/options.ts';
 import { type AdminSession, requireWritable, subcommandHint, withSession } from '../admin/session.ts';

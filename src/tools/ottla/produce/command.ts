@@ -10,7 +10,7 @@ import { type CommandError, usageError } from '../../framework/error.ts';
 import { option, optionGroup } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../serde/options.ts';
-import type { ProduceOptions } from './sending.ts';
+import type { ProduceOptions } from './record-sender.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', 0: '\0', '\\': '\\' };
 /** kcat takes all hex digits that follow, and keeps the last two. */

@@ -14,7 +14,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { commonKeyAndHeaders } from './line-reader.ts';
 import { inputError, sendLines } from './piped-lines.ts';
-import type { ProduceOptions, RecordSender } from './sending.ts';
+import type { ProduceOptions, RecordSender } from './record-sender.ts';
 
 interface InputFile {
   readonly name: string;

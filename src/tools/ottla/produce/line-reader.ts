@@ -2,9 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import { compactJson, isJson } from '../../../base/text/json-reader.ts';
 import { fromLatin1, type InputEncoding } from '../../../base/text/lines/input.ts';
-import { KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
+import { KeyValueSplitter } from '../../../base/text/lines/key-value-splitter.ts';
 import { NoValueError, RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
-import { withoutStaleSchemaHeaders } from '../../../registry/serde/schema-marks.ts';
+import { withoutStaleSchemaHeaders } from '../../../registry/serde/wire-format.ts';
 
 /** Options that control how a line becomes a record. */
 export interface LineOptions {

@@ -2,14 +2,14 @@ import { isUtf8 } from 'node:buffer';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { type InputSettings, RecordInput } from '../../../base/text/lines/input.ts';
-import type { KeyAndValue, KeyValueSplitter } from '../../../base/text/lines/line-cutter.ts';
+import type { KeyAndValue, KeyValueSplitter } from '../../../base/text/lines/key-value-splitter.ts';
 import { LineError, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
 import { isImplausibleTimestamp } from '../../../base/text/time-units.ts';
 import { RecordFormatError, type RecordHeader } from '../../../client/record-json.ts';
-import { FastRecordParser } from '../../../client/usual-record-line.ts';
+import { FastRecordParser } from '../../../client/fast-record-parser.ts';
 import { CommandError } from '../../framework/error.ts';
 import { commonKeyAndHeaders, createKeyValueSplitter } from './line-reader.ts';
-import type { RecordSender } from './sending.ts';
+import type { RecordSender } from './record-sender.ts';
 
 /** Sends the lines of a stream, or its JSON values. */
 export async function sendLines(sender: RecordSender, stream: AsyncIterable<unknown>): Promise<void> {

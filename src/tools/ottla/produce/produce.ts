@@ -1,6 +1,6 @@
 import { plural, pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { withClientDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { Producer } from '../../../client/producer/producer.ts';
 import { throwIfReadOnly } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -12,16 +12,16 @@ import { CommandError, usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { printNote, toCommandError } from '../../records/messages.ts';
-import { StopSignal } from '../../records/stop.ts';
+import { StopSignal } from '../../records/stop-signal.ts';
 import { chooseTopic } from '../../records/topic-client.ts';
 import { NO_PROGRESS, startProgress } from '../../terminal/progress.ts';
-import { openTargetWithSchemas } from '../serde/choice.ts';
-import { DeliveryStats, type ProduceJson } from './deliveries.ts';
+import { openTargetWithSchemas } from '../serde/schema-sources.ts';
+import { DeliveryStats, type ProduceJson } from './delivery-stats.ts';
 import { findFiles, sendFiles } from './files.ts';
 import { sendLines } from './piped-lines.ts';
 import { TopicSchemas } from './schemas.ts';
-import { CLOSE_TIMEOUT_MS, type ProduceOptions, RecordSender } from './sending.ts';
-import { sendInteractive } from './typed-input.ts';
+import { CLOSE_TIMEOUT_MS, type ProduceOptions, RecordSender } from './record-sender.ts';
+import { sendInteractive } from './interactive-input.ts';
 
 /** Throws CommandError for the conflicts that depend on the values of options. */
 function checkOptions(topic: string | undefined, options: ProduceOptions): void {

@@ -6,13 +6,13 @@ import type { InputSettings } from '../../../base/text/lines/input.ts';
 import { asMetadataResponse, describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
-import type { AuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import type { AuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 import type { EncoderOptions, RecordDecoder, TopicEncoder, WarningHandler } from '../../../registry/index.ts';
 import { SchemaSourceError } from '../../../registry/sources/source.ts';
 import type { SchemasTopicOptions } from '../../../registry/store/schemas-topic.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printNote } from '../../records/messages.ts';
-import { openDecoder, type TargetWithSchemas } from '../serde/choice.ts';
+import { openDecoder, type TargetWithSchemas } from '../serde/schema-sources.ts';
 
 type RegistryAccess = 'readable' | 'none' | 'hidden';
 

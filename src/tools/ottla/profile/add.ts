@@ -5,7 +5,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/suggested-command.ts';
 import { isSecretProperty, quotedAddress } from '../../../base/text/secret-names.ts';
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
@@ -29,7 +29,7 @@ import { CONNECT_TO_FLAGS, CONNECT_TO_HELP, collectTunnels } from '../../targeti
 import { checkOttlaSettings, REGISTRY_SETTING, readOnlyProfileOf } from '../../targeting/profile-file.ts';
 import { settingWarnings } from '../../targeting/settings/warnings.ts';
 import { mergedTunnels, tunnelOptionsOf } from '../../targeting/target.ts';
-import { TargetError, type TargetOptions } from '../../targeting/words.ts';
+import { TargetError, type TargetOptions } from '../../targeting/target-options.ts';
 import { splitRegistryUrls } from '../serde/registry-access.ts';
 import { makeProfileDirectory, profileSummary } from './profiles.ts';
 

@@ -5,10 +5,10 @@ import { fullDurationText } from '../../../base/text/durations.ts';
 import { pollUntil, withTimeout } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { unreachableError } from '../../../client/connections/address-watch.ts';
+import { unreachableError } from '../../../client/connections/reachability-tracker.ts';
 import { wrongBrokerText } from '../../../client/connections/broker-identity.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { withClientDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
 import { isSeeding } from '../../../instances/seeding.ts';
@@ -19,10 +19,10 @@ import { authenticationErrorText } from '../../connection/security/authenticatio
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
-import { explainNoBroker, offlineNodeAt } from '../../instances/absent-nodes.ts';
+import { explainNoBroker, offlineNodeAt } from '../../instances/offline-nodes.ts';
 import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { findTarget } from '../../targeting/target.ts';
-import { ClusterNotRunningError } from '../../targeting/words.ts';
+import { ClusterNotRunningError } from '../../targeting/target-options.ts';
 
 export interface ReadyOptions {
   /** The timeout in ms. */

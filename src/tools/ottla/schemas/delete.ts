@@ -1,6 +1,6 @@
 import { pluralize } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { formatList } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/format.ts';
 import { RegistryError } from '../../../registry/errors.ts';
 import { ignoreNotFound, type SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { defineCommand } from '../../framework/declaration.ts';

@@ -1,6 +1,6 @@
 import { similarName } from '../../../base/text/closest.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { formatList } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/format.ts';
 import { ignoreNotFound, type SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { CommandError } from '../../framework/error.ts';
 

@@ -1,6 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
-import { formatList } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/format.ts';
 import { RegistryError } from '../../../registry/errors.ts';
 import { tryParseJson } from '../../../registry/formats/json-text.ts';
 import {

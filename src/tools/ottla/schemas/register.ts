@@ -23,7 +23,7 @@ import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { printNote } from '../../records/messages.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
-import { checkImportPaths } from '../serde/choice.ts';
+import { checkImportPaths } from '../serde/schema-sources.ts';
 import { similarSubject } from './missing.ts';
 import { FILE_ARGUMENTS, type FileOptions, fileOptions, requireSubject } from './options.ts';
 import { changeFailure, INVALID_SCHEMA, registryFailure, withRegistry } from './session.ts';

@@ -4,11 +4,11 @@ import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { withClientDefaults } from '../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { readOnlyError, throwIfReadOnly } from '../../../client/read-only.ts';
-import { ALL_ALLOWED, getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { ALL_ALLOWED, getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
-import { formatList } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/format.ts';
 import type { SchemaRegistry } from '../../../registry/index.ts';
 import {
   adminTimeoutProperties,
@@ -19,7 +19,7 @@ import {
 import { grantCommand } from '../../connection/security/missing-permissions.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { areOttlaBrokers } from '../../instances/local-pages.ts';
+import { areOttlaBrokers } from '../../instances/local-http-endpoints.ts';
 import { canonicalAddresses } from '../../targeting/local-default.ts';
 import { namedCluster } from '../../targeting/named-cluster.ts';
 import { parseRegistryUrls } from './registry-access.ts';

@@ -14,7 +14,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
 import { REGISTRY_SETTING } from '../../targeting/profile-file.ts';
 import type { Target } from '../../targeting/target.ts';
-import { TargetError } from '../../targeting/words.ts';
+import { TargetError } from '../../targeting/target-options.ts';
 
 type Credentials = NonNullable<RegistryEndpoint['credentials']>;
 type ProcessContext = Pick<CommandContext, 'cwd' | 'env'>;

@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
-import type { ReadyEvent, StartupInfo } from '../../../instances/announcement.ts';
+import type { ReadyEvent, StartupInfo } from '../../../instances/startup-info.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { StartedNode } from '../../../node/start-node.ts';

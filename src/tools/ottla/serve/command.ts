@@ -1,4 +1,4 @@
-import type { ReadyEvent } from '../../../instances/announcement.ts';
+import type { ReadyEvent } from '../../../instances/startup-info.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';

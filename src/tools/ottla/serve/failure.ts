@@ -8,7 +8,7 @@ import type { ServeOptions } from '../../../instances/options/broker-options.ts'
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { fileErrorMessage, formatErrnoError } from '../../framework/system-failure.ts';
+import { fileErrorMessage, formatErrnoError } from '../../framework/file-errors.ts';
 
 /** The message of an expected error, or the stack of a bug. */
 export function causeText(error: unknown): string {

@@ -3,7 +3,7 @@ import type { Timer } from '../../../base/clock.ts';
 import { attempt } from '../../../base/errors.ts';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
-import type { StartupInfo } from '../../../instances/announcement.ts';
+import type { StartupInfo } from '../../../instances/startup-info.ts';
 import {
   canonicalDirectory,
   findInstanceRecord,

@@ -10,7 +10,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { type StartEvent, sendToLauncher } from '../../../cluster/processes/launch.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { hasPendingMarker } from '../../../control/seeds/keeping/pending.ts';
-import type { StartupInfo } from '../../../instances/announcement.ts';
+import type { StartupInfo } from '../../../instances/startup-info.ts';
 import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { readInputs } from '../../../instances/options/broker-options.ts';

@@ -2,7 +2,7 @@
 import { normalizeConfigs, parseTopicSpec } from '../../../configs/topic-spec.ts';
 import { parseFaultRules } from '../../../control/faults/rule.ts';
 import type { StartFlags, StartOptions } from '../../../node/options/table.ts';
-import type { User } from '../../../security/setup/choice.ts';
+import type { User } from '../../../security/setup/security-options.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { warnIfAmbiguous } from '../../framework/options/duration.ts';

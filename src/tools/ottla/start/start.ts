@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
-import { suggestedCommand } from '../../../base/text/offered-command.ts';
+import { suggestedCommand } from '../../../base/text/suggested-command.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import {
@@ -24,7 +24,7 @@ import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { forEachInstance, getInstanceByName } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { checkBrokerCount, printStartHints } from '../../instances/resize-advice.ts';
+import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
 

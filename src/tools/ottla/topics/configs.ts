@@ -2,7 +2,7 @@
 import { closest } from '../../../base/text/closest.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { splitConfigPairs } from '../../../base/text/lists.ts';
-import { explainConfigValue, normalizeConfigValue, validateConfigValue } from '../../../base/text/plain-value.ts';
+import { explainConfigValue, normalizeConfigValue, validateConfigValue } from '../../../base/text/config-values.ts';
 import { BROKER_TABLE, GROUP_TABLE } from '../../../configs/config-tables.ts';
 import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../../configs/topic-configs.ts';
 import type { AdjustedConfigs } from '../../../operations/change-configs.ts';

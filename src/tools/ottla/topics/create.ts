@@ -1,5 +1,5 @@
 import { pluralize } from '../../../base/text/counts.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { type CreationReport, isTopicExistsError, planTopicCreation } from '../../../operations/create-topics.ts';
 import { requireLiveBrokers } from '../../../operations/replicas.ts';
 import { defineCommand } from '../../framework/declaration.ts';

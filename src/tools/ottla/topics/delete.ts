@@ -1,6 +1,6 @@
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { planTopicDeletion } from '../../../operations/delete-topics.ts';
-import { usesZooKeeper } from '../../../operations/facts.ts';
+import { usesZooKeeper } from '../../../operations/cluster-checks.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { warn } from '../../framework/warnings.ts';

@@ -1,7 +1,7 @@
 import { isMetadataOnly } from '../../../inspect/metadata-only.ts';
-import { unavailablePartitions, unresponsiveText } from '../../../inspect/silent-brokers.ts';
+import { unavailablePartitions, unresponsiveText } from '../../../inspect/unresponsive-brokers.ts';
 import { type TopicOverview, topicOverviews } from '../../../inspect/topic-overview.ts';
-import { formatList } from '../../../inspect/words.ts';
+import { formatList } from '../../../inspect/format.ts';
 import { noTopicsMessage } from '../../connection/security/hidden-topics.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import type { AdminSession } from '../admin/session.ts';

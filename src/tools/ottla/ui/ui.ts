@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { messageOf } from '../../../base/errors.ts';
 import { bindFailureReason, listenOn } from '../../../base/system/listen.ts';
-import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { RegistryConnection } from '../../../registry/sources/http-client.ts';
@@ -11,10 +11,10 @@ import { principalOf } from '../../connection/security/missing-permissions.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
-import { isRemote } from '../../instances/local-pages.ts';
+import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { printNote } from '../../records/messages.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
-import { openTargetWithSchemas, usableRegistry } from '../serde/choice.ts';
+import { openTargetWithSchemas, usableRegistry } from '../serde/schema-sources.ts';
 
 export interface UiOptions {
   readonly schemaRegistry?: string;

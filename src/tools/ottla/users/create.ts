@@ -1,7 +1,7 @@
 /** `ottla users create` and `ottla users update`, which both set a password. */
 import type { Command } from 'commander';
 import { ignoreKafkaError } from '../../../client/results.ts';
-import { formatList, nameText } from '../../../inspect/words.ts';
+import { formatList, nameText } from '../../../inspect/format.ts';
 import {
   type Credential,
   MECHANISMS,

@@ -1,6 +1,6 @@
 import { pluralize } from '../../../base/text/counts.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import { readAcls } from '../../../operations/change-acls.ts';
 import { deleteCredentials, type Mechanism } from '../../../operations/change-users.ts';
 import { defineCommand } from '../../framework/declaration.ts';

@@ -4,10 +4,10 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { resolveAlias, similarName } from '../../../base/text/closest.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { getAuthorizedOperations } from '../../../client/refusals/allowed.ts';
+import { getAuthorizedOperations } from '../../../client/refusals/authorized-operations.ts';
 import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
 import { listOf } from '../../../configs/properties.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import {
   type Credential,
   MECHANISMS,

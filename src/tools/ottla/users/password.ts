@@ -1,7 +1,7 @@
 /** Reads a user's password, which never appears in a message. */
 import type { Option } from 'commander';
 import { decodeText } from '../../../base/text/decode.ts';
-import { nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/format.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';

@@ -9,8 +9,8 @@ import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import { localDiagnostics } from '../../instances/local-accounts.ts';
-import { localBrokerHttpTargets } from '../../instances/local-pages.ts';
+import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { localBrokerHttpTargets } from '../../instances/local-http-endpoints.ts';
 import { sendCall } from '../control/send-call.ts';
 
 /**

@@ -2,7 +2,7 @@
 import { originsText } from '../../../base/setting-origins.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { mergeLayers } from '../../../security/client-settings/merging.ts';
-import { NON_KAFKA_SETTINGS, type Setting } from '../../../security/client-settings/spellings.ts';
+import { NON_KAFKA_SETTINGS, type Setting } from '../../../security/client-settings/aliases.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printOnce } from '../../framework/warnings.ts';
 import { logLine } from '../../kafka/java/log-line.ts';

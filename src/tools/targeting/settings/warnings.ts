@@ -9,11 +9,11 @@ import type { ConfigDefinitions } from '../../../client/config-parser.ts';
 import { fetcherDefinitions } from '../../../client/consumer/fetcher-config.ts';
 import { groupDefinitions } from '../../../client/consumer/group/group-config.ts';
 import { producerDefinitions } from '../../../client/producer/config.ts';
-import { LIBRDKAFKA_PARTITIONERS } from '../../../client/producer/other-partitioners.ts';
+import { LIBRDKAFKA_PARTITIONERS } from '../../../client/producer/librdkafka-partitioners.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import { describeSetting, mergeLayers, protocolOf } from '../../../security/client-settings/merging.ts';
-import { NON_KAFKA_SETTINGS, type Setting, THIRD_PARTY_NAMES } from '../../../security/client-settings/spellings.ts';
+import { NON_KAFKA_SETTINGS, type Setting, THIRD_PARTY_NAMES } from '../../../security/client-settings/aliases.ts';
 import {
   KAFKA_ONLY_SETTINGS,
   LIBRDKAFKA_ONLY_SETTINGS,

@@ -1,6 +1,6 @@
 /** Goal: brokers report unclean elections and the acknowledged records that a failover drops, and nothing after a harmless one. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { RuleContext } from '../../../../src/doctor/facts.ts';
+import type { RuleContext } from '../../../../src/doctor/context.ts';
 import { foundBy } from '../../../doctor/harness.ts';
 import { ReplicaCluster } from './replica-cluster.ts';
 

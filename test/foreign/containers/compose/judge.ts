@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
-import { ParseContext } from '../../../../src/cluster/compose/document/reading.ts';
+import { ParseContext } from '../../../../src/cluster/compose/document/parse-context.ts';
 import { type ComposeFile, readComposeFile } from '../../../../src/cluster/compose/project/file.ts';
 import { isActive, warningsOf } from '../../../../src/cluster/compose/project/problems.ts';
 import { ClusterError } from '../../../../src/cluster/layout.ts';

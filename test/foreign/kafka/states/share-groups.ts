@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import type { ShareGroupHeartbeatResponse } from '../../../../src/protocol/messages/76-share-group-heartbeat.ts';
-import type { DataDirState } from '../../../support/folder-state.ts';
+import type { DataDirState } from '../../../support/data-dir-state.ts';
 import { ShareQueue } from '../../../support/share-queue.ts';
 import {
   type Body,

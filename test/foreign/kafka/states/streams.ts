@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import type { StreamsGroupDescribeResponse } from '../../../../src/protocol/messages/89-streams-group-describe.ts';
-import type { DataDirState } from '../../../support/folder-state.ts';
+import type { DataDirState } from '../../../support/data-dir-state.ts';
 import { sendRawRequest, sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { StreamThread, taskNames, wordCount } from '../../../support/streams.ts';
 import { RemoteGroup } from '../../../support/streams-fixtures.ts';

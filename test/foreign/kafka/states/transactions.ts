@@ -11,7 +11,7 @@ import type { PartitionLog } from '../../../../src/log/partition-log.ts';
 import { forEachRecord } from '../../../../src/records/record-cursor.ts';
 import { transactionKey } from '../../../../src/transactions/transaction.ts';
 import { setUp } from '../../../log/harness.ts';
-import type { DataDirState } from '../../../support/folder-state.ts';
+import type { DataDirState } from '../../../support/data-dir-state.ts';
 import { createTopicAndGroup, RawProducer, readCommitted, stableOffset } from '../../../support/raw-transactions.ts';
 import { type ResponseRecorder, sendRawRequest } from '../../../support/side-by-side.ts';
 

@@ -13,7 +13,7 @@ import {
   commandConfigExportLine,
   findLocalClientConfig,
 } from '../../../../src/tools/connection/security/local-settings.ts';
-import { saslProperties, visibleTopics } from '../../../support/logins.ts';
+import { saslProperties, visibleTopics } from '../../../support/sasl-clients.ts';
 import { createTempDir, freePort, ottla, removeTempDir } from '../../../support/processes.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';

@@ -6,7 +6,7 @@ import { type FileSystem, nodeFileSystem } from '../../../../src/base/system/fil
 import { clear } from '../../../../src/control/clear.ts';
 import { localOperations } from '../../../../src/control/remote.ts';
 import { Session } from '../../../../src/control/session.ts';
-import { takeSnapshot } from '../../../../src/control/states/remember.ts';
+import { takeSnapshot } from '../../../../src/control/states/take-snapshot.ts';
 import { restore } from '../../../../src/control/states/restore.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../../src/protocol/messages/19-create-topics.ts';
 import { UNSECURED_LISTENER } from '../../../../src/security/setup/client-settings.ts';

@@ -1,6 +1,6 @@
 /** The steps that use an instance, and neither start nor stop it. */
 import { expect } from 'vitest';
-import { saslProperties } from '../../../support/logins.ts';
+import { saslProperties } from '../../../support/sasl-clients.ts';
 import { ADMIN_PASSWORD, BOB_PASSWORDS, hasBob, isMissing, type ModelInstance } from '../model.ts';
 import type { Step } from '../run.ts';
 import { expectFailure, expectSuccess } from './commands.ts';

@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { SERVES_HTTP_CONFIG } from '../../../../src/base/own-clients.ts';
+import { SERVES_HTTP_CONFIG } from '../../../../src/base/client-ids.ts';
 import { ConfigResourceType, describeConfigs } from '../../../../src/client/admin/configs.ts';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';

@@ -8,7 +8,7 @@ import { systemClock } from '../../../../src/base/clock.ts';
 import { processScope } from '../../../../src/base/system/files/runtime-directory.ts';
 import { defaultDirectory } from '../../../../src/base/system/files/user-directories.ts';
 import { identifyChild, identifyProcess } from '../../../../src/base/system/processes/process-identity.ts';
-import { openMarker } from '../../../../src/base/system/processes/process-mark.ts';
+import { openMarker } from '../../../../src/base/system/processes/process-marker.ts';
 import { registerNode } from '../../../../src/instances/running-nodes.ts';
 import type { TerminalFlags } from '../../../../src/tools/framework/context.ts';
 import { runKafkaTool } from '../../../../src/tools/kafka/runner/run-tool.ts';

@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool } from '../../../../src/tools/kafka/acls/command.ts';
-import { SecuredBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/secured-broker.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 

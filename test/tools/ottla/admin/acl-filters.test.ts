@@ -15,7 +15,7 @@ import {
 } from '../../../../src/client/admin/security/acls.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { readAcls } from '../../../../src/operations/change-acls.ts';
-import { SecuredBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/secured-broker.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 
 const TARGET: Acl = {

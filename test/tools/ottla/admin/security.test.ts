@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/base/kafka-error.ts';
 import { withPermissionHint } from '../../../../src/operations/outcome.ts';
-import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';

@@ -1,7 +1,7 @@
 /** Goal: a change of a SCRAM user reaches exactly the named user and mechanisms. The test authenticates to see which passwords work. */
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
-import { SecuredBroker } from '../../../support/guarded-broker.ts';
+import { SecuredBroker } from '../../../support/secured-broker.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 

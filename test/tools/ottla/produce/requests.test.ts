@@ -5,7 +5,7 @@ import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import { command as consume } from '../../../../src/tools/ottla/consume/command.ts';
 import { command as produce } from '../../../../src/tools/ottla/produce/command.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
-import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 

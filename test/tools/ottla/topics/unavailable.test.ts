@@ -5,7 +5,7 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { readGroup } from '../../../../src/control/groups/status.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { DelayingProxy, KAFKA_2_8 } from '../../../support/delaying-proxy.ts';
-import { SecuredBroker, saslPlainSettings } from '../../../support/guarded-broker.ts';
+import { SecuredBroker, saslPlainSettings } from '../../../support/secured-broker.ts';
 import { ottla, ottlaWith } from '../../../support/ottla.ts';
 
 async function commit(address: string, groupId: string, topic: string): Promise<void> {

@@ -3,7 +3,7 @@ import { approxPrefix, formatCount } from '../../../../base/text/counts.ts';
 import type { FlowEdge, FlowEvent } from '../../../flow/api.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { pathTo } from '../../route.ts';
-import { isUnhealthy } from './drawing.ts';
+import { isUnhealthy } from './graph.ts';
 import { applicationHref, edgesHref, problemOf } from './labels.ts';
 
 const INITIAL_ROWS = 200;

@@ -11,9 +11,9 @@ import { Filter, filterText, Switch } from '../../parts/query-controls.tsx';
 import { useShowAll } from '../../parts/table.tsx';
 import { pathTo, query, setQuery } from '../../route.ts';
 import { useLatestEvent } from '../../server.ts';
-import { buildFlowGraph, hasProblem, isUnhealthy, type Subgraph, severityCounts } from './drawing.ts';
+import { buildFlowGraph, hasProblem, isUnhealthy, type Subgraph, severityCounts } from './graph.ts';
 import { EdgeTable } from './edge-table.tsx';
-import { Arrowheads, SubgraphView } from './picture.tsx';
+import { Arrowheads, SubgraphView } from './subgraph-view.tsx';
 
 const INITIAL_SUBGRAPHS = 12;
 const INITIAL_UNUSED_TOPICS = 12;

@@ -2,7 +2,7 @@
 import { formatCount, pluralize } from '../../../../base/text/counts.ts';
 import type { FlowApplication, FlowEdge, FlowTopic } from '../../../flow/api.ts';
 import { pathTo } from '../../route.ts';
-import type { FlowBox } from './drawing.ts';
+import type { FlowBox } from './graph.ts';
 
 /** The statuses whose label does not begin with their `kind`. */
 const STATUS_LABELS: Readonly<Record<string, string>> = { standing: 'stalled', held: 'blocked' };

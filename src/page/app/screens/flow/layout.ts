@@ -3,7 +3,7 @@
  * nothing.
  */
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from '@dagrejs/dagre';
-import type { FlowBox, Subgraph } from './drawing.ts';
+import type { FlowBox, Subgraph } from './graph.ts';
 import { isCollapsed, titleOf } from './labels.ts';
 
 /** The same as in flow.css. */

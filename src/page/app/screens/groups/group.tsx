@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { approxPrefix, formatCount, pluralize } from '../../../../base/text/counts.ts';
 import { durationText } from '../../../../base/text/durations.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
-import { groupStateLabel } from '../../../../inspect/state-words.ts';
+import { groupStateLabel } from '../../../../inspect/state-labels.ts';
 import type {
   GroupDetail,
   GroupEvent,

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { pluralize } from '../../../../base/text/counts.ts';
-import { fetchAllPages } from '../../../../registry/pages.ts';
+import { fetchAllPages } from '../../../../registry/pagination.ts';
 import type { ServerInfo } from '../../../api.ts';
 import { CopyableCommand, LoadError, Loading } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';

@@ -6,7 +6,7 @@ import { bindInput, useAction, useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { pathTo } from '../../route.ts';
 import { deniedReason, request, topicChangeDisabledReason } from '../../server.ts';
-import { ParsedValueHint, parseConfigInput } from './typed-configs.tsx';
+import { ParsedValueHint, parseConfigInput } from './config-input.tsx';
 
 /** The configs that people need most; the server sends them first. */
 const INITIAL_CONFIGS = 8;

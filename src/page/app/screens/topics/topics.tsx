@@ -15,7 +15,7 @@ import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.t
 import { navigate, pathSegments, pathTo, query } from '../../route.ts';
 import { readOnlyReason, request, topicChangeDisabledReason, useEventStream, useFetch } from '../../server.ts';
 import { partitionProblems, Topic } from './topic.tsx';
-import { ParsedValueHint, parseConfigInput } from './typed-configs.tsx';
+import { ParsedValueHint, parseConfigInput } from './config-input.tsx';
 
 const RETENTION_REFRESH_MS = 30_000;
 

@@ -1,7 +1,7 @@
 /** The well-known types that are strings in JSON. */
 
 import type { Json } from '../../../../base/text/json-values.ts';
-import { parseInstant } from '../../../../base/text/moments.ts';
+import { parseInstant } from '../../../../base/text/timestamps.ts';
 import { type JsonPath, mismatchError } from '../../mismatch.ts';
 import type { MessageObject } from './message-encoder.ts';
 

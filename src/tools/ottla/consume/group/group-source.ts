@@ -5,8 +5,8 @@ import type { GroupConsumer } from '../../../../client/consumer/group/group-cons
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../../client/index.ts';
 import { unwrapResults } from '../../../../client/results.ts';
 import type { RangeLookup } from '../partitions/range-lookup.ts';
-import { StallTimeout } from '../partitions/stall-limit.ts';
-import type { TopicWatcher } from '../partitions/topic-watch.ts';
+import { StallTimeout } from '../partitions/stall-timeout.ts';
+import type { TopicWatcher } from '../partitions/topic-watcher.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
 
 /** An unbounded source for the partitions that a group assigns to this member. */

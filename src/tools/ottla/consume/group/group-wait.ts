@@ -3,7 +3,7 @@ import { KafkaError } from '../../../../base/kafka-error.ts';
 import { safeLine } from '../../../../base/text/escape.ts';
 import { describeConsumerGroups } from '../../../../client/admin/groups/describe-groups.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
-import { withClientDefaults } from '../../../../client/own-defaults.ts';
+import { withClientDefaults } from '../../../../client/timeout-defaults.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 
 /** The time that a group may take to assign partitions before the user gets an explanation. */

@@ -1,9 +1,9 @@
 import { safeLine } from '../../../../base/text/escape.ts';
 import { listConsumerGroupOffsets } from '../../../../client/admin/groups/group-offsets.ts';
 import { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
-import { CLOSE_TIMEOUT_MS } from '../../../framework/end-request.ts';
+import { CLOSE_TIMEOUT_MS } from '../../../framework/graceful-shutdown.ts';
 import { rebalanceWarning } from '../../../records/record-output.ts';
-import { assignmentText } from '../introduction.ts';
+import { assignmentText } from '../banner.ts';
 import { topicChangeText } from '../partitions/messages.ts';
 import type { ConsumeSession } from '../session.ts';
 import { followGroup, GroupRangeSource } from './group-source.ts';

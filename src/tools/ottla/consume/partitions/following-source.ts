@@ -4,7 +4,7 @@ import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../client/index.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
 import type { TopicRange } from './range-source.ts';
-import type { TopicLayouts, TopicWatcher } from './topic-watch.ts';
+import type { TopicLayouts, TopicWatcher } from './topic-watcher.ts';
 
 /** An unbounded source with manual assignment. Partitions and topics that appear later are read from the beginning. */
 export class FollowingSource implements RecordSource {

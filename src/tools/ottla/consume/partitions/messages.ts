@@ -4,7 +4,7 @@ import type { OffsetResetEvent } from '../../../../client/consumer/fetcher-confi
 import { type KafkaClient, partitionName } from '../../../../client/index.ts';
 import { fetchLogRanges, type OffsetRange } from '../../../records/offset-ranges.ts';
 import { partitionsText } from '../../../records/partitions.ts';
-import type { TopicChange } from './topic-watch.ts';
+import type { TopicChange } from './topic-watcher.ts';
 
 function namesOf({ topic, partition }: OffsetRange, count: number): string {
   return `${partitionName(topic, partition)}${count > 1 ? ` (and of ${pluralize(count - 1, 'other partition')})` : ''}`;

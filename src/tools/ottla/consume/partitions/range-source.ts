@@ -4,7 +4,7 @@ import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { nameOfPartition, partitionName } from '../../../../client/index.ts';
 import type { OffsetRange } from '../../../records/offset-ranges.ts';
 import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
-import { StallTimeout } from './stall-limit.ts';
+import { StallTimeout } from './stall-timeout.ts';
 
 /** An offset range tied to a topic ID. It is not valid for a re-created topic of the same name. */
 export interface TopicRange extends OffsetRange {

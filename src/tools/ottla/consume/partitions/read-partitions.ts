@@ -1,7 +1,7 @@
 import { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../client/index.ts';
 import { type StartPosition, trimRanges } from '../../../records/offset-ranges.ts';
-import { warnOfRanges } from '../introduction.ts';
+import { warnOfRanges } from '../banner.ts';
 import { newestRecords } from '../newest.ts';
 import { isBounded, startOf } from '../options.ts';
 import type { ConsumeSession } from '../session.ts';

@@ -1,0 +1,43 @@
+/**
+ * Writes the initial data of a broker or cluster that the library starts: the records of the `topics` option, and the
+ * seed.
+ */
+import { hasPendingMarker } from '../control/seeds/keeping/pending.ts';
+import type { SeedSource } from '../control/seeds/source.ts';
+import type { Seed } from '../control/seeds/types.ts';
+import type { Session } from '../control/session.ts';
+import { rethrowAsConfigError, warnProcess } from './options.ts';
+import { suiteHelpers } from './suite-helpers.ts';
+import { definitionOf, type TopicDefinition, writeInitialRecords } from './topics.ts';
+
+/** The startup seed option. */
+export interface SeedOptions {
+  /**
+   * Topics, schemas, records and group offsets to write before the start resolves: the path of a YAML or JSON file, or the same
+   * content as an object. A `dataDir` gets them only once. `clear({ reseed: true })` brings them back.
+   */
+  readonly seed?: string | Seed;
+}
+
+/**
+ * The topics exist already. They are stored as a seed when one of them has records, or when there is a seed.
+ * @param startedMs when startup began
+ */
+export async function writeInitialData(
+  session: Session,
+  topics: readonly (TopicDefinition | string)[],
+  seed: SeedSource | undefined,
+  startedMs: number,
+): Promise<void> {
+  if (hasPendingMarker(session.target.directory?.())) {
+    const { resumeAtStartup } = await import('../control/seeds/resume.ts');
+    for (const warning of await resumeAtStartup(session, startedMs)) warnProcess(warning);
+  }
+  await writeInitialRecords(suiteHelpers(session), topics);
+  const definitions = topics.map(definitionOf);
+  if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
+    (await import('../control/seeds/initial-topics.ts')).storeInitialTopics(session.target, definitions);
+  if (seed === undefined) return;
+  const { seedAtStart } = await import('../control/seeds/seed.ts');
+  for (const warning of await seedAtStart(session, seed).catch(rethrowAsConfigError)) warnProcess(warning);
+}
