@@ -36,19 +36,25 @@ export default defineConfig(() => {
       ...OF_RUN,
       reporters: [new ProgressReporter()],
       projects: [
-        ...projectsOf('quick', allBelow('test'), { ...IN_PROCESS, exclude: ['test/{processes,foreign}/**', ...SLOW] }),
+        ...projectsOf('quick', allBelow('test'), {
+          ...IN_PROCESS,
+          exclude: ['test/e2e/{processes,interop}/**', ...SLOW],
+        }),
         ...projectsOf('slow', SLOW, IN_PROCESS),
-        { plugins, test: { ...OF_FILES, name: 'smoke', pool: 'threads', include: ['test/processes/smoke/*.test.ts'] } },
-        ...projectsOf('processes', allBelow('test/processes'), {
+        {
+          plugins,
+          test: { ...OF_FILES, name: 'smoke', pool: 'threads', include: ['test/e2e/processes/smoke/*.test.ts'] },
+        },
+        ...projectsOf('processes', allBelow('test/e2e/processes'), {
           ...NEW_MODULES,
-          exclude: ['test/processes/smoke/**', 'test/processes/strict-disk/**'],
+          exclude: ['test/e2e/processes/smoke/**', 'test/e2e/processes/strict-disk/**'],
         }),
         {
           plugins,
           test: {
             ...OF_FILES,
-            name: 'foreign',
-            include: ['test/foreign/**/*.test.ts'],
+            name: 'interop',
+            include: ['test/e2e/interop/**/*.test.ts'],
             // This leaves XDG_CACHE_HOME as it is, because Go and pip have their caches there.
             env: { QUICK_KAFKA: '1' },
             ...NEW_MODULES,
@@ -63,7 +69,7 @@ export default defineConfig(() => {
       maxWorkers: WORKERS,
       // vitest does not see the imports among the compiled sources.
       forceRerunTriggers: [`${ROOT.replaceAll('\\', '/')}/src/**`],
-      coverage: { include: ['src/**'], exclude: ['src/page/app/**'], reporter: ['text-summary', 'html'] },
+      coverage: { include: ['src/**'], exclude: ['src/services/web-ui/app/**'], reporter: ['text-summary', 'html'] },
     },
   };
 });

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the steps of CI and keeps their results for count.mjs. test/processes/ci/counting.test.ts tests both.
+# Runs the steps of CI and keeps their results for count.mjs. test/e2e/processes/ci/counting.test.ts tests both.
 
 ci_directory="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 results="$(mktemp -d)"

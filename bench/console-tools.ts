@@ -5,7 +5,7 @@
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRelease, RELEASES } from '../test/releases/builds.ts';
+import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
 import { apacheKafka, isInstalled, repository, run } from '../test/support/processes.ts';
 import { type Broker, hasApacheKafka, median, type Row, startBroker } from './support.ts';
 

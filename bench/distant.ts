@@ -6,7 +6,7 @@ import { createTopics } from '../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../src/client/index.ts';
 import { Producer } from '../src/client/producer/producer.ts';
 import { unwrapResults } from '../src/client/results.ts';
-import { buildRelease, RELEASES } from '../test/releases/builds.ts';
+import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
 import { TestCluster } from '../test/support/clusters.ts';
 import { DelayingProxy } from '../test/support/delaying-proxy.ts';
 import { createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeQuorumRequest, describeQuorumResponse } from '../src/protocol/messages/55-describe-quorum.ts';
+import { describeQuorumRequest, describeQuorumResponse } from '../src/common/protocol/messages/55-describe-quorum.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { inTurns, type Row } from './support.ts';

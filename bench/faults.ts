@@ -1,6 +1,6 @@
 /** Measures what faults cost a request: nothing on a broker that keeps its data, the recording on a test broker, and a rule. */
-import { produceRequest, produceResponse } from '../src/protocol/messages/00-produce.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { produceRequest, produceResponse } from '../src/common/protocol/messages/00-produce.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
 import { batchOf } from '../test/support/batches.ts';
 import { connectTo } from '../test/support/raw-client.ts';
 import { median, type Row, startBroker } from './support.ts';

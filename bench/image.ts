@@ -1,8 +1,8 @@
-/** Measures the size of the image, and the start time and memory of a container. It is built and started as in test/image. */
+/** Measures the size of the image, and the start time and memory of a container. It is built and started as in test/e2e/image. */
 import { readFileSync } from 'node:fs';
-import { buildImage, cannotRunImage, outputOf } from '../test/image/build.ts';
-import { Engine } from '../test/image/engine.ts';
-import { RUNNING } from '../test/image/starts.ts';
+import { buildImage, cannotRunImage, outputOf } from '../test/e2e/image/build.ts';
+import { Engine } from '../test/e2e/image/engine.ts';
+import { RUNNING } from '../test/e2e/image/starts.ts';
 import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { median, type Row, residentMiB } from './support.ts';
 

@@ -1,7 +1,7 @@
 /** Measures the time from sending a record until a waiting consumer has it, with the same client for both brokers. */
 
-import { fetchRequest, fetchResponse } from '../src/protocol/messages/01-fetch.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { fetchRequest, fetchResponse } from '../src/common/protocol/messages/01-fetch.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { inTurns, percentile, type Row, startBroker } from './support.ts';

@@ -3,16 +3,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { systemClock } from '../src/base/clock.ts';
-import { silentLogger } from '../src/base/logger.ts';
-import { systemRandom } from '../src/base/random.ts';
-import { nodeFileSystem } from '../src/base/system/files/file-system.ts';
-import { DEFAULT_LOG_CONFIG } from '../src/configs/topic-configs.ts';
-import { PartitionLog } from '../src/log/partition-log.ts';
-import type { LogEnvironment } from '../src/log/partition-log-types.ts';
-import { FilePool } from '../src/log/segments/file-pool.ts';
-import { BatchBuilder } from '../src/records/batch-builder.ts';
-import { RecordCursor } from '../src/records/record-cursor.ts';
+import { systemClock } from '../src/common/base/clock.ts';
+import { silentLogger } from '../src/common/base/logger.ts';
+import { systemRandom } from '../src/common/base/random.ts';
+import { nodeFileSystem } from '../src/common/base/system/files/file-system.ts';
+import { DEFAULT_LOG_CONFIG } from '../src/common/configs/topic-configs.ts';
+import { BatchBuilder } from '../src/common/records/batch-builder.ts';
+import { RecordCursor } from '../src/common/records/record-cursor.ts';
+import { PartitionLog } from '../src/server/log/partition-log.ts';
+import type { LogEnvironment } from '../src/server/log/partition-log-types.ts';
+import { FilePool } from '../src/server/log/segments/file-pool.ts';
 
 /**
  * Measures the log. Append (validate, patch, write) and read: processor time (user and system) and wall time per GB, for

@@ -12,8 +12,6 @@ import { parseArgs } from 'node:util';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
 import { readingMemory, readingTimes, sendingMemory, sendingTimes } from './console-tools.ts';
-import { largeReads } from './control/reads.ts';
-import { costOfSeeds } from './control/seeds.ts';
 import { largeRebalances, rebalances } from './coordinators/rebalances.ts';
 import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
@@ -38,6 +36,8 @@ import { comparisonOfSecrets } from './security/secrets.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { execTime, libraryTime, memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
+import { largeReads } from './test-api/reads.ts';
+import { costOfSeeds } from './test-api/seeds.ts';
 import { testCalls } from './test-calls.ts';
 
 // With this variable, Node reads all root certificates at every start. That takes about 70 ms and would distort the

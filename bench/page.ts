@@ -5,10 +5,10 @@
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import type { ConnectionInfo } from '../src/broker/listeners/connection-info.ts';
-import type { Partition } from '../src/broker/partitions/partition.ts';
-import { ProducerHistory } from '../src/broker/partitions/producer-history.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
+import type { ConnectionInfo } from '../src/server/broker/listeners/connection-info.ts';
+import type { Partition } from '../src/server/broker/partitions/partition.ts';
+import { ProducerHistory } from '../src/server/broker/partitions/producer-history.ts';
 import { openPage, startBrowser } from '../test/support/browser.ts';
 import { repository, run } from '../test/support/processes.ts';
 import { connectTo, produceBatch } from '../test/support/raw-client.ts';

@@ -3,13 +3,13 @@
  * message, and the time to load and compile schemas, which every tool needs at its start.
  */
 
-import { produceRequest, produceResponse } from '../src/protocol/messages/00-produce.ts';
-import { fetchRequest, fetchResponse } from '../src/protocol/messages/01-fetch.ts';
-import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-metadata.ts';
-import { joinGroupRequest } from '../src/protocol/messages/11-join-group.ts';
-import { Reader } from '../src/protocol/reader.ts';
-import type { Fields, InputFields, MessageSchema } from '../src/protocol/schema.ts';
-import { Writer } from '../src/protocol/writer.ts';
+import { produceRequest, produceResponse } from '../src/common/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../src/common/protocol/messages/01-fetch.ts';
+import { metadataRequest, metadataResponse } from '../src/common/protocol/messages/03-metadata.ts';
+import { joinGroupRequest } from '../src/common/protocol/messages/11-join-group.ts';
+import { Reader } from '../src/common/protocol/reader.ts';
+import type { Fields, InputFields, MessageSchema } from '../src/common/protocol/schema.ts';
+import { Writer } from '../src/common/protocol/writer.ts';
 
 const MIN_ROUND_MS = 150;
 const ROUNDS = 5;
@@ -152,7 +152,7 @@ for (const version of [5, 9]) {
 }
 
 const start = cpuMs();
-const { apis } = await import('../src/protocol/messages/all.ts');
+const { apis } = await import('../src/common/protocol/messages/all.ts');
 const loadedMs = cpuMs() - start;
 let compiled = 0;
 const compileStart = cpuMs();

@@ -1,7 +1,7 @@
 /** The times of pytest with the package for Python, from its wheel. Each test sends and reads a record with confluent-kafka. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installWheel } from '../test/foreign/packages/pytest/environment.ts';
+import { installWheel } from '../test/e2e/interop/packages/pytest/environment.ts';
 import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { median, type Row } from './support.ts';
 

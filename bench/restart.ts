@@ -1,8 +1,8 @@
 /** Measures a clean stop and a start of a broker that has new records in each of many partitions. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { produceRequest, produceResponse } from '../src/protocol/messages/00-produce.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../src/protocol/messages/02-list-offsets.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { produceRequest, produceResponse } from '../src/common/protocol/messages/00-produce.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../src/common/protocol/messages/02-list-offsets.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
 import { batchOf } from '../test/support/batches.ts';
 import { repository } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';

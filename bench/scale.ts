@@ -1,6 +1,6 @@
 /** Measures many partitions (ottla alone) and many connections. */
-import { apiVersionsRequest, apiVersionsResponse } from '../src/protocol/messages/18-api-versions.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../src/common/protocol/messages/18-api-versions.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
 import { createTempDir, removeTempDir } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
 import { timed } from './coordinators/harness.ts';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRelease, RELEASES } from '../test/releases/builds.ts';
+import { buildRelease, RELEASES } from '../test/e2e/releases/builds.ts';
 import { apacheKafka, createTempDir, removeTempDir, repository, run } from '../test/support/processes.ts';
 import { compare, hasApacheKafka, median, type Row, type System, startBroker, systems } from './support.ts';
 

@@ -1,7 +1,7 @@
 /** Common functions of the benchmarks: broker processes, their processor time and memory, medians, and the table of results. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-metadata.ts';
+import { metadataRequest, metadataResponse } from '../src/common/protocol/messages/03-metadata.ts';
 import {
   apacheKafka,
   BackgroundProcess,

@@ -3,10 +3,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { randomUuid, systemRandom } from '../src/base/random.ts';
-import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-metadata.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
-import { describeLogDirsRequest, describeLogDirsResponse } from '../src/protocol/messages/35-describe-log-dirs.ts';
+import { randomUuid, systemRandom } from '../src/common/base/random.ts';
+import { metadataRequest, metadataResponse } from '../src/common/protocol/messages/03-metadata.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/common/protocol/messages/19-create-topics.ts';
+import {
+  describeLogDirsRequest,
+  describeLogDirsResponse,
+} from '../src/common/protocol/messages/35-describe-log-dirs.ts';
 import { TestCluster } from '../test/support/clusters.ts';
 import {
   apacheKafka,

@@ -1,7 +1,7 @@
 /** Chooses the data directory from the container's volumes, and checks that the container's user can write where it must. */
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { systemErrorOf } from '../src/base/system/files/disk-error.ts';
+import { systemErrorOf } from '../src/common/base/system/files/disk-error.ts';
 
 const CONFLUENT = '/var/lib/kafka/data';
 const BITNAMI = '/bitnami/kafka/data';

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
-import { safeLine } from '../src/base/text/escape.ts';
-import { listOf, propertiesText, propertyOfVariable, readPropertiesFile } from '../src/configs/properties.ts';
+import { safeLine } from '../src/common/base/text/escape.ts';
+import { listOf, propertiesText, propertyOfVariable, readPropertiesFile } from '../src/common/configs/properties.ts';
 import { checkWritable } from './data-directory.ts';
 import { checkIsBroker, REGISTRY_ADVICE, ZOOKEEPER_ADVICE } from './other-services.ts';
 import { brokerProperties, serveOptions, thisContainer } from './settings.ts';
@@ -44,7 +44,7 @@ async function serve(): Promise<void> {
   process.once('exit', (code) => {
     if (code === 0) writeSync(CONTAINER_STDOUT, '{"event":"stopped"}\n');
   });
-  const launcher: typeof import('../src/tools/main-launch.ts') = createRequire(__filename)('./launch.cjs');
+  const launcher: typeof import('../src/cli/main-launch.ts') = createRequire(__filename)('./launch.cjs');
   await launcher.launch('ottla');
 }
 

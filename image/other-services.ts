@@ -1,5 +1,5 @@
 /** Recognizes a service that was a ZooKeeper or a schema registry before it got this image. It must not start one more broker. */
-import type { Container } from '../src/cluster/compose/container/container.ts';
+import type { Container } from '../src/local/compose/container/container.ts';
 
 export const ZOOKEEPER_ADVICE = 'ottla needs no ZooKeeper. Delete this service, and its name in each depends_on';
 export const REGISTRY_ADVICE =

@@ -2,17 +2,17 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { nodeFileSystem } from '../src/base/system/files/file-system.ts';
-import { Container } from '../src/cluster/compose/container/container.ts';
-import { UNSUPPORTED_PROPERTY } from '../src/cluster/compose/container/image-variables.ts';
-import { clusterIdVariable } from '../src/cluster/compose/container/images.ts';
-import { passwordOf, secretsOfImage } from '../src/cluster/compose/container/key-stores.ts';
-import { AUTHORIZERS } from '../src/cluster/compose/container/security.ts';
-import { endpointsOf } from '../src/cluster/compose/planning/listeners.ts';
-import { topicsOfVariable } from '../src/cluster/compose/planning/topics.ts';
-import { splitWords } from '../src/cluster/compose/shell/shell.ts';
-import { listOf, type Properties } from '../src/configs/properties.ts';
-import { STANDARD_AUTHORIZER } from '../src/security/setup/node-properties.ts';
+import { nodeFileSystem } from '../src/common/base/system/files/file-system.ts';
+import { listOf, type Properties } from '../src/common/configs/properties.ts';
+import { STANDARD_AUTHORIZER } from '../src/common/security/setup/node-properties.ts';
+import { Container } from '../src/local/compose/container/container.ts';
+import { UNSUPPORTED_PROPERTY } from '../src/local/compose/container/image-variables.ts';
+import { clusterIdVariable } from '../src/local/compose/container/images.ts';
+import { passwordOf, secretsOfImage } from '../src/local/compose/container/key-stores.ts';
+import { AUTHORIZERS } from '../src/local/compose/container/security.ts';
+import { endpointsOf } from '../src/local/compose/planning/listeners.ts';
+import { topicsOfVariable } from '../src/local/compose/planning/topics.ts';
+import { splitWords } from '../src/local/compose/shell/shell.ts';
 import { Volumes } from './data-directory.ts';
 
 /** The nodes of a cluster must agree on an id, also when no variable gives one. */

@@ -1,6 +1,6 @@
 // Builds dist/ and the launchers in bin/. --types adds the library's type declarations; --readable keeps names for debugging.
 // There is one bundle for all commands, a smaller one for the daily client commands, and one for the library. They are CommonJS,
-// because Node can then keep their compiled code (src/tools/load-bundle.ts), and every test runner can load the library.
+// because Node can then keep their compiled code (src/cli/load-bundle.ts), and every test runner can load the library.
 // They have no `import()`, which jest supports only with a flag. The library's entries are small files, because Node scans the whole
 // text of an imported CommonJS file for its exports.
 import { createHash } from 'node:crypto';
@@ -78,8 +78,8 @@ const bundle = (entryPoints, plugins = []) =>
 rmSync(dist, { recursive: true, force: true });
 cpSync(join(root, 'scripts/build/entries'), dist, { recursive: true });
 const built = await Promise.all([
-  bundle({ 'commands-bundle': 'src/tools/main.ts', 'library-bundle': 'src/library.ts' }),
-  bundle({ 'client-bundle': 'src/tools/main.ts' }, [onlyClientCommands]),
+  bundle({ 'commands-bundle': 'src/cli/main.ts', 'library-bundle': 'src/library.ts' }),
+  bundle({ 'client-bundle': 'src/cli/main.ts' }, [onlyClientCommands]),
   build({ ...common, entryPoints: Object.fromEntries(LATE_PACKAGES.map((name) => [`packages/${name}`, name])) }),
   buildPage(),
 ]);
@@ -91,7 +91,7 @@ const refusal = `'ottla needs Node ${oldestNode} or newer, but this is Node ' + 
 // This file comes last, because bin/ottla takes it as the sign of a finished build.
 await build({
   ...common,
-  entryPoints: { launch: 'src/tools/main-launch.ts' },
+  entryPoints: { launch: 'src/cli/main-launch.ts' },
   outExtension: { '.js': '.cjs' },
   define: { BUILD_DIGEST: JSON.stringify(digest.digest('hex')), CLIENT_COMMANDS: JSON.stringify(CLIENT_COMMANDS) },
   // Node 12 can still read this file, and so reaches the check of its version.

@@ -11,16 +11,23 @@
  *     await cluster.close();
  */
 
-export { KafkaError } from './base/kafka-error.ts';
-export type { Logger } from './base/logger.ts';
-export type { ContainerAddresses } from './cluster/container-addresses.ts';
-export { ClusterError, type NodeRole } from './cluster/layout.ts';
-export type { ClusterNode } from './cluster/node-control.ts';
-export type { NodeState } from './cluster/processes/node-process.ts';
-export type { ClusterTopic } from './cluster/running-cluster.ts';
-export type { ClearOptions } from './control/clear.ts';
-export type { ClientOptions } from './control/client-options.ts';
-export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter } from './control/faults/types.ts';
+export type { PublicFinding as Finding } from './admin/doctor/types.ts';
+export { KafkaError } from './common/base/kafka-error.ts';
+export type { Logger } from './common/base/logger.ts';
+export type { ContainerAddresses } from './local/cluster/container-addresses.ts';
+export { ClusterError, type NodeRole } from './local/cluster/layout.ts';
+export type { ClusterNode } from './local/cluster/node-control.ts';
+export type { NodeState } from './local/cluster/processes/node-process.ts';
+export type { ClusterTopic } from './local/cluster/running-cluster.ts';
+export type { ClearOptions } from './services/test-api/clear.ts';
+export type { ClientOptions } from './services/test-api/client-options.ts';
+export type {
+  FaultRule,
+  FaultState,
+  RecordedRequest,
+  RequestChoice,
+  RequestFilter,
+} from './services/test-api/faults/types.ts';
 export type {
   Cleanup,
   CoordinatorMove,
@@ -32,13 +39,19 @@ export type {
   MemberChoice,
   PassedTime,
   Rebalance,
-} from './control/force/types.ts';
-export type { GroupExpectation, GroupWaitResult, SkippedRecords } from './control/groups/status.ts';
-export type { Content, ReadOptions, RecordToWrite, StoredRecord } from './control/records/records.ts';
-export type { Seed, SeedGroup, SeedRecord, SeedResult, SeedSchema, SeedTopic } from './control/seeds/types.ts';
-export type { RememberOptions, Restored, RestoreOptions } from './control/states/types.ts';
-export type { WaitOptions } from './control/waiting.ts';
-export type { PublicFinding as Finding } from './doctor/types.ts';
+} from './services/test-api/force/types.ts';
+export type { GroupExpectation, GroupWaitResult, SkippedRecords } from './services/test-api/groups/status.ts';
+export type { Content, ReadOptions, RecordToWrite, StoredRecord } from './services/test-api/records/records.ts';
+export type {
+  Seed,
+  SeedGroup,
+  SeedRecord,
+  SeedResult,
+  SeedSchema,
+  SeedTopic,
+} from './services/test-api/seeds/types.ts';
+export type { RememberOptions, Restored, RestoreOptions } from './services/test-api/snapshots/types.ts';
+export type { WaitOptions } from './services/test-api/waiting.ts';
 export type { Fault } from './testing/fault-helpers.ts';
 export type { FaultOptions } from './testing/options.ts';
 export type { AclRule, SecurityOptions } from './testing/security-options.ts';

@@ -25,7 +25,7 @@ env:
   CONFLUENT_TAG: 8.4.0
 
 jobs:
-  # test/image/guest.sh runs the named steps of this job by hand.
+  # test/e2e/image/guest.sh runs the named steps of this job by hand.
   modules:
     if: ${{ !inputs.publish }}
     strategy:
@@ -48,7 +48,7 @@ jobs:
           java-version: '17'
       - uses: actions/setup-go@v6
         with:
-          go-version-file: test/image/modules/go/go.mod
+          go-version-file: test/e2e/image/modules/go/go.mod
           cache: false
       - uses: actions/setup-python@v6
         with:
@@ -58,7 +58,7 @@ jobs:
           dotnet-version: '8.0'
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat
       - name: Libraries
-        working-directory: test/image/modules
+        working-directory: test/e2e/image/modules
         run: |
           (cd java && mvn -q -B dependency:copy-dependencies)
           (cd go && go build -o main .)
@@ -75,26 +75,26 @@ jobs:
         run: |
           docker run -d --name kafka -p 9092:9092 "ottla:$CONFLUENT_TAG"
           docker exec kafka cub kafka-ready -b localhost:9092 1 400
-          test/image/modules/round-trip localhost:9092
+          test/e2e/image/modules/round-trip localhost:9092
           docker stop kafka
           test "$(docker wait kafka)" = 0
           docker rm -v kafka
       - name: Volumes
-        run: test/image/modules/volumes "ottla:$CONFLUENT_TAG"
+        run: test/e2e/image/modules/volumes "ottla:$CONFLUENT_TAG"
       - name: Java
-        working-directory: test/image/modules/java
+        working-directory: test/e2e/image/modules/java
         run: java -cp 'target/dependency/*' Modules.java
       - name: Go
-        working-directory: test/image/modules/go
+        working-directory: test/e2e/image/modules/go
         run: ./main
       - name: Python
-        working-directory: test/image/modules/python
+        working-directory: test/e2e/image/modules/python
         run: venv/bin/python main.py
       - name: Node
-        working-directory: test/image/modules/node
+        working-directory: test/e2e/image/modules/node
         run: node main.mjs
       - name: .NET
-        working-directory: test/image/modules/dotnet
+        working-directory: test/e2e/image/modules/dotnet
         run: dotnet run
 
   publish:

@@ -3,12 +3,18 @@
  * the broker and not the timers of a client.
  */
 
-import type { Uuid } from '../../src/base/uuid.ts';
-import { errorNameOf } from '../../src/protocol/error-codes.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/messages/15-describe-groups.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
+import type { Uuid } from '../../src/common/base/uuid.ts';
+import { errorNameOf } from '../../src/common/protocol/error-codes.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../src/common/protocol/messages/02-list-offsets.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import {
+  describeGroupsRequest,
+  describeGroupsResponse,
+} from '../../src/common/protocol/messages/15-describe-groups.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { type Broker, inTurns, type Medians, type System, startBroker } from '../support.ts';

@@ -1,19 +1,19 @@
 /** Members of consumer, share and streams groups. They take each assignment at once. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { randomUuid, systemRandom } from '../../src/base/random.ts';
+import { randomUuid, systemRandom } from '../../src/common/base/random.ts';
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
-} from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
+} from '../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
-} from '../../src/protocol/messages/76-share-group-heartbeat.ts';
+} from '../../src/common/protocol/messages/76-share-group-heartbeat.ts';
 import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
-} from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
+} from '../../src/common/protocol/messages/88-streams-group-heartbeat.ts';
 import type { KafkaConnection } from '../../test/support/raw-client.ts';
 import { succeeded } from './harness.ts';
 

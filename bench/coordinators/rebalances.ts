@@ -1,10 +1,13 @@
 /** Measures a rebalance in each protocol: members join an empty group, get three partitions each, and leave. */
 
-import { encodeValue } from '../../src/coordinator/record-codec.ts';
-import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../src/protocol/consumer-protocol.ts';
-import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
-import { leaveGroupRequest, leaveGroupResponse } from '../../src/protocol/messages/13-leave-group.ts';
-import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
+import {
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '../../src/common/protocol/consumer-protocol.ts';
+import { joinGroupRequest, joinGroupResponse } from '../../src/common/protocol/messages/11-join-group.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../src/common/protocol/messages/13-leave-group.ts';
+import { syncGroupRequest, syncGroupResponse } from '../../src/common/protocol/messages/14-sync-group.ts';
+import { encodeValue } from '../../src/server/coordinator-common/record-codec.ts';
 import type { KafkaConnection } from '../../test/support/raw-client.ts';
 import type { Row } from '../support.ts';
 import {

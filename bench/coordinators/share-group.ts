@@ -1,12 +1,12 @@
 /** Measures a share group of ten consumers that fetch and accept all records of a topic. */
 
-import type { Uuid } from '../../src/base/uuid.ts';
-import { RESOURCE_GROUP } from '../../src/metadata/metadata-image.ts';
+import type { Uuid } from '../../src/common/base/uuid.ts';
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from '../../src/protocol/messages/44-incremental-alter-configs.ts';
-import { shareFetchRequest, shareFetchResponse } from '../../src/protocol/messages/78-share-fetch.ts';
+} from '../../src/common/protocol/messages/44-incremental-alter-configs.ts';
+import { shareFetchRequest, shareFetchResponse } from '../../src/common/protocol/messages/78-share-fetch.ts';
+import { RESOURCE_GROUP } from '../../src/server/metadata/metadata-image.ts';
 import { type KafkaConnection, produceBatch } from '../../test/support/raw-client.ts';
 import type { Row } from '../support.ts';
 import {

@@ -1,15 +1,24 @@
 /** Measures transactions of 100 records, a read_committed reader, and the failover of a transaction coordinator. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../src/protocol/messages/22-init-producer-id.ts';
-import { endTxnRequest, endTxnResponse } from '../../src/protocol/messages/26-end-txn.ts';
-import { listTransactionsRequest, listTransactionsResponse } from '../../src/protocol/messages/66-list-transactions.ts';
-import { BatchBuilder } from '../../src/records/batch-builder.ts';
-import * as batch from '../../src/records/record-batch.ts';
+import { ErrorCode } from '../../src/common/protocol/error-codes.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import {
+  initProducerIdRequest,
+  initProducerIdResponse,
+} from '../../src/common/protocol/messages/22-init-producer-id.ts';
+import { endTxnRequest, endTxnResponse } from '../../src/common/protocol/messages/26-end-txn.ts';
+import {
+  listTransactionsRequest,
+  listTransactionsResponse,
+} from '../../src/common/protocol/messages/66-list-transactions.ts';
+import { BatchBuilder } from '../../src/common/records/batch-builder.ts';
+import * as batch from '../../src/common/records/record-batch.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { warmPageCache } from '../broker-load.ts';

@@ -9,17 +9,17 @@ import { openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { type AddressInfo, createServer as createPlainServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
-import { getOrInsert } from '../../src/base/get-or-insert.ts';
-import { receiveBuffer } from '../../src/broker/listeners/frame-reader.ts';
-import { type ByteReader, directSocket } from '../../src/broker/listeners/tcp-server.ts';
-import { encodeResponse, readRequestHeader, skipTags } from '../../src/protocol/header.ts';
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
-import { Reader } from '../../src/protocol/reader.ts';
-import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
-import * as batch from '../../src/records/record-batch.ts';
+import { getOrInsert } from '../../src/common/base/get-or-insert.ts';
+import { encodeResponse, readRequestHeader, skipTags } from '../../src/common/protocol/header.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../src/common/protocol/messages/18-api-versions.ts';
+import { Reader } from '../../src/common/protocol/reader.ts';
+import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/common/protocol/schema.ts';
+import * as batch from '../../src/common/records/record-batch.ts';
+import { receiveBuffer } from '../../src/server/broker/listeners/frame-reader.ts';
+import { type ByteReader, directSocket } from '../../src/server/broker/listeners/tcp-server.ts';
 
 /** Clients send and fetch about 1 MB at a time. */
 const BUFFER_BYTES = 4 * 1024 * 1024;

@@ -1,11 +1,11 @@
 /** Measures ottla with 100,000 partitions, once. Apache Kafka is not measured: it keeps a file open for each partition. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../src/common/protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../src/common/protocol/messages/18-api-versions.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/common/protocol/messages/20-delete-topics.ts';
 import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';

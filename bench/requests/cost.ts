@@ -3,12 +3,15 @@
  * turns in short blocks, so that the load of the machine hits both alike. Two processes of one build differ by several per cent, so each
  * run starts a new pair, and the result is the mean of the runs with its standard error.
  */
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { buildRelease } from '../../test/releases/builds.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../src/common/protocol/messages/08-offset-commit.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
+import { buildRelease } from '../../test/e2e/releases/builds.ts';
 import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';

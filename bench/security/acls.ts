@@ -1,6 +1,6 @@
 /** Measures what the authorizer adds to the smallest requests: one record for each Produce, and one for each Fetch. */
-import { AclOperation, AclPattern, AclPermission, AclResource } from '../../src/protocol/acls.ts';
-import { createAclsRequest, createAclsResponse } from '../../src/protocol/messages/30-create-acls.ts';
+import { AclOperation, AclPattern, AclPermission, AclResource } from '../../src/common/protocol/acls.ts';
+import { createAclsRequest, createAclsResponse } from '../../src/common/protocol/messages/30-create-acls.ts';
 import { isInstalled, run } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
 import { lines, WARM_UP_ROUNDS } from '../broker-load.ts';

@@ -1,5 +1,5 @@
 /** Measures 1,000 SCRAM logins, each on a new connection. The client derives its keys once, so the broker's work counts. */
-import { SCRAM_MODULE } from '../../src/security/sasl/jaas.ts';
+import { SCRAM_MODULE } from '../../src/common/security/sasl/jaas.ts';
 import { freePort } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
 import { addScramUser, scramAuthenticate } from '../../test/support/raw-sasl.ts';

@@ -1,5 +1,5 @@
 /** Measures whether the time of a refused PLAIN login tells how much of it was right. All mechanisms compare in the same way. */
-import { plainMechanism } from '../../src/security/sasl/plain.ts';
+import { plainMechanism } from '../../src/common/security/sasl/plain.ts';
 import { median, type Row } from '../support.ts';
 
 const ROUNDS = 200;

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemRandom } from '../../src/base/random.ts';
-import { createCa, issueCertificate } from '../../src/security/certificates/certificates.ts';
+import { systemRandom } from '../../src/common/base/random.ts';
+import { createCa, issueCertificate } from '../../src/common/security/certificates/certificates.ts';
 import { apacheKafka, createTempDir, freePort, isInstalled, removeTempDir, run } from '../../test/support/processes.ts';
 import { type Contestant, exactCpuSeconds, loadRows, warmPageCache } from '../broker-load.ts';
 import { startFloor } from '../floor/start.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build, root } from './project.mjs';
 
-const source = join(root, 'src/page/app');
+const source = join(root, 'src/services/web-ui/app');
 
 /** The name of a script or of styles in a content security policy. */
 const hashOf = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;

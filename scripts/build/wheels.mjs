@@ -11,7 +11,7 @@ import { zip } from './zip.mjs';
 
 /**
  * The wheel for `any` has no native file. The version in a tag is the highest that one of its native files needs: on macOS that is
- * the file for locks. test/foreign/packages/release.test.ts compares each tag with the headers of the files.
+ * the file for locks. test/e2e/interop/packages/release.test.ts compares each tag with the headers of the files.
  * @type {Map<string, Kind>}
  */
 export const WHEELS = new Map([

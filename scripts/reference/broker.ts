@@ -1,10 +1,11 @@
 /** The regions about the broker's APIs and configs. */
-import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
-import { QUICK_FAILOVER } from '../../src/cluster/spec/server-properties.ts';
-import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/configs/config-tables.ts';
-import { IGNORED_CONFIGS } from '../../src/configs/documentation/without-effect.ts';
-import { LENIENCIES } from '../../src/configs/leniencies.ts';
-import { quickGroupDefaults } from '../../src/configs/quick-groups.ts';
+
+import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/common/configs/config-tables.ts';
+import { IGNORED_CONFIGS } from '../../src/common/configs/documentation/without-effect.ts';
+import { LENIENCIES } from '../../src/common/configs/leniencies.ts';
+import { quickGroupDefaults } from '../../src/common/configs/quick-groups.ts';
+import { QUICK_FAILOVER } from '../../src/local/cluster/spec/server-properties.ts';
+import { ALL_HANDLERS } from '../../src/server/broker/handlers/all-handlers.ts';
 import { code, table } from './markdown.ts';
 
 function defaultsTable(properties: Iterable<readonly [string, string]>): string {

@@ -1,6 +1,6 @@
 /** The table of the doctor's rules. Names, order and requirements come from the rules, and each name must have its description here. */
-import { RULES } from '../../src/doctor/rules/index.ts';
-import type { ConnectionRule } from '../../src/tools/ottla/doctor/connection-problems.ts';
+import { RULES } from '../../src/admin/doctor/rules/index.ts';
+import type { ConnectionRule } from '../../src/cli/ottla/doctor/connection-problems.ts';
 import { code, table } from './markdown.ts';
 
 type Description = readonly [severities: string, meaning: string];

@@ -1,10 +1,11 @@
 /** The regions about HTTP routes and error codes. */
-import type { Call } from '../../src/control/call.ts';
-import { CALLS } from '../../src/control/calls.ts';
-import { HTTP_STATUS_BY_ERROR } from '../../src/control/http/errors.ts';
+
+import { ERROR_CODES } from '../../src/cli/framework/error.ts';
 import { TEST_API_PATH } from '../../src/http/route.ts';
-import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
-import { ERROR_CODES } from '../../src/tools/framework/error.ts';
+import { CONTEXT_ROUTES, ROUTES } from '../../src/schema-registry/rest/routes.ts';
+import type { Call } from '../../src/services/test-api/call.ts';
+import { CALLS } from '../../src/services/test-api/calls.ts';
+import { HTTP_STATUS_BY_ERROR } from '../../src/services/test-api/http/errors.ts';
 import { code, prose, table } from './markdown.ts';
 
 const CAUSES: Readonly<Record<string, string>> = {

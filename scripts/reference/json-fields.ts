@@ -23,7 +23,7 @@ export class JsonFields {
 
   constructor(root: string) {
     this.#ts = loadTypeScript(root);
-    this.#directory = join(root, 'src/tools/ottla');
+    this.#directory = join(root, 'src/cli/ottla');
     const files = readdirSync(this.#directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
       path.endsWith('command.ts'),
     );

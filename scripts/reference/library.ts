@@ -1,7 +1,7 @@
 /** The regions with the exports of the Node library, made from their declarations and doc comments. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { getOrInsert } from '../../src/base/get-or-insert.ts';
+import { getOrInsert } from '../../src/common/base/get-or-insert.ts';
 import { code, table } from './markdown.ts';
 import { loadTypeScript, type TypeScript } from './typescript.ts';
 

@@ -1,8 +1,8 @@
 /** `npm run reference` writes the generated regions and the command reference. `-- --regions` leaves out the latter, which is slow. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createContext } from '../../src/tools/framework/context.ts';
-import { processIo } from '../../src/tools/framework/process-io.ts';
+import { createContext } from '../../src/cli/framework/context.ts';
+import { processIo } from '../../src/cli/framework/process-io.ts';
 import { REFERENCE_DIRECTORY, referencePages } from './pages.ts';
 import { pagesWithRegions } from './regions.ts';
 

@@ -6,7 +6,7 @@ import {
   LEGACY_SCRIPTS,
   MAIN_CLASSES,
   REMOVED_TOOLS,
-} from '../../src/tools/kafka/old-spellings/table.ts';
+} from '../../src/cli/kafka/legacy-options/table.ts';
 import { code, table } from './markdown.ts';
 
 const list = (names: readonly string[]): string => names.map(code).join(', ');

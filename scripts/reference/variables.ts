@@ -1,5 +1,5 @@
 /** The environment variables. A test checks that this file names exactly the `OTTLA_` variables of the product. */
-import { ADDRESS_VARIABLES, REGISTRY_VARIABLES } from '../../src/tools/ottla/exec/variables.ts';
+import { ADDRESS_VARIABLES, REGISTRY_VARIABLES } from '../../src/cli/ottla/exec/variables.ts';
 import { code, table } from './markdown.ts';
 
 /** Descriptions by the names of their variables, which are separated by spaces. */

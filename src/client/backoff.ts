@@ -1,4 +1,4 @@
-import type { Random } from '../base/random.ts';
+import type { Random } from '../common/base/random.ts';
 
 const MULTIPLIER = 2;
 const JITTER = 0.2;

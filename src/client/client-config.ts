@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
-import { configError } from '../network/errors.ts';
-import { CONNECT_TO_SETTING, parseTunnels, type Tunnel } from '../network/tunnels.ts';
+import { configError } from '../common/network/errors.ts';
+import { CONNECT_TO_SETTING, parseTunnels, type Tunnel } from '../common/network/tunnels.ts';
 import { type ConfigDefinitions, ConfigValues, invalidValueError } from './config-parser.ts';
 import { normalizeAddresses } from './connections/bootstrap.ts';
 import { THROTTLED_TIMEOUT_SETTING } from './timeout-defaults.ts';

@@ -1,8 +1,8 @@
-import type { Timer } from '../base/clock.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import { silentLogger } from '../base/logger.ts';
-import { type PollOptions, withTimeout } from '../base/waiting/deadline.ts';
-import type { Connection, Node } from '../network/connection.ts';
+import { type PollOptions, withTimeout } from '../common/base/async/deadline.ts';
+import type { Timer } from '../common/base/clock.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import { silentLogger } from '../common/base/logger.ts';
+import type { Connection, Node } from '../common/network/connection.ts';
 import {
   closedError,
   hasReason,
@@ -11,10 +11,10 @@ import {
   notServedByControllers,
   PeerError,
   throwIfError,
-} from '../network/errors.ts';
-import type { VersionBounds } from '../network/node-versions.ts';
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import type { Decoded, DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
+} from '../common/network/errors.ts';
+import type { VersionBounds } from '../common/network/node-versions.ts';
+import { metadataRequest, metadataResponse } from '../common/protocol/messages/03-metadata.ts';
+import type { Decoded, DecodedFields, Fields, InputFields, MessageSchema } from '../common/protocol/schema.ts';
 import { ExponentialBackoff } from './backoff.ts';
 import { ClientConfig, type ClientKind } from './client-config.ts';
 import type { ConfigDefinitions } from './config-parser.ts';

@@ -1,4 +1,4 @@
-import { configError } from '../network/errors.ts';
+import { configError } from '../common/network/errors.ts';
 
 /** The definition of a setting: its type, its default as Kafka writes it (undefined = none), and the allowed values. */
 interface ConfigDefinition {

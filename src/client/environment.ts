@@ -1,11 +1,11 @@
 import type { Duplex } from 'node:stream';
-import type { BufferPool } from '../base/buffer-pool.ts';
-import { type Clock, systemClock } from '../base/clock.ts';
-import type { KafkaError } from '../base/kafka-error.ts';
-import { type Logger, silentLogger } from '../base/logger.ts';
-import { type Random, systemRandom } from '../base/random.ts';
-import type { Connector } from '../network/connector.ts';
-import type { NodeRoute } from '../network/node-network.ts';
+import type { BufferPool } from '../common/base/buffer-pool.ts';
+import { type Clock, systemClock } from '../common/base/clock.ts';
+import type { KafkaError } from '../common/base/kafka-error.ts';
+import { type Logger, silentLogger } from '../common/base/logger.ts';
+import { type Random, systemRandom } from '../common/base/random.ts';
+import type { Connector } from '../common/network/connector.ts';
+import type { NodeRoute } from '../common/network/node-network.ts';
 import type { KafkaClient } from './client.ts';
 import type { ClientKind } from './client-config.ts';
 import type { ClusterGuard } from './connections/cluster-guard.ts';

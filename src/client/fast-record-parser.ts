@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
-import { EMPTY_BUFFER } from '../base/bytes.ts';
-import { attempt } from '../base/errors.ts';
-import { isJson, JsonReader } from '../base/text/json-reader.ts';
-import { BACKSLASH, COMMA, QUOTE, SPACE, ZERO } from '../base/text/lines/ascii.ts';
-import { hasBytesAt, type KeyAndValue } from '../base/text/lines/key-value-splitter.ts';
+import { EMPTY_BUFFER } from '../common/base/bytes.ts';
+import { attempt } from '../common/base/errors.ts';
+import { isJson, JsonReader } from '../common/base/text/json-reader.ts';
+import { BACKSLASH, COMMA, QUOTE, SPACE, ZERO } from '../common/base/text/lines/ascii.ts';
+import { hasBytesAt, type KeyAndValue } from '../common/base/text/lines/key-value-splitter.ts';
 import { plainBytes, type RecordHeader } from './record-json.ts';
 
 const FIRST_NOT_ASCII = 0x80;

@@ -1,7 +1,7 @@
-import { getOrInsert } from '../base/get-or-insert.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Connection } from '../network/connection.ts';
-import { isRetriable, isStaleMetadata, notServedByControllers } from '../network/errors.ts';
+import { getOrInsert } from '../common/base/get-or-insert.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import type { Connection } from '../common/network/connection.ts';
+import { isRetriable, isStaleMetadata, notServedByControllers } from '../common/network/errors.ts';
 import { callTimeoutMessage, type KafkaClient } from './client.ts';
 import type { Result, Results } from './types.ts';
 import { Wait, type WaitSubject } from './waits.ts';

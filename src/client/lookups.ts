@@ -1,8 +1,8 @@
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Connection } from '../network/connection.ts';
-import { asNonRetriable, errorOf, isRetriable, namedError, withReason } from '../network/errors.ts';
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import type { Connection } from '../common/network/connection.ts';
+import { asNonRetriable, errorOf, isRetriable, namedError, withReason } from '../common/network/errors.ts';
+import { metadataRequest, metadataResponse } from '../common/protocol/messages/03-metadata.ts';
+import { findCoordinatorRequest, findCoordinatorResponse } from '../common/protocol/messages/10-find-coordinator.ts';
 import { isSnapshotMode, knownCoordinators } from './admin/snapshot.ts';
 import type { KafkaClient } from './client.ts';
 import type { LookupResults } from './keyed-call.ts';
@@ -59,7 +59,7 @@ export async function callCoordinators<V>(
   { attempt, ...call }: CallForItems<string, V>,
 ): Promise<Results<string, V>> {
   if (ids.length > 0 && readOnlyProfile(client.config) !== undefined) {
-    const { checkReadOnlyLookup } = await import('./refusals/coordinator-topics.ts');
+    const { checkReadOnlyLookup } = await import('./diagnostics/coordinator-topics.ts');
     const errorFor = await checkReadOnlyLookup(client, type, call.api);
     if (errorFor !== undefined) return new Map(ids.map((id) => [id, errorFor(id)]));
   }

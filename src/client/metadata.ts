@@ -1,8 +1,8 @@
-import type { Uuid } from '../base/uuid.ts';
-import { ZERO_UUID } from '../base/uuid.ts';
-import type { Node } from '../network/connection.ts';
-import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
-import type { MetadataResponse } from '../protocol/messages/03-metadata.ts';
+import type { Uuid } from '../common/base/uuid.ts';
+import { ZERO_UUID } from '../common/base/uuid.ts';
+import type { Node } from '../common/network/connection.ts';
+import { ErrorCode, errorNameOf } from '../common/protocol/error-codes.ts';
+import type { MetadataResponse } from '../common/protocol/messages/03-metadata.ts';
 import type { ClientConfig } from './client-config.ts';
 import type { ClientEnvironment, LogEvent } from './environment.ts';
 

@@ -3,9 +3,9 @@
  * The APIs are on an allowlist, so a new API is rejected until it is added.
  */
 
-import type { RequestGate } from '../network/connection.ts';
-import { ClientError } from '../network/errors.ts';
-import type { ApiKey } from '../protocol/api-keys.ts';
+import type { RequestGate } from '../common/network/connection.ts';
+import { ClientError } from '../common/network/errors.ts';
+import type { ApiKey } from '../common/protocol/api-keys.ts';
 import type { ClientConfig } from './client-config.ts';
 import type { ClientEnvironment } from './environment.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from './metadata.ts';

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { messageOf } from '../base/errors.ts';
-import { normalizeName, resolveAlias, similarName } from '../base/text/closest.ts';
-import { jsonMembers } from '../base/text/json-members.ts';
-import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../base/text/json-reader.ts';
+import { messageOf } from '../common/base/errors.ts';
+import { normalizeName, resolveAlias, similarName } from '../common/base/text/closest.ts';
+import { jsonMembers } from '../common/base/text/json-members.ts';
+import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../common/base/text/json-reader.ts';
 
 /** A header of a record. */
 export interface RecordHeader {

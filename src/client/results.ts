@@ -1,5 +1,5 @@
 /** Ways to read the results of calls for many items, in which each item may have failed. */
-import { KafkaError } from '../base/kafka-error.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
 import type { Result, Results } from './types.ts';
 
 /** The results without those that failed. */

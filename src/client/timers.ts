@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../base/clock.ts';
-import { closedError } from '../network/errors.ts';
+import type { Clock, Timer } from '../common/base/clock.ts';
+import { closedError } from '../common/network/errors.ts';
 
 const NOOP_TIMER: Timer = { cancel() {} };
 

@@ -1,5 +1,5 @@
-import type { KafkaError } from '../base/kafka-error.ts';
-import type { Uuid } from '../base/uuid.ts';
+import type { KafkaError } from '../common/base/kafka-error.ts';
+import type { Uuid } from '../common/base/uuid.ts';
 
 export interface TopicPartition {
   readonly topic: string;

@@ -2,9 +2,9 @@
  * Tracks what each pending operation of a client is waiting for, and its last error, so that delays and timeouts can be
  * explained.
  */
-import { KafkaError } from '../base/kafka-error.ts';
-import { safeLine } from '../base/text/escape.ts';
-import { isRetriable, PeerError, timeoutError } from '../network/errors.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import { safeLine } from '../common/base/text/escape.ts';
+import { isRetriable, PeerError, timeoutError } from '../common/network/errors.ts';
 import type { KafkaClient } from './client.ts';
 import { findClientSideCause } from './connections/client-side-causes.ts';
 import { partitionName } from './types.ts';

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto';
-import type { Clock } from '../base/clock.ts';
-import type { Random } from '../base/random.ts';
-import type { KafkaPrincipal } from '../security/principal.ts';
-import type { Credentials } from '../security/sasl/mechanism.ts';
+import type { Clock } from '../common/base/clock.ts';
+import type { Random } from '../common/base/random.ts';
+import type { KafkaPrincipal } from '../common/security/principal.ts';
+import type { Credentials } from '../common/security/sasl/mechanism.ts';
 import { HttpError } from './route.ts';
 
 /** Valid credentials are checked again after this time, so that a removed user or a changed password takes effect. */

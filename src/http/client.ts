@@ -1,15 +1,15 @@
 import { addAbortSignal } from 'node:stream';
-import type { Clock } from '../base/clock.ts';
-import { USER_AGENT } from '../base/client-ids.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
-import { connectError } from '../network/addresses.ts';
-import { type Connector, tcpConnector } from '../network/connector.ts';
-import type { NodeRoute } from '../network/node-network.ts';
-import type { Settings } from '../network/settings.ts';
-import { tlsWhenConnected } from '../network/tls/pending-stream.ts';
-import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../network/tunnels.ts';
+import { USER_AGENT } from '../common/base/client-ids.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { connectError } from '../common/network/addresses.ts';
+import { type Connector, tcpConnector } from '../common/network/connector.ts';
+import type { NodeRoute } from '../common/network/node-network.ts';
+import type { Settings } from '../common/network/settings.ts';
+import { tlsWhenConnected } from '../common/network/tls/pending-stream.ts';
+import { hostPortText, serverNameOf, type Tunnel, tunnelTo } from '../common/network/tunnels.ts';
 import { isLoopback } from './addresses.ts';
 import { REJECTION_HEADER, type RejectionKind } from './route.ts';
 
@@ -70,7 +70,7 @@ export async function routeOf({
     ...(profile !== undefined && { readOnlyProfile: profile }),
   };
   if (!securityProtocol.endsWith('SSL')) return plain;
-  const { connectOver, tlsOptions } = await import('../network/tls/handshake.ts');
+  const { connectOver, tlsOptions } = await import('../common/network/tls/handshake.ts');
   return {
     ...plain,
     withTls: (connector) => (host, port) => {
@@ -150,11 +150,11 @@ async function authorizationOf(
   { clock, javaOptions }: HttpTarget,
   timeoutMs: number,
 ): Promise<string> {
-  const { loginOptions } = await import('../network/login/sasl.ts');
+  const { loginOptions } = await import('../common/network/sasl/sasl.ts');
   const mechanism = saslSettings.string('sasl.mechanism');
   const options = loginOptions(saslSettings, mechanism, javaOptions);
   if (mechanism === 'OAUTHBEARER') {
-    const { bearerToken } = await import('../network/login/bearer-token.ts');
+    const { bearerToken } = await import('../common/network/sasl/bearer-token.ts');
     return `Bearer ${await bearerToken(saslSettings, options, clock, AbortSignal.timeout(timeoutMs))}`;
   }
   const pair = `${options.get('username') ?? ''}:${options.get('password') ?? ''}`;

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import type { Clock, Timer } from '../base/clock.ts';
+import type { Clock, Timer } from '../common/base/clock.ts';
 import type { EventStream } from './route.ts';
 
 /** A browser that has left this much unread gets no more events until it has read them. */

@@ -1,12 +1,12 @@
-import type { Logger } from '../base/logger.ts';
-import type { BrokerView } from '../broker/broker-view.ts';
-import type { HttpGateway } from '../broker/http-gateway.ts';
-import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
-import { type KafkaPrincipal, principalText } from '../security/principal.ts';
-import type { Credentials } from '../security/sasl/mechanism.ts';
-import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './route.ts';
+import type { Logger } from '../common/base/logger.ts';
+import { operationBit, type Permissions } from '../common/security/acls/authorizer.ts';
+import { type KafkaPrincipal, principalText } from '../common/security/principal.ts';
+import type { Credentials } from '../common/security/sasl/mechanism.ts';
+import type { BrokerView } from '../server/broker/broker-view.ts';
+import type { HttpGateway } from '../server/broker/http-gateway.ts';
 import { type AuthenticatorOptions, type AuthPeer, credentialsOf, HttpAuthenticator } from './authenticator.ts';
 import type { AccessRule, Mount, Peer } from './mount.ts';
+import { HttpError, REJECTION_HEADER, type RejectionKind, type RequestHead } from './route.ts';
 
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 

@@ -1,5 +1,5 @@
-import type { ConnectionView, DeniedPermission } from '../broker/broker-view.ts';
-import type { Operation, ResourceType } from '../protocol/acls.ts';
+import type { Operation, ResourceType } from '../common/protocol/acls.ts';
+import type { ConnectionView, DeniedPermission } from '../server/broker/broker-view.ts';
 import type { CheckedRequest, HttpResult, RequestHead } from './route.ts';
 
 /** A set of URL paths with an access rule and a handler. `MOUNTS` lists those of a broker. */

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Permissions } from '../security/acls/authorizer.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import type { Permissions } from '../common/security/acls/authorizer.ts';
 
 export interface RequestHead {
   readonly method: string;

@@ -1,15 +1,15 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Clock, Timer } from '../base/clock.ts';
-import type { Logger } from '../base/logger.ts';
+import type { Clock, Timer } from '../common/base/clock.ts';
+import type { Logger } from '../common/base/logger.ts';
 import { schemeOf } from './addresses.ts';
-import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './route.ts';
+import { RECHECK_MS } from './authenticator.ts';
 import { crossSiteRejection, SECURITY_HEADERS } from './cross-site.ts';
 import { ResponseEvents } from './event-stream.ts';
 import type { HttpGuard } from './guard.ts';
-import { RECHECK_MS } from './authenticator.ts';
-import { sendFile, sendJsonChunks } from './streamed-responses.ts';
 import type { Mount, Peer } from './mount.ts';
+import { HttpError, type HttpResult, isPrivatePath, type RequestHead, statusOf } from './route.ts';
+import { sendFile, sendJsonChunks } from './streamed-responses.ts';
 
 /** A request must be complete within this time, so that slow clients do not hold connections. */
 const REQUEST_TIMEOUT_MS = 15_000;

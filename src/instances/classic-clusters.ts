@@ -3,8 +3,9 @@
  * joined it. Their cluster id has a fixed prefix, so meta.properties alone distinguishes their data directories from
  * those of standalone brokers.
  */
-import { type Random, randomUuid } from '../base/random.ts';
+
 import { groupBy } from '../client/admin/by-topic.ts';
+import { type Random, randomUuid } from '../common/base/random.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { instanceOf } from './instance.ts';
 import { digestOf } from './instance-records.ts';

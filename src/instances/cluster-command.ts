@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
-import { attempt } from '../base/errors.ts';
-import { defaultDirectory } from '../base/system/files/user-directories.ts';
-import { suggestedCommand } from '../base/text/suggested-command.ts';
+import { attempt } from '../common/base/errors.ts';
+import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
+import { suggestedCommand } from '../common/base/text/suggested-command.ts';
 import { DEFAULT_CLUSTER } from './instance.ts';
 import { selectedProfile } from './profile-directory.ts';
 import { EXEC_DIRECTORY_VARIABLE } from './running-nodes.ts';

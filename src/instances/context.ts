@@ -1,9 +1,9 @@
-import type { Clock } from '../base/clock.ts';
-import type { Random } from '../base/random.ts';
-import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import type { ClusterEnvironment } from '../cluster/cluster.ts';
-import { ottlaCommand } from '../cluster/processes/ottla-command.ts';
-import { clusterVariablesIn } from '../configs/variables.ts';
+import type { Clock } from '../common/base/clock.ts';
+import type { Random } from '../common/base/random.ts';
+import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import { clusterVariablesIn } from '../common/configs/variables.ts';
+import type { ClusterEnvironment } from '../local/cluster/cluster.ts';
+import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { canonicalDirectory, readInstanceRecords } from './instance-records.ts';

@@ -1,4 +1,4 @@
-import { safeLine } from '../base/text/escape.ts';
+import { safeLine } from '../common/base/text/escape.ts';
 
 interface Details {
   /** The next step, in complete sentences. */

@@ -1,7 +1,7 @@
 /** The rules for the name of a new broker or cluster. Instances and profiles share one namespace. */
 import { join, resolve } from 'node:path';
-import { safeLine } from '../base/text/escape.ts';
-import { requireDefaultDirectory } from '../cluster/layout.ts';
+import { safeLine } from '../common/base/text/escape.ts';
+import { requireDefaultDirectory } from '../local/cluster/layout.ts';
 import type { LifecycleContext } from './context.ts';
 import { InstanceError, rejectionError } from './error.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';

@@ -1,7 +1,7 @@
 /** The model of a local instance: a name, a cluster id, its start options and a list of nodes. A broker is a list of one. */
-import type { JsonObject } from '../base/json-object.ts';
-import type { ClusterSpec } from '../cluster/layout.ts';
-import { ClusterError, type ClusterLayout } from '../cluster/layout.ts';
+import type { JsonObject } from '../common/base/json-object.ts';
+import type { ClusterSpec } from '../local/cluster/layout.ts';
+import { ClusterError, type ClusterLayout } from '../local/cluster/layout.ts';
 import type { LastStart } from './options/last-start.ts';
 import type { RunningNode } from './running-nodes.ts';
 

@@ -1,10 +1,10 @@
 /** The brokers, clusters and compose projects of this user on this machine, each with its name. `ottla ps` prints this list. */
 import { statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { attempt } from '../base/errors.ts';
-import { realDirectory } from '../base/system/files/real-directory.ts';
-import { defaultDirectory } from '../base/system/files/user-directories.ts';
 import { groupBy } from '../client/admin/by-topic.ts';
+import { attempt } from '../common/base/errors.ts';
+import { realDirectory } from '../common/base/system/files/real-directory.ts';
+import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { withClassicClusters } from './classic-clusters.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceOf, isAlive } from './instance.ts';

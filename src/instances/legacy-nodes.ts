@@ -5,12 +5,12 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt } from '../base/errors.ts';
-import { defaultDirectory } from '../base/system/files/user-directories.ts';
-import { holdsLock } from '../base/system/processes/lock-holder.ts';
-import { bootId, pidNamespace } from '../base/system/processes/proc-files.ts';
-import { isPidInUse, type ProcessIdentity } from '../base/system/processes/process-identity.ts';
-import type { ClusterSpec } from '../cluster/layout.ts';
+import { attempt } from '../common/base/errors.ts';
+import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
+import { holdsLock } from '../common/base/system/processes/lock-holder.ts';
+import { bootId, pidNamespace } from '../common/base/system/processes/proc-files.ts';
+import { isPidInUse, type ProcessIdentity } from '../common/base/system/processes/process-identity.ts';
+import type { ClusterSpec } from '../local/cluster/layout.ts';
 
 /** The process of an earlier release that uses a data directory. */
 export interface LegacyNode extends ProcessIdentity {

@@ -2,11 +2,12 @@
  * Compares the addresses in `zookeeper.connect` and in the quorum's properties, which can name the local host in many
  * ways.
  */
-import type { Clock } from '../base/clock.ts';
-import { withTimeout } from '../base/waiting/deadline.ts';
+
 import { resolveHost } from '../client/connections/bootstrap.ts';
-import { listOf } from '../configs/properties.ts';
-import { isThisMachine } from '../network/this-machine.ts';
+import { withTimeout } from '../common/base/async/deadline.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { listOf } from '../common/configs/properties.ts';
+import { isThisMachine } from '../common/network/this-machine.ts';
 
 export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_TIMEOUT_MS = 2000;

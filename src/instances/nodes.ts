@@ -1,15 +1,15 @@
 /** Reads the nodes in a directory from its files, its record and the entries of the running processes. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../base/clock.ts';
-import { attempt } from '../base/errors.ts';
-import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import { realDirectory } from '../base/system/files/real-directory.ts';
-import { isUserFile, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
-import { findProcess } from '../base/system/processes/process-identity.ts';
-import { readTestApiPermission } from '../cluster/test-api-permission.ts';
-import { ClusterLayout, launcherAddress, portsOf, webUiUrlOf } from '../cluster/layout.ts';
-import { NodeProcess } from '../cluster/processes/node-process.ts';
+import { systemClock } from '../common/base/clock.ts';
+import { attempt } from '../common/base/errors.ts';
+import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import { realDirectory } from '../common/base/system/files/real-directory.ts';
+import { isUserFile, SECURITY_FILE_NAMES } from '../common/base/system/files/safe-removal.ts';
+import { findProcess } from '../common/base/system/processes/process-identity.ts';
+import { ClusterLayout, launcherAddress, portsOf, webUiUrlOf } from '../local/cluster/layout.ts';
+import { NodeProcess } from '../local/cluster/processes/node-process.ts';
+import { readTestApiPermission } from '../local/cluster/test-api-permission.ts';
 import type { ClusterOptions, InstanceNode } from './instance.ts';
 import type { InstanceRecord } from './instance-records.ts';
 import { containsClusterData, hasData } from './instance-records.ts';

@@ -1,6 +1,6 @@
 /** Port conflicts between local nodes. Every start command reports the owner of a port in the same way. */
-import { safeLine } from '../base/text/escape.ts';
-import { PortError } from '../cluster/layout.ts';
+import { safeLine } from '../common/base/text/escape.ts';
+import { PortError } from '../local/cluster/layout.ts';
 import { isZooKeeperNode } from './classic-clusters.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { InstanceError, rejectionError } from './error.ts';

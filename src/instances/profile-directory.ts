@@ -1,8 +1,8 @@
 /** The names of the profiles, which no instance may take, and the selected one. Every command without an address loads this file. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { configDirectory } from '../base/system/files/user-directories.ts';
-import { readTextFile } from '../base/text/decode.ts';
+import { configDirectory } from '../common/base/system/files/user-directories.ts';
+import { readTextFile } from '../common/base/text/decode.ts';
 
 /** A name is also the name of a file on every system, and needs no quotes in a shell. */
 export const PROFILE_NAME = /^[a-zA-Z0-9][\w.-]{0,63}$/;

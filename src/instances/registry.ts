@@ -1,18 +1,18 @@
 /** Keeps the instance records in sync with the brokers and clusters that exist. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemClock } from '../base/clock.ts';
-import { attempt } from '../base/errors.ts';
-import { parseObject } from '../base/json-object.ts';
-import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import { removeLog } from '../base/system/files/log-file.ts';
-import { realDirectory } from '../base/system/files/real-directory.ts';
-import { removeAbandonedScopes } from '../base/system/files/runtime-directory.ts';
-import { defaultDirectory } from '../base/system/files/user-directories.ts';
-import { environmentOf } from '../base/system/processes/proc-files.ts';
-import { readTextFile } from '../base/text/decode.ts';
-import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
-import { brokerVariablesIn, clusterVariablesIn } from '../configs/variables.ts';
+import { systemClock } from '../common/base/clock.ts';
+import { attempt } from '../common/base/errors.ts';
+import { parseObject } from '../common/base/json-object.ts';
+import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import { removeLog } from '../common/base/system/files/log-file.ts';
+import { realDirectory } from '../common/base/system/files/real-directory.ts';
+import { removeAbandonedScopes } from '../common/base/system/files/runtime-directory.ts';
+import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
+import { environmentOf } from '../common/base/system/processes/proc-files.ts';
+import { readTextFile } from '../common/base/text/decode.ts';
+import { brokerVariablesIn, clusterVariablesIn } from '../common/configs/variables.ts';
+import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
 import { clustersOf, restrictToDirectory } from './instance.ts';
 import {

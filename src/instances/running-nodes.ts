@@ -15,19 +15,23 @@ import {
 } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { attempt } from '../base/errors.ts';
-import { packageVersion } from '../base/package-version.ts';
-import { realDirectory } from '../base/system/files/real-directory.ts';
+import { attempt } from '../common/base/errors.ts';
+import { packageVersion } from '../common/base/package-version.ts';
+import { realDirectory } from '../common/base/system/files/real-directory.ts';
 import {
   dataHome,
   processScope,
   removeRuntimeFile,
   runtimeDirectories,
   writeRuntimeState,
-} from '../base/system/files/runtime-directory.ts';
-import { defaultDirectory, isPrivateDirectory, userTemporaryDirectory } from '../base/system/files/user-directories.ts';
-import { holdsLock } from '../base/system/processes/lock-holder.ts';
-import { networkNamespace } from '../base/system/processes/proc-files.ts';
+} from '../common/base/system/files/runtime-directory.ts';
+import {
+  defaultDirectory,
+  isPrivateDirectory,
+  userTemporaryDirectory,
+} from '../common/base/system/files/user-directories.ts';
+import { holdsLock } from '../common/base/system/processes/lock-holder.ts';
+import { networkNamespace } from '../common/base/system/processes/proc-files.ts';
 import {
   findProcess,
   identifySelf,
@@ -35,7 +39,7 @@ import {
   isPidInUse,
   isSameProcess,
   type ProcessIdentity,
-} from '../base/system/processes/process-identity.ts';
+} from '../common/base/system/processes/process-identity.ts';
 import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './legacy-nodes.ts';
 
 /** A node that runs on this machine, described by the entry that its own process wrote. */

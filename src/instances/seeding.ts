@@ -2,9 +2,13 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt } from '../base/errors.ts';
-import { removeRuntimeFile, runtimeDirectories, writeRuntimeState } from '../base/system/files/runtime-directory.ts';
-import { findProcess, identifySelf } from '../base/system/processes/process-identity.ts';
+import { attempt } from '../common/base/errors.ts';
+import {
+  removeRuntimeFile,
+  runtimeDirectories,
+  writeRuntimeState,
+} from '../common/base/system/files/runtime-directory.ts';
+import { findProcess, identifySelf } from '../common/base/system/processes/process-identity.ts';
 
 const fileOf = (clusterId: string): string => `${encodeURIComponent(clusterId)}.seeding`;
 

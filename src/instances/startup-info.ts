@@ -1,4 +1,4 @@
-import type { ContainerAddresses } from '../cluster/container-addresses.ts';
+import type { ContainerAddresses } from '../local/cluster/container-addresses.ts';
 import type { ClientAccess, securityJson } from './client-access.ts';
 export interface ReadyEvent {
   readonly event: 'ready';

@@ -1,23 +1,23 @@
 /** `--containers` in one node: its listener, and its ports on the bridges of Docker and Podman. Loaded only with that option. */
 
-import type { Clock, Timer } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Logger } from '../base/logger.ts';
+import type { Clock, Timer } from '../common/base/clock.ts';
+import { messageOf } from '../common/base/errors.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import type { Logger } from '../common/base/logger.ts';
 import {
   type Bridge,
   containerBridges,
   isContainerAddress,
   MAY_HAVE_BRIDGES,
-} from '../base/system/container-bridges.ts';
-import type { ListenFunction, ListeningServer, ListenOptions } from '../broker/index.ts';
-import { type ContainerAddresses, containerAddresses } from '../cluster/container-addresses.ts';
+} from '../common/base/system/container-bridges.ts';
 import {
   brokerListenersOf,
   CONTAINER_LISTENER,
   defaultContainerPort,
   withContainerListener,
-} from '../configs/container-listener.ts';
+} from '../common/configs/container-listener.ts';
+import { type ContainerAddresses, containerAddresses } from '../local/cluster/container-addresses.ts';
+import type { ListenFunction, ListeningServer, ListenOptions } from '../server/broker/index.ts';
 import type { StartedNode } from './start-node.ts';
 
 /** The container engine may start after the broker, and Podman creates its bridge with the first container. */

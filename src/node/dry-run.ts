@@ -1,5 +1,5 @@
-import type { FileSystem } from '../base/system/files/file-system.ts';
-import { nodeFileSystem } from '../base/system/files/file-system.ts';
+import type { FileSystem } from '../common/base/system/files/file-system.ts';
+import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
 import type { NodeOptions } from './start-node.ts';
 import { startNode } from './start-node.ts';
 /**

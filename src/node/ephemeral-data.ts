@@ -1,8 +1,8 @@
-import { type Logger, silentLogger } from '../base/logger.ts';
-import { FileInUseError } from '../base/system/files/file-lock.ts';
-import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import { remainingFilesMessage, removeDataDir } from '../base/system/files/safe-removal.ts';
-import type { BrokerServer } from '../broker/index.ts';
+import { type Logger, silentLogger } from '../common/base/logger.ts';
+import { FileInUseError } from '../common/base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import { remainingFilesMessage, removeDataDir } from '../common/base/system/files/safe-removal.ts';
+import type { BrokerServer } from '../server/broker/index.ts';
 
 /** One listener serves all nodes of the process, because Node warns of more than ten. */
 const toRemoveAtExit = new Set<EphemeralData>();

@@ -1,10 +1,10 @@
-import type { Clock } from '../base/clock.ts';
-import { TEST_API_CLIENT_ID } from '../base/client-ids.ts';
-import type { BrokerOperations } from '../broker/operations.ts';
-import { localOperations } from '../control/remote.ts';
-import type { BrokerHandle, TestCluster } from '../control/test-cluster.ts';
+import { TEST_API_CLIENT_ID } from '../common/base/client-ids.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { UNSECURED_LISTENER } from '../common/security/setup/client-settings.ts';
 import type { GuardedBroker } from '../http/guard.ts';
-import { UNSECURED_LISTENER } from '../security/setup/client-settings.ts';
+import type { BrokerOperations } from '../server/broker/operations.ts';
+import { localOperations } from '../services/test-api/remote.ts';
+import type { BrokerHandle, TestCluster } from '../services/test-api/test-cluster.ts';
 import { internalClientEnvironment, internalClientProperties } from './http/client-settings.ts';
 
 /**

@@ -1,9 +1,16 @@
 /** Assembles a node: its data directory, security, broker and HTTP server. */
-import { type Clock, systemClock } from '../base/clock.ts';
-import { settingsOfError, withOrigins } from '../base/setting-origins.ts';
-import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
-import { makeBrokerDirectory } from '../base/system/files/temporary-directory.ts';
-import type { BrokerView } from '../broker/broker-view.ts';
+
+import type { Finding } from '../admin/doctor/types.ts';
+import { type Clock, systemClock } from '../common/base/clock.ts';
+import { settingsOfError, withOrigins } from '../common/base/setting-origins.ts';
+import { ephemeralFileSystem, nodeFileSystem } from '../common/base/system/files/file-system.ts';
+import { makeBrokerDirectory } from '../common/base/system/files/temporary-directory.ts';
+import { logDirsText, resolveLogDirsOption } from '../common/configs/log-dirs.ts';
+import { quickGroupDefaults } from '../common/configs/quick-groups.ts';
+import type { ListenerSecurity } from '../common/security/setup/client-settings.ts';
+import { ClusterLayout } from '../local/cluster/layout.ts';
+import { readTestApiPermission } from '../local/cluster/test-api-permission.ts';
+import type { BrokerView } from '../server/broker/broker-view.ts';
 import {
   type BrokerEnvironment,
   BrokerServer,
@@ -11,15 +18,9 @@ import {
   type ListenFunction,
   systemEnvironment,
   tcpListenInBackground,
-} from '../broker/index.ts';
-import type { BrokerOperations } from '../broker/operations.ts';
-import { readTestApiPermission } from '../cluster/test-api-permission.ts';
-import { ClusterLayout } from '../cluster/layout.ts';
-import { logDirsText, resolveLogDirsOption } from '../configs/log-dirs.ts';
-import { quickGroupDefaults } from '../configs/quick-groups.ts';
-import type { TestCluster } from '../control/test-cluster.ts';
-import type { Finding } from '../doctor/types.ts';
-import type { ListenerSecurity } from '../security/setup/client-settings.ts';
+} from '../server/broker/index.ts';
+import type { BrokerOperations } from '../server/broker/operations.ts';
+import type { TestCluster } from '../services/test-api/test-cluster.ts';
 import type { ContainerOptions } from './containers.ts';
 import { EphemeralData } from './ephemeral-data.ts';
 import { HttpAcceptor, type HttpOptions } from './http/acceptor.ts';

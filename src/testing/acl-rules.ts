@@ -1,12 +1,11 @@
 /** The ACLs that a test declares in the option `acls`. */
 
-import { KafkaError } from '../base/kafka-error.ts';
-import { TEST_API_CLIENT_ID } from '../base/client-ids.ts';
-import { pollUntil } from '../base/waiting/deadline.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
 import { KafkaClient } from '../client/index.ts';
-import { unknownOption } from '../control/options.ts';
+import { pollUntil } from '../common/base/async/deadline.ts';
+import { TEST_API_CLIENT_ID } from '../common/base/client-ids.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
 import {
   type Acl,
   AclOperation,
@@ -15,7 +14,8 @@ import {
   AclResource,
   CLUSTER_NAME,
   OPERATIONS_BY_RESOURCE,
-} from '../protocol/acls.ts';
+} from '../common/protocol/acls.ts';
+import { unknownOption } from '../services/test-api/options.ts';
 import type { AclRule, SecurityOptions } from './security-options.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 

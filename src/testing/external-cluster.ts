@@ -2,12 +2,13 @@
  * The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to an external
  * cluster.
  */
-import { KafkaError } from '../base/kafka-error.ts';
-import { workingDirectory } from '../base/system/processes/working-directory.ts';
+
 import { parseHostPort } from '../client/connections/bootstrap.ts';
-import { externalClusterSettings, startExternalRun } from '../control/use/external-run.ts';
-import { needsOttlaBrokerError, RUN_MARKER } from '../control/use/unsupported.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import { workingDirectory } from '../common/base/system/processes/working-directory.ts';
 import { type StartOptions, unsupportedOnExternalCluster } from '../node/options/table.ts';
+import { externalClusterSettings, startExternalRun } from '../services/test-api/external-cluster/external-run.ts';
+import { needsOttlaBrokerError, RUN_MARKER } from '../services/test-api/external-cluster/unsupported.ts';
 import { writeInitialData } from './initial-data.ts';
 import { warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';

@@ -1,9 +1,9 @@
 /** The library's methods for fault injection and recorded requests. */
-import type { KafkaError } from '../base/kafka-error.ts';
-import type { CallName, ResultOf } from '../control/calls.ts';
-import type { FaultState, GivenRule, RecordedRequest, RequestFilter } from '../control/faults/types.ts';
-import { checkOptions } from '../control/options.ts';
-import type { WaitOptions } from '../control/waiting.ts';
+import type { KafkaError } from '../common/base/kafka-error.ts';
+import type { CallName, ResultOf } from '../services/test-api/calls.ts';
+import type { FaultState, GivenRule, RecordedRequest, RequestFilter } from '../services/test-api/faults/types.ts';
+import { checkOptions } from '../services/test-api/options.ts';
+import type { WaitOptions } from '../services/test-api/waiting.ts';
 
 /** The handle of a rule that was added. */
 export interface Fault {

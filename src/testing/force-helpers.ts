@@ -1,7 +1,7 @@
 /** The library's methods that force a broker event, such as a rebalance or a compaction. */
-import type { CallName, ResultOf } from '../control/calls.ts';
-import type { ForceCalls } from '../control/force/types.ts';
-import { checkOptions } from '../control/options.ts';
+import type { CallName, ResultOf } from '../services/test-api/calls.ts';
+import type { ForceCalls } from '../services/test-api/force/types.ts';
+import { checkOptions } from '../services/test-api/options.ts';
 
 const TIME_OPTIONS = ['afterMs', 'after'] as const;
 

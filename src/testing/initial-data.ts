@@ -2,10 +2,11 @@
  * Writes the initial data of a broker or cluster that the library starts: the records of the `topics` option, and the
  * seed.
  */
-import { hasPendingMarker } from '../control/seeds/keeping/pending.ts';
-import type { SeedSource } from '../control/seeds/source.ts';
-import type { Seed } from '../control/seeds/types.ts';
-import type { Session } from '../control/session.ts';
+
+import type { SeedSource } from '../services/test-api/seeds/source.ts';
+import { hasPendingMarker } from '../services/test-api/seeds/store/pending.ts';
+import type { Seed } from '../services/test-api/seeds/types.ts';
+import type { Session } from '../services/test-api/session.ts';
 import { rethrowAsConfigError, warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
 import { definitionOf, type TopicDefinition, writeInitialRecords } from './topics.ts';
@@ -30,14 +31,14 @@ export async function writeInitialData(
   startedMs: number,
 ): Promise<void> {
   if (hasPendingMarker(session.target.directory?.())) {
-    const { resumeAtStartup } = await import('../control/seeds/resume.ts');
+    const { resumeAtStartup } = await import('../services/test-api/seeds/resume.ts');
     for (const warning of await resumeAtStartup(session, startedMs)) warnProcess(warning);
   }
   await writeInitialRecords(suiteHelpers(session), topics);
   const definitions = topics.map(definitionOf);
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
-    (await import('../control/seeds/initial-topics.ts')).storeInitialTopics(session.target, definitions);
+    (await import('../services/test-api/seeds/initial-topics.ts')).storeInitialTopics(session.target, definitions);
   if (seed === undefined) return;
-  const { seedAtStart } = await import('../control/seeds/seed.ts');
+  const { seedAtStart } = await import('../services/test-api/seeds/seed.ts');
   for (const warning of await seedAtStart(session, seed).catch(rethrowAsConfigError)) warnProcess(warning);
 }

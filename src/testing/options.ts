@@ -1,13 +1,11 @@
 /** Checks the options of `startBroker` and `startCluster` against the table of start options. */
 import * as v from 'valibot';
-import { messageOf } from '../base/errors.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import { workingDirectory } from '../base/system/processes/working-directory.ts';
-import { closest } from '../base/text/closest.ts';
-import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
-import { checkFields } from '../control/call.ts';
-import { flag, integerField, mapOf } from '../control/fields.ts';
-import { formatInput, unknownOptions } from '../control/options.ts';
+import { messageOf } from '../common/base/errors.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import { workingDirectory } from '../common/base/system/processes/working-directory.ts';
+import { closest } from '../common/base/text/closest.ts';
+import { BROKER_TABLE, isBrokerProperty } from '../common/configs/config-tables.ts';
+import type { User } from '../common/security/setup/security-options.ts';
 import {
   type OptionName,
   optionsAcceptedBy,
@@ -15,7 +13,9 @@ import {
   type StartOptions,
   type ValueType,
 } from '../node/options/table.ts';
-import type { User } from '../security/setup/security-options.ts';
+import { checkFields } from '../services/test-api/call.ts';
+import { flag, integerField, mapOf } from '../services/test-api/fields.ts';
+import { formatInput, unknownOptions } from '../services/test-api/options.ts';
 import { aclsOfRule } from './acl-rules.ts';
 import type { AclRule } from './security-options.ts';
 import { type TopicDefinition, topicSpecOf } from './topics.ts';
@@ -152,7 +152,7 @@ export async function readOptions(entryPoint: StartFunction, object: unknown): P
       `replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`,
     );
   if (seed === undefined) return values;
-  const { loadStartupSeed } = await import('../control/seeds/reading/start-seed.ts');
+  const { loadStartupSeed } = await import('../services/test-api/seeds/parse/start-seed.ts');
   const { seed: _, ...others }: StartOptions = values;
   const dataDir = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
   const source = await loadStartupSeed(seed, { cwd: workingDirectory(), dataDir, warn: warnProcess }).catch(

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
-import { systemClock } from '../base/clock.ts';
-import { asClusterError } from '../cluster/layout.ts';
-import { type LaunchedCluster, launchCluster } from '../cluster/running-cluster.ts';
-import { launchedTestCluster } from '../control/launched-test-cluster.ts';
-import { Session } from '../control/session.ts';
+import { systemClock } from '../common/base/clock.ts';
+import { asClusterError } from '../local/cluster/layout.ts';
+import { type LaunchedCluster, launchCluster } from '../local/cluster/running-cluster.ts';
 import { planOf } from '../node/options/cluster-plan.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
+import { launchedTestCluster } from '../services/test-api/launched-test-cluster.ts';
+import { Session } from '../services/test-api/session.ts';
 import { createAclRules } from './acl-rules.ts';
 import { type SeedOptions, writeInitialData } from './initial-data.ts';
 import { readOptions } from './options.ts';

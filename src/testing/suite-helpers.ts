@@ -1,28 +1,28 @@
 /** The library's methods for the test API. */
 
-import { KafkaError } from '../base/kafka-error.ts';
-import { workingDirectory } from '../base/system/processes/working-directory.ts';
-import type { CallName, ResultOf } from '../control/calls.ts';
-import { type ClearOptions, checkClearOptions, clear } from '../control/clear.ts';
-import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
-import { findings, listRejections } from '../control/findings.ts';
-import type { ForceCalls } from '../control/force/types.ts';
-import { type GroupExpectation, type GroupWaitResult, toGroupWaitResult } from '../control/groups/status.ts';
-import { waitForGroup } from '../control/groups/wait.ts';
-import { checkOptions, formatInput } from '../control/options.ts';
-import { produce } from '../control/records/produce.ts';
-import { eachRecord, hasRecords, listRecords } from '../control/records/read.ts';
+import type { Finding } from '../admin/doctor/types.ts';
+import { KafkaError } from '../common/base/kafka-error.ts';
+import { workingDirectory } from '../common/base/system/processes/working-directory.ts';
+import type { CallName, ResultOf } from '../services/test-api/calls.ts';
+import { type ClearOptions, checkClearOptions, clear } from '../services/test-api/clear.ts';
+import { type ClientOptions, clientOptionsOf } from '../services/test-api/client-options.ts';
+import { findings, listRejections } from '../services/test-api/findings.ts';
+import type { ForceCalls } from '../services/test-api/force/types.ts';
+import { type GroupExpectation, type GroupWaitResult, toGroupWaitResult } from '../services/test-api/groups/status.ts';
+import { waitForGroup } from '../services/test-api/groups/wait.ts';
+import { checkOptions, formatInput } from '../services/test-api/options.ts';
+import { produce } from '../services/test-api/records/produce.ts';
+import { eachRecord, hasRecords, listRecords } from '../services/test-api/records/read.ts';
 import {
   type ReadOptions,
   type RecordToWrite,
   recordToProduce,
   type StoredRecord,
-} from '../control/records/records.ts';
-import type { Seed, SeedResult } from '../control/seeds/types.ts';
-import type { Session } from '../control/session.ts';
-import type { RememberOptions, Restored, RestoreOptions } from '../control/states/types.ts';
-import { timeoutOf, type WaitOptions } from '../control/waiting.ts';
-import type { Finding } from '../doctor/types.ts';
+} from '../services/test-api/records/records.ts';
+import type { Seed, SeedResult } from '../services/test-api/seeds/types.ts';
+import type { Session } from '../services/test-api/session.ts';
+import type { RememberOptions, Restored, RestoreOptions } from '../services/test-api/snapshots/types.ts';
+import { timeoutOf, type WaitOptions } from '../services/test-api/waiting.ts';
 import { type FaultHelpers, faultHelpers } from './fault-helpers.ts';
 import { forceHelpers } from './force-helpers.ts';
 import { warnProcess } from './options.ts';
@@ -103,7 +103,7 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
 
 /** Runs a call of the table. The table and its schemas are loaded with the first such call. */
 async function call<Name extends CallName>(session: Session, name: Name, input: unknown): Promise<ResultOf<Name>> {
-  const { runCall } = await import('../control/calls.ts');
+  const { runCall } = await import('../services/test-api/calls.ts');
   const result = await runCall(session, name, input);
   const { warnings = [] } = (result ?? {}) as { readonly warnings?: readonly string[] };
   for (const warning of warnings) warnProcess(warning);
@@ -161,8 +161,8 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       return result.skipped.length === 0 ? undefined : (result as Discardable<GroupWaitResult>);
     },
     async seed(input) {
-      const { loadSeed } = await import('../control/seeds/reading/load.ts');
-      const { seed } = await import('../control/seeds/seed.ts');
+      const { loadSeed } = await import('../services/test-api/seeds/parse/load.ts');
+      const { seed } = await import('../services/test-api/seeds/seed.ts');
       const result = await seed(session, await loadSeed(input, workingDirectory()));
       for (const warning of result.warnings ?? []) warnProcess(warning);
       return result;

@@ -1,6 +1,6 @@
-import { normalizeConfigs, type TopicSpec } from '../configs/topic-spec.ts';
-import type { RecordToWrite } from '../control/records/records.ts';
-import { expandTopicShorthand } from '../control/topic-shorthand.ts';
+import { normalizeConfigs, type TopicSpec } from '../common/configs/topic-spec.ts';
+import type { RecordToWrite } from '../services/test-api/records/records.ts';
+import { expandTopicShorthand } from '../services/test-api/topic-shorthand.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
 /** A topic that exists when the broker or cluster is ready. */

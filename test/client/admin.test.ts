@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { KafkaError } from '../../src/base/kafka-error.ts';
 import { describeConsumerGroups } from '../../src/client/admin/groups/describe-groups.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../src/client/admin/groups/list-groups.ts';
@@ -8,24 +7,31 @@ import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { deleteRecords, listOffsets, OffsetSpec } from '../../src/client/admin/topics/offsets.ts';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/client.ts';
-import { ApiKey } from '../../src/protocol/api-keys.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
-import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
-import { offsetFetchRequest, offsetFetchResponse } from '../../src/protocol/messages/09-offset-fetch.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/messages/15-describe-groups.ts';
-import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
-import { deleteRecordsRequest, deleteRecordsResponse } from '../../src/protocol/messages/21-delete-records.ts';
+import { KafkaError } from '../../src/common/base/kafka-error.ts';
+import { ApiKey } from '../../src/common/protocol/api-keys.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../src/common/protocol/messages/02-list-offsets.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../src/common/protocol/messages/08-offset-commit.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../src/common/protocol/messages/09-offset-fetch.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import {
+  describeGroupsRequest,
+  describeGroupsResponse,
+} from '../../src/common/protocol/messages/15-describe-groups.ts';
+import { listGroupsRequest, listGroupsResponse } from '../../src/common/protocol/messages/16-list-groups.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/common/protocol/messages/20-delete-topics.ts';
+import { deleteRecordsRequest, deleteRecordsResponse } from '../../src/common/protocol/messages/21-delete-records.ts';
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
-} from '../../src/protocol/messages/69-consumer-group-describe.ts';
+} from '../../src/common/protocol/messages/69-consumer-group-describe.ts';
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from '../../src/protocol/messages/75-describe-topic-partitions.ts';
+} from '../../src/common/protocol/messages/75-describe-topic-partitions.ts';
 import { until } from '../support/wait.ts';
 import { FakeCluster, quickSettings } from './fake-cluster.ts';
 

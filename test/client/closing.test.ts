@@ -2,13 +2,16 @@
 
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type Clock, systemClock, type Timer } from '../../src/base/clock.ts';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type BatchResult, Producer } from '../../src/client/producer/producer.ts';
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../src/protocol/messages/22-init-producer-id.ts';
+import { type Clock, systemClock, type Timer } from '../../src/common/base/clock.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import {
+  initProducerIdRequest,
+  initProducerIdResponse,
+} from '../../src/common/protocol/messages/22-init-producer-id.ts';
 import { untilTrue } from '../support/wait.ts';
 import { FakeCluster, quickSettings } from './fake-cluster.ts';
 

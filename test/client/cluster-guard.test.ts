@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { KafkaClient } from '../../src/client/client.ts';
 import { ClusterGuard } from '../../src/client/connections/cluster-guard.ts';
-import { ApiKey } from '../../src/protocol/api-keys.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { deleteGroupsRequest, deleteGroupsResponse } from '../../src/protocol/messages/42-delete-groups.ts';
+import { ApiKey } from '../../src/common/protocol/api-keys.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import { deleteGroupsRequest, deleteGroupsResponse } from '../../src/common/protocol/messages/42-delete-groups.ts';
 import { FakeBroker } from './fake-broker.ts';
 import { quickSettings } from './fake-cluster.ts';
 

@@ -1,10 +1,10 @@
 import { createServer, type Server, type Socket } from 'node:net';
-import { FrameSplitter } from '../../src/network/frame-splitter.ts';
-import { ApiKey } from '../../src/protocol/api-keys.ts';
-import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../src/protocol/header.ts';
-import { apis } from '../../src/protocol/messages/all.ts';
-import { Reader } from '../../src/protocol/reader.ts';
-import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
+import { FrameSplitter } from '../../src/common/network/frame-splitter.ts';
+import { ApiKey } from '../../src/common/protocol/api-keys.ts';
+import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../src/common/protocol/header.ts';
+import { apis } from '../../src/common/protocol/messages/all.ts';
+import { Reader } from '../../src/common/protocol/reader.ts';
+import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/common/protocol/schema.ts';
 
 /** The outcome of a request: a response, no response, or a closed connection. */
 type Outcome = object | 'silence' | 'close';

@@ -1,6 +1,6 @@
-import type { Logger } from '../../src/base/logger.ts';
 import type { KafkaClient } from '../../src/client/client.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
+import type { Logger } from '../../src/common/base/logger.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
 import { FakeBroker } from './fake-broker.ts';
 
 export interface FakeTopic {

@@ -1,10 +1,10 @@
 /** Goal: a line that the shortcut matches gives the record of the general reader, which has no error and no remark for it. */
 import { isUtf8 } from 'node:buffer';
 import { expect, test } from 'vitest';
-import { type Random, seededRandom } from '../../src/base/random.ts';
-import { RecordInput } from '../../src/base/text/lines/input.ts';
-import { recordFromJson } from '../../src/client/record-json.ts';
 import { FastRecordParser } from '../../src/client/fast-record-parser.ts';
+import { recordFromJson } from '../../src/client/record-json.ts';
+import { type Random, seededRandom } from '../../src/common/base/random.ts';
+import { RecordInput } from '../../src/common/base/text/lines/input.ts';
 import { seedsOf } from '../support/seeds.ts';
 
 const TEXTS = [

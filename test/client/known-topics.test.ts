@@ -2,9 +2,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { waitUntilTopicsKnown } from '../../src/client/admin/topics/known-topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
-import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
+import { ErrorCode } from '../../src/common/protocol/error-codes.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../src/common/protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 /** Three brokers. Broker 1 leads a partition of `orders`, and the other partition has no leader. */

@@ -1,15 +1,15 @@
 /** Goal: clients keep all 64 bits of the producer ids that other brokers assign. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type ExactInt64, toExactInt64 } from '../../src/base/java/exact-int64.ts';
+import { tool } from '../../src/cli/kafka/transactions/command.ts';
 import { BatchFilter } from '../../src/client/consumer/batch-filter.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
-import { ApiKey } from '../../src/protocol/api-keys.ts';
-import { produceRequest } from '../../src/protocol/messages/00-produce.ts';
-import { addPartitionsToTxnRequest } from '../../src/protocol/messages/24-add-partitions-to-txn.ts';
-import { endTxnRequest } from '../../src/protocol/messages/26-end-txn.ts';
-import { writeTxnMarkersRequest } from '../../src/protocol/messages/27-write-txn-markers.ts';
-import { BatchBuilder } from '../../src/records/batch-builder.ts';
-import { tool } from '../../src/tools/kafka/transactions/command.ts';
+import { type ExactInt64, toExactInt64 } from '../../src/common/base/java/exact-int64.ts';
+import { ApiKey } from '../../src/common/protocol/api-keys.ts';
+import { produceRequest } from '../../src/common/protocol/messages/00-produce.ts';
+import { addPartitionsToTxnRequest } from '../../src/common/protocol/messages/24-add-partitions-to-txn.ts';
+import { endTxnRequest } from '../../src/common/protocol/messages/26-end-txn.ts';
+import { writeTxnMarkersRequest } from '../../src/common/protocol/messages/27-write-txn-markers.ts';
+import { BatchBuilder } from '../../src/common/records/batch-builder.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { FakeCluster, quickSettings } from './fake-cluster.ts';
 

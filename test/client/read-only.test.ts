@@ -1,20 +1,20 @@
 /** Goal: a read-only client sends no request that changes something, in any API and version. */
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
+import { describeGroups } from '../../src/admin/inspect/groups.ts';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { describeTransactions } from '../../src/client/admin/transactions.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { READ_ONLY_SETTING, readOnlyGate } from '../../src/client/read-only.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
+import { silentLogger } from '../../src/common/base/logger.ts';
+import { Connection } from '../../src/common/network/connection.ts';
+import { hasReason, isRetriable } from '../../src/common/network/errors.ts';
+import { apis } from '../../src/common/protocol/messages/all.ts';
+import { fetchRequest, metadataRequest } from '../../src/common/protocol/messages/index.ts';
+import type { MessageSchema } from '../../src/common/protocol/schema.ts';
 import { startBroker } from '../../src/index.ts';
-import { describeGroups } from '../../src/inspect/groups.ts';
-import { Connection } from '../../src/network/connection.ts';
-import { hasReason, isRetriable } from '../../src/network/errors.ts';
-import { apis } from '../../src/protocol/messages/all.ts';
-import { fetchRequest, metadataRequest } from '../../src/protocol/messages/index.ts';
-import type { MessageSchema } from '../../src/protocol/schema.ts';
 import { isReadOnlyApi } from '../support/read-only-apis.ts';
 
 /** True when a request reaches the wire. Both ways of sending must agree. */

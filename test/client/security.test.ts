@@ -5,9 +5,12 @@ import { createServer } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
-import { exceptionName } from '../../src/network/errors.ts';
-import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
+import { exceptionName } from '../../src/common/network/errors.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/common/protocol/messages/17-sasl-handshake.ts';
+import {
+  saslAuthenticateRequest,
+  saslAuthenticateResponse,
+} from '../../src/common/protocol/messages/36-sasl-authenticate.ts';
 import { testCertificate, testKey } from './certificate.ts';
 import { FakeCluster, LogLines, quickSettings } from './fake-cluster.ts';
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { seededRandom } from '../../src/base/random.ts';
 import { ExponentialBackoff } from '../../src/client/backoff.ts';
 import { ClientConfig } from '../../src/client/client-config.ts';
 import { addressText, bootstrapNodes, parseHostPort, resolveHost } from '../../src/client/connections/bootstrap.ts';
+import { seededRandom } from '../../src/common/base/random.ts';
 import {
   exceptionName,
   isRetriable,
@@ -12,10 +12,10 @@ import {
   namedError,
   serverError,
   timeoutError,
-} from '../../src/network/errors.ts';
-import { SOFTWARE } from '../../src/network/negotiation.ts';
-import { apiConstantName, NodeVersions } from '../../src/network/node-versions.ts';
-import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
+} from '../../src/common/network/errors.ts';
+import { SOFTWARE } from '../../src/common/network/negotiation.ts';
+import { apiConstantName, NodeVersions } from '../../src/common/network/node-versions.ts';
+import { metadataRequest } from '../../src/common/protocol/messages/03-metadata.ts';
 import { LogLines } from './fake-cluster.ts';
 
 const configOf = (settings: Record<string, string>) => new ClientConfig('admin', new Map(Object.entries(settings)));

@@ -3,12 +3,12 @@ import { Duplex } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { Connection } from '../../src/network/connection.ts';
-import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { encodeResponse } from '../../src/protocol/header.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
+import { Connection } from '../../src/common/network/connection.ts';
+import { ErrorCode } from '../../src/common/protocol/error-codes.ts';
+import { encodeResponse } from '../../src/common/protocol/header.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/common/protocol/messages/20-delete-topics.ts';
 import { ManualClock } from '../support/clock.ts';
 import { FakeBroker } from './fake-broker.ts';
 

@@ -1,8 +1,8 @@
 /** Goal: whichever times a user sets, ottla's own times give way, and the client accepts the result. */
 import { expect, test } from 'vitest';
 import { ClientConfig } from '../../src/client/client-config.ts';
-import { withClientDefaults } from '../../src/client/timeout-defaults.ts';
 import { producerConfig, producerDefinitions } from '../../src/client/producer/config.ts';
+import { withClientDefaults } from '../../src/client/timeout-defaults.ts';
 
 const OWN = Object.entries({
   'request.timeout.ms': '8000',

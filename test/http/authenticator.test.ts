@@ -1,6 +1,6 @@
 /** Goal: HTTP logins cost the broker little, however many requests or guesses arrive, and guessing is slow. */
 import { expect, test } from 'vitest';
-import { systemRandom } from '../../src/base/random.ts';
+import { systemRandom } from '../../src/common/base/random.ts';
 import {
   type AuthPeer,
   credentialsOf,

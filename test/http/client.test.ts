@@ -1,8 +1,8 @@
 /** Goal: the HTTP client returns only complete answers, and gives up when it is told to. */
 import { createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
-import { listenOn } from '../../src/base/system/listen.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
+import { listenOn } from '../../src/common/base/system/listen.ts';
 import { type HttpCall, sendRequest } from '../../src/http/client.ts';
 
 async function send(answer: (socket: Socket) => void, call: Partial<HttpCall> = {}) {

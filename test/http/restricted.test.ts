@@ -1,9 +1,9 @@
 /** Goal: a listener that other machines can reach keeps the page closed, and its refusal has a kind that tools can read. */
 import { expect, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
+import { NO_SECURITY } from '../../src/common/security/setup/security-options.ts';
 import { getJson } from '../../src/http/client.ts';
 import { startNode } from '../../src/node/start-node.ts';
-import { NO_SECURITY } from '../../src/security/setup/security-options.ts';
 
 test('this machine gets the registry and the doctor, but not the page', async () => {
   const node = await startNode({

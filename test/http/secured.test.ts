@@ -6,9 +6,9 @@ import { alterUserScramCredentials } from '../../src/client/admin/security/scram
 import type { KafkaClient } from '../../src/client/index.ts';
 import { RECHECK_MS } from '../../src/http/authenticator.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import type { ClientsEvent, ServerInfo } from '../../src/page/api.ts';
-import { brokers } from '../broker/harness.ts';
-import { EventReader } from '../page/event-reader.ts';
+import type { ClientsEvent, ServerInfo } from '../../src/services/web-ui/api.ts';
+import { brokers } from '../server/broker/harness.ts';
+import { EventReader } from '../services/web-ui/event-reader.ts';
 import { freePort } from '../support/processes.ts';
 import {
   AUTHORIZER,

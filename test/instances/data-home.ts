@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
-import { randomUuid, systemRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { ClusterLayout, type ClusterSpec } from '../../src/cluster/layout.ts';
+import { getInstanceByName } from '../../src/cli/instances/choose-instance.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
+import { randomUuid, systemRandom } from '../../src/common/base/random.ts';
+import { nodeFileSystem } from '../../src/common/base/system/files/file-system.ts';
 import type { LifecycleContext } from '../../src/instances/context.ts';
 import type { LocalInstance } from '../../src/instances/instance.ts';
 import { recordPath, writeInstanceRecord } from '../../src/instances/instance-records.ts';
@@ -14,7 +14,7 @@ import type { ServeOptions } from '../../src/instances/options/broker-options.ts
 import { lastStartOf } from '../../src/instances/options/last-start.ts';
 import { syncInstances } from '../../src/instances/registry.ts';
 import { entryOfThisProcess, type RunningNode, registerNode } from '../../src/instances/running-nodes.ts';
-import { getInstanceByName } from '../../src/tools/instances/choose-instance.ts';
+import { ClusterLayout, type ClusterSpec } from '../../src/local/cluster/layout.ts';
 import { isolatedInstancesEnv } from '../support/system.ts';
 
 export const METADATA_SEGMENT = '__cluster_metadata-0/00000000000000000000.log';

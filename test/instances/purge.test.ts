@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FileInUseError } from '../../src/base/system/files/file-lock.ts';
-import { type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { removeDataDir } from '../../src/base/system/files/safe-removal.ts';
+import { FileInUseError } from '../../src/common/base/system/files/file-lock.ts';
+import { type FileSystem, nodeFileSystem } from '../../src/common/base/system/files/file-system.ts';
+import { removeDataDir } from '../../src/common/base/system/files/safe-removal.ts';
 import { purgeInstance } from '../../src/instances/lifecycle/purge.ts';
 import { DataHome, format, METADATA_SEGMENT, remove, write } from './data-home.ts';
 

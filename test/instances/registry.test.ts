@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { userTemporaryDirectory } from '../../src/base/system/files/user-directories.ts';
+import { userTemporaryDirectory } from '../../src/common/base/system/files/user-directories.ts';
 import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';

@@ -1,10 +1,10 @@
 /** Goal: a dry run beside a running broker throws what its restart would throw, and writes nothing. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { silentLogger } from '../../src/base/logger.ts';
+import { silentLogger } from '../../src/common/base/logger.ts';
+import { NO_SECURITY, type SecurityFlags } from '../../src/common/security/setup/security-options.ts';
 import { dryRunNode } from '../../src/node/dry-run.ts';
 import { type NodeOptions, startNode } from '../../src/node/start-node.ts';
-import { NO_SECURITY, type SecurityFlags } from '../../src/security/setup/security-options.ts';
 import { DataHome, remove } from '../instances/data-home.ts';
 
 const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };

@@ -31,5 +31,5 @@ afterAll(() => {
   syncBuiltinESMExports();
   // On other systems, ottla itself asks programs about processes and sockets.
   if (started.length > 0 && process.platform === 'linux')
-    throw new Error(`this file belongs in test/processes or test/foreign, because it starts: ${started[0]}`);
+    throw new Error(`this file belongs in test/e2e/processes or test/e2e/interop, because it starts: ${started[0]}`);
 });

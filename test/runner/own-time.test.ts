@@ -1,6 +1,6 @@
 /** Goal: in a test, no time limit of the product counts the time in which the process could not run. */
 import { expect, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
 import { ManualClock } from '../support/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { TestIo } from '../support/tool-io.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach, expect } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
 import { loadTolerantClock } from '../support/load-tolerant-clock.ts';
 import { recordTestFile } from './crashes.ts';
 import { useHome } from './sandbox.ts';

@@ -1,4 +1,4 @@
-import { BatchBuilder, type BatchOptions } from '../../src/records/batch-builder.ts';
+import { BatchBuilder, type BatchOptions } from '../../src/common/records/batch-builder.ts';
 
 /** The timestamp of the first record of a test's batches. */
 export const T0 = 1_700_000_000_000;

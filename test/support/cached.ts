@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FileInUseError, type FileLock, lockFile } from '../../src/base/system/files/file-lock.ts';
+import { FileInUseError, type FileLock, lockFile } from '../../src/common/base/system/files/file-lock.ts';
 import { removeTempDir, repository } from './processes.ts';
 import { NEVER_MS, until } from './wait.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../src/base/clock.ts';
+import type { Clock, Timer } from '../../src/common/base/clock.ts';
 
 interface ManualTimer {
   readonly atMs: number;

@@ -36,9 +36,9 @@ export interface KitRun {
   readonly slow?: number;
 }
 
-const conformanceKit = join(repository, 'test/conformance/conformance');
+const conformanceKit = join(repository, 'test/e2e/conformance/conformance');
 /** All cases are recorded from Apache Kafka's tools on Apache Kafka. */
-const CASES = join(repository, 'test/conformance/cases');
+const CASES = join(repository, 'test/e2e/conformance/cases');
 const KIT_TIMEOUT_MS = 3_000_000;
 
 /** Starts the server for the kit's `--settle` option. It closes each connection once the brokers have caught up. */

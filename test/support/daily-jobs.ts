@@ -2,13 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { readAllTopics } from '../../src/admin/inspect/topics.ts';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { listConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../src/client/admin/groups/list-groups.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { unwrapResults } from '../../src/client/results.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import { readAllTopics } from '../../src/inspect/topics.ts';
 import { tableOf } from '../tidy/harness.ts';
 import { ottla } from './ottla.ts';
 import { createTempDir, type ProcessResult, removeTempDir } from './processes.ts';

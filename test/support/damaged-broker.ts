@@ -2,11 +2,11 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Diagnosis, Finding } from '../../src/doctor/types.ts';
+import type { Diagnosis, Finding } from '../../src/admin/doctor/types.ts';
+import { errorNameOf } from '../../src/common/protocol/error-codes.ts';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import * as batch from '../../src/common/records/record-batch.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
-import { errorNameOf } from '../../src/protocol/error-codes.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import * as batch from '../../src/records/record-batch.ts';
 import { createTempDir, removeTempDir } from './processes.ts';
 import { connectTo } from './raw-client.ts';
 import { committedValues, RawProducer } from './raw-transactions.ts';

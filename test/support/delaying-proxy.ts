@@ -5,15 +5,15 @@
  * Apache Kafka.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { SERVES_HTTP_CONFIG } from '../../src/base/client-ids.ts';
-import { FrameSplitter } from '../../src/network/frame-splitter.ts';
-import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
-import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { encodeResponse, readResponseHeader } from '../../src/protocol/header.ts';
-import { apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
-import * as messages from '../../src/protocol/messages/index.ts';
-import { Reader } from '../../src/protocol/reader.ts';
-import type { Fields, MessageSchema } from '../../src/protocol/schema.ts';
+import { SERVES_HTTP_CONFIG } from '../../src/common/base/client-ids.ts';
+import { FrameSplitter } from '../../src/common/network/frame-splitter.ts';
+import { ApiKey, apiNames } from '../../src/common/protocol/api-keys.ts';
+import { ErrorCode } from '../../src/common/protocol/error-codes.ts';
+import { encodeResponse, readResponseHeader } from '../../src/common/protocol/header.ts';
+import { apiVersionsResponse } from '../../src/common/protocol/messages/18-api-versions.ts';
+import * as messages from '../../src/common/protocol/messages/index.ts';
+import { Reader } from '../../src/common/protocol/reader.ts';
+import type { Fields, MessageSchema } from '../../src/common/protocol/schema.ts';
 
 type ApiName = keyof typeof ApiKey;
 

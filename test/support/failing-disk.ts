@@ -1,4 +1,4 @@
-import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
+import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/common/base/system/files/file-system.ts';
 import { withSlashes } from './system.ts';
 
 type Operation = 'read' | 'write';

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { afterAll, beforeAll } from 'vitest';
-import { type Clock, systemClock } from '../../src/base/clock.ts';
+import { type Clock, systemClock } from '../../src/common/base/clock.ts';
 import { ManualClock } from './clock.ts';
 
 /** Small against any timeout, so that a response on its way through the loopback interface arrives first. */

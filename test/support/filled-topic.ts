@@ -1,7 +1,7 @@
 /** Fills a topic with batches of a chosen shape. */
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { BatchBuilder } from '../../src/records/batch-builder.ts';
-import type { CodecName } from '../../src/records/compression.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { BatchBuilder } from '../../src/common/records/batch-builder.ts';
+import type { CodecName } from '../../src/common/records/compression.ts';
 import { connectTo } from './raw-client.ts';
 
 export interface FillOptions {

@@ -1,6 +1,9 @@
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
-import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import { joinGroupRequest, joinGroupResponse } from '../../src/common/protocol/messages/11-join-group.ts';
+import { syncGroupRequest, syncGroupResponse } from '../../src/common/protocol/messages/14-sync-group.ts';
 import type { KafkaConnection } from './raw-client.ts';
 import { until } from './wait.ts';
 

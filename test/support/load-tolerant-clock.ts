@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { type Clock, systemClock, type Timer } from '../../src/base/clock.ts';
+import { type Clock, systemClock, type Timer } from '../../src/common/base/clock.ts';
 
 // A test may install fake timers later.
 const { nodeTiming } = performance;

@@ -1,6 +1,6 @@
 /** Runs command lines in this process. The `ottla` of processes.ts starts a real process instead. */
-import type { ProcessIo, TerminalFlags } from '../../src/tools/framework/context.ts';
-import { runByName } from '../../src/tools/main.ts';
+import type { ProcessIo, TerminalFlags } from '../../src/cli/framework/context.ts';
+import { runByName } from '../../src/cli/main.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
 
 /** A string is split at spaces, without quoting. */

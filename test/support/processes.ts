@@ -19,7 +19,7 @@ function findRepository(): string {
 /** The repository's root directory. */
 export const repository = findRepository();
 /** The script that runs the released Apache Kafka 4.4.0: any of its tools, or a broker. */
-export const apacheKafka = join(repository, 'test/kafka/kafka');
+export const apacheKafka = join(repository, 'test/support/apache-kafka/kafka');
 
 export interface ProcessResult {
   readonly stdout: string;
@@ -91,7 +91,7 @@ process.on('exit', () => {
 /** Returns false when the process is no running broker. */
 async function requestBrokerStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
   const { runningNodes } = await import('../../src/instances/running-nodes.ts');
-  const { requestStop } = await import('../../src/base/system/processes/signals.ts');
+  const { requestStop } = await import('../../src/common/base/system/processes/signals.ts');
   const node = runningNodes(env).find((found) => found.pid === pid);
   if (node !== undefined) requestStop(node);
   return node !== undefined;

@@ -1,14 +1,17 @@
 /** A connection with a client id, and the requests that quotas apply to. It works with ottla and with Apache Kafka. */
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { type FetchRequestInput, fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
-import { createPartitionsRequest, createPartitionsResponse } from '../../src/protocol/messages/37-create-partitions.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { type FetchRequestInput, fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import { metadataRequest, metadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/common/protocol/messages/20-delete-topics.ts';
+import {
+  createPartitionsRequest,
+  createPartitionsResponse,
+} from '../../src/common/protocol/messages/37-create-partitions.ts';
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from '../../src/protocol/messages/49-alter-client-quotas.ts';
+} from '../../src/common/protocol/messages/49-alter-client-quotas.ts';
 import { batchOf } from './batches.ts';
 import type { KafkaConnection } from './raw-client.ts';
 

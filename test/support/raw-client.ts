@@ -3,14 +3,14 @@
  * versions.
  */
 import { connect, type Socket } from 'node:net';
-import { FrameSplitter } from '../../src/network/frame-splitter.ts';
-import { encodeRequest, readResponseHeader } from '../../src/protocol/header.ts';
-import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { Reader } from '../../src/protocol/reader.ts';
-import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
-import { BatchBuilder } from '../../src/records/batch-builder.ts';
-import { forEachRecord } from '../../src/records/record-cursor.ts';
+import { FrameSplitter } from '../../src/common/network/frame-splitter.ts';
+import { encodeRequest, readResponseHeader } from '../../src/common/protocol/header.ts';
+import { produceRequest, produceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import { Reader } from '../../src/common/protocol/reader.ts';
+import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/common/protocol/schema.ts';
+import { BatchBuilder } from '../../src/common/records/batch-builder.ts';
+import { forEachRecord } from '../../src/common/records/record-cursor.ts';
 
 interface PendingRequest {
   resolve(frame: Buffer): void;

@@ -3,12 +3,15 @@
  * bugs.
  */
 import { createHash, createHmac, type KeyObject, pbkdf2Sync, sign } from 'node:crypto';
-import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/common/protocol/messages/17-sasl-handshake.ts';
+import {
+  saslAuthenticateRequest,
+  saslAuthenticateResponse,
+} from '../../src/common/protocol/messages/36-sasl-authenticate.ts';
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from '../../src/protocol/messages/51-alter-user-scram-credentials.ts';
+} from '../../src/common/protocol/messages/51-alter-user-scram-credentials.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
 import { until } from './wait.ts';
 

@@ -1,17 +1,17 @@
 /**
  * A transactional producer and a read_committed consumer on the raw protocol. The producer retries nothing by itself.
  */
-import type { ExactInt64 } from '../../src/base/java/exact-int64.ts';
-import { ErrorCode, errorInfo } from '../../src/protocol/error-codes.ts';
-import type { ProduceResponse } from '../../src/protocol/messages/00-produce.ts';
-import type { FetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import type { OffsetFetchResponse } from '../../src/protocol/messages/09-offset-fetch.ts';
-import type { FindCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import type { InitProducerIdResponse } from '../../src/protocol/messages/22-init-producer-id.ts';
-import type { EndTxnResponse } from '../../src/protocol/messages/26-end-txn.ts';
-import type { DescribeTransactionsResponse } from '../../src/protocol/messages/65-describe-transactions.ts';
-import * as batch from '../../src/records/record-batch.ts';
-import { forEachRecord } from '../../src/records/record-cursor.ts';
+import type { ExactInt64 } from '../../src/common/base/java/exact-int64.ts';
+import { ErrorCode, errorInfo } from '../../src/common/protocol/error-codes.ts';
+import type { ProduceResponse } from '../../src/common/protocol/messages/00-produce.ts';
+import type { FetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import type { OffsetFetchResponse } from '../../src/common/protocol/messages/09-offset-fetch.ts';
+import type { FindCoordinatorResponse } from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import type { InitProducerIdResponse } from '../../src/common/protocol/messages/22-init-producer-id.ts';
+import type { EndTxnResponse } from '../../src/common/protocol/messages/26-end-txn.ts';
+import type { DescribeTransactionsResponse } from '../../src/common/protocol/messages/65-describe-transactions.ts';
+import * as batch from '../../src/common/records/record-batch.ts';
+import { forEachRecord } from '../../src/common/records/record-cursor.ts';
 import { batchOf } from './batches.ts';
 import { type Body, type RawRequest, sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';

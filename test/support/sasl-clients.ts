@@ -1,6 +1,6 @@
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { jaasConfig } from '../../src/security/setup/security-options.ts';
+import { jaasConfig } from '../../src/common/security/setup/security-options.ts';
 
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 

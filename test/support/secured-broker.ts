@@ -2,11 +2,14 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BrokerServer } from '../../src/broker/broker-server.ts';
-import { propertiesText } from '../../src/configs/properties.ts';
-import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
-import { tool as acls } from '../../src/tools/kafka/acls/command.ts';
+import { tool as acls } from '../../src/cli/kafka/acls/command.ts';
+import { propertiesText } from '../../src/common/configs/properties.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/common/protocol/messages/17-sasl-handshake.ts';
+import {
+  saslAuthenticateRequest,
+  saslAuthenticateResponse,
+} from '../../src/common/protocol/messages/36-sasl-authenticate.ts';
+import { BrokerServer } from '../../src/server/broker/broker-server.ts';
 import { createTempDir, removeTempDir } from './processes.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
 import { type CapturedOptions, type Runnable, runCaptured, type ToolResult } from './tool-io.ts';

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { join } from 'node:path';
-import { KafkaError } from '../../src/base/kafka-error.ts';
-import { systemRandom } from '../../src/base/random.ts';
 import { createAcls } from '../../src/client/admin/security/acls.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { propertiesText } from '../../src/configs/properties.ts';
+import { KafkaError } from '../../src/common/base/kafka-error.ts';
+import { systemRandom } from '../../src/common/base/random.ts';
+import { propertiesText } from '../../src/common/configs/properties.ts';
 import {
   AclOperation,
   AclPattern,
@@ -15,13 +15,13 @@ import {
   AclResource,
   type Operation,
   type ResourceType,
-} from '../../src/protocol/acls.ts';
+} from '../../src/common/protocol/acls.ts';
 import {
   type CertificateOptions,
   type CertifiedKey,
   createCa,
   issueCertificate,
-} from '../../src/security/certificates/certificates.ts';
+} from '../../src/common/security/certificates/certificates.ts';
 
 const certificateDefaults = { nowMs: Date.now(), random: systemRandom };
 export const AUTHORITY = createCa({ subject: 'CN=authority of tests', ...certificateDefaults });

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { DescribeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
+import type { DescribeConfigsResponse } from '../../src/common/protocol/messages/32-describe-configs.ts';
 import type { TestCluster } from './clusters.ts';
 import { sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { until } from './wait.ts';

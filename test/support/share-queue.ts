@@ -1,13 +1,16 @@
 /** A topic with a share group and its members, over the raw protocol. It works with ottla and with Apache Kafka. */
 
-import type { FetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import type { MetadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import type { FindCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import type { ShareFetchRequestInput, ShareFetchResponse } from '../../src/protocol/messages/78-share-fetch.ts';
-import { shareFetchRequest, shareFetchResponse } from '../../src/protocol/messages/78-share-fetch.ts';
-import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../src/protocol/messages/79-share-acknowledge.ts';
-import { forEachRecord } from '../../src/records/record-cursor.ts';
-import { AcknowledgeType } from '../../src/share/partition/acknowledgement.ts';
+import type { FetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
+import type { MetadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import type { FindCoordinatorResponse } from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import type { ShareFetchRequestInput, ShareFetchResponse } from '../../src/common/protocol/messages/78-share-fetch.ts';
+import { shareFetchRequest, shareFetchResponse } from '../../src/common/protocol/messages/78-share-fetch.ts';
+import {
+  shareAcknowledgeRequest,
+  shareAcknowledgeResponse,
+} from '../../src/common/protocol/messages/79-share-acknowledge.ts';
+import { forEachRecord } from '../../src/common/records/record-cursor.ts';
+import { AcknowledgeType } from '../../src/server/share/partition/acknowledgement.ts';
 import { keyedBatchOf } from './batches.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';
 import { type Body, type RawRequest, sendRawRequest, sendUntilSuccess } from './side-by-side.ts';

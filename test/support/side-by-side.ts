@@ -1,7 +1,7 @@
 /** Sends the same raw requests to ottla and to Apache Kafka, and compares the decoded responses field by field. */
 
 import { expect } from 'vitest';
-import { apis } from '../../src/protocol/messages/all.ts';
+import { apis } from '../../src/common/protocol/messages/all.ts';
 import { connectTo } from './raw-client.ts';
 import { until } from './wait.ts';
 

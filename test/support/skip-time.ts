@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
 
 /** Moves the time of the brokers of `brokers()` forward until the test ends, because `startBroker` takes no clock. No timer fires sooner. */
 export function skipTime(ms: number): void {

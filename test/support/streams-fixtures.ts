@@ -1,9 +1,9 @@
 /** Streams groups on a running broker or cluster of any kind, for tests of tools and data directories. */
 
-import type { MetadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import type { FindCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import type { JoinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
-import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
+import type { MetadataResponse } from '../../src/common/protocol/messages/03-metadata.ts';
+import type { FindCoordinatorResponse } from '../../src/common/protocol/messages/10-find-coordinator.ts';
+import type { JoinGroupResponse } from '../../src/common/protocol/messages/11-join-group.ts';
+import type { StreamsGroupHeartbeatResponse } from '../../src/common/protocol/messages/88-streams-group-heartbeat.ts';
 import { batchOf } from './batches.ts';
 import { sendRawRequest, sendUntilSuccess } from './side-by-side.ts';
 import { type Heartbeat, StreamThread, wordCount } from './streams.ts';

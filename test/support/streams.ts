@@ -3,7 +3,7 @@
 import type {
   StreamsGroupHeartbeatRequestInput,
   StreamsGroupHeartbeatResponse,
-} from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
+} from '../../src/common/protocol/messages/88-streams-group-heartbeat.ts';
 
 export type Heartbeat = StreamsGroupHeartbeatRequestInput;
 export type TopologyInput = NonNullable<Heartbeat['topology']>;

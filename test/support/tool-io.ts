@@ -1,11 +1,11 @@
 import { PassThrough, Readable } from 'node:stream';
-import type { Clock } from '../../src/base/clock.ts';
-import { type Random, seededRandom } from '../../src/base/random.ts';
-import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/tools/framework/context.ts';
-import type { CommandDeclaration } from '../../src/tools/framework/declaration.ts';
-import { runKafkaTool } from '../../src/tools/kafka/runner/run-tool.ts';
-import type { Tool } from '../../src/tools/kafka/runner/tool.ts';
-import { runByName } from '../../src/tools/main.ts';
+import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/cli/framework/context.ts';
+import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
+import { runKafkaTool } from '../../src/cli/kafka/runner/run-tool.ts';
+import type { Tool } from '../../src/cli/kafka/runner/tool.ts';
+import { runByName } from '../../src/cli/main.ts';
+import type { Clock } from '../../src/common/base/clock.ts';
+import { type Random, seededRandom } from '../../src/common/base/random.ts';
 import { loadTolerantClock } from './load-tolerant-clock.ts';
 
 /** Collects the output of a tool. */

@@ -8,7 +8,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
-import { runtimeDirectories } from '../../src/base/system/files/runtime-directory.ts';
+import { runtimeDirectories } from '../../src/common/base/system/files/runtime-directory.ts';
 import { registerNode } from '../../src/instances/running-nodes.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { ottla } from './ottla.ts';

@@ -2,12 +2,12 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { seededRandom } from '../../src/base/random.ts';
-import { planCluster } from '../../src/cluster/spec/plan.ts';
-import { nodeProperties } from '../../src/cluster/spec/server-properties.ts';
-import { dataDirsOf } from '../../src/configs/log-dirs.ts';
+import { seededRandom } from '../../src/common/base/random.ts';
+import { dataDirsOf } from '../../src/common/configs/log-dirs.ts';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { brokerProperties } from '../../src/instances/options/broker-options.ts';
+import { planCluster } from '../../src/local/cluster/spec/plan.ts';
+import { nodeProperties } from '../../src/local/cluster/spec/server-properties.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';
 import { TestIo } from '../support/tool-io.ts';
 

@@ -1,6 +1,6 @@
 /** Goal: the helpers for test suites wait for share groups and clear them, as they do with consumer groups. */
 import { expect, onTestFinished, test } from 'vitest';
-import { brokers } from '../broker/harness.ts';
+import { brokers } from '../server/broker/harness.ts';
 import { ShareQueue } from '../support/share-queue.ts';
 import { sendRawRequest, sendUntilSuccess } from '../support/side-by-side.ts';
 import { LONG_TIMEOUT } from '../support/wait.ts';

@@ -1,9 +1,9 @@
 /** Goal: startBroker does what the authors of a test suite expect. */
 import { existsSync } from 'node:fs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { fetchRequest, fetchResponse } from '../../src/common/protocol/messages/01-fetch.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { optionsAcceptedBy } from '../../src/node/options/table.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { readOptions } from '../../src/testing/options.ts';
 import { createKafka, DEFAULT_FETCH_WAIT } from '../support/kafkajs.ts';
 import { createTempDir, removeTempDir } from '../support/processes.ts';

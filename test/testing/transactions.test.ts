@@ -1,7 +1,7 @@
 /** Goal: markers, aborted records and open transactions do not confuse the helpers of startBroker. */
 
 import { expect, test } from 'vitest';
-import { brokers } from '../broker/harness.ts';
+import { brokers } from '../server/broker/harness.ts';
 import { coordinatorOf, RawProducer, stableOffset } from '../support/raw-transactions.ts';
 import { LONG_TIMEOUT } from '../support/wait.ts';
 

@@ -2,23 +2,23 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BROKER_TABLE, CLIENT_METRICS_TABLE, GROUP_TABLE } from '../../src/configs/config-tables.ts';
-import { documentationOf } from '../../src/configs/documentation/documentation.ts';
-import { reasonForNoEffect } from '../../src/configs/documentation/without-effect.ts';
-import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../src/configs/topic-configs.ts';
+import { BROKER_TABLE, CLIENT_METRICS_TABLE, GROUP_TABLE } from '../../src/common/configs/config-tables.ts';
+import { documentationOf } from '../../src/common/configs/documentation/documentation.ts';
+import { reasonForNoEffect } from '../../src/common/configs/documentation/without-effect.ts';
+import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../src/common/configs/topic-configs.ts';
 import { repository } from '../support/processes.ts';
 
 /** The code of a running node. The tables of configs and the checks of their values do not count as a use. */
 const FOLDERS = [
-  'broker',
-  'log',
-  'raft',
-  'metadata/controller',
-  'groups',
-  'share',
-  'transactions',
-  'security',
-  'network',
+  'server/broker',
+  'server/log',
+  'server/raft',
+  'server/metadata/controller',
+  'server/group-coordinator',
+  'server/share',
+  'server/transaction-coordinator',
+  'common/security',
+  'common/network',
 ];
 const sources = FOLDERS.map((folder) => join(repository, 'src', folder)).flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -6,7 +6,7 @@ import { repository } from '../support/processes.ts';
 import { projectFiles } from '../support/project-files.ts';
 
 /** The factory itself, and programs that stand for a user's code. */
-const EXEMPT = /^test\/(?:support\/kafkajs\.ts|releases\/|scenes\/applications\/)/;
+const EXEMPT = /^test\/(?:support\/kafkajs\.ts|e2e\/(?:releases|scenarios\/applications)\/)/;
 /** biome's noRestrictedImports would also reject imports of the type. */
 const IMPORTS_CLASS = /^import (?!type )[^;]*(?<!type )\bKafka\b[^;]* from 'kafkajs'/m;
 

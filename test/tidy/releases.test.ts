@@ -26,7 +26,7 @@ test('a commit id is recognized among other words', () => {
 });
 
 test('no page and no source file names a commit, except the table of releases', () => {
-  const sources = filesLike(/^(?:src|scripts|bench|bindings|\.ci|test\/releases)\//);
+  const sources = filesLike(/^(?:src|scripts|bench|bindings|\.ci|test\/e2e\/releases)\//);
   const found = [...PAGES, ...sources].flatMap((path) => commitIdsIn(read(path)).map((id) => `${path}: ${id}`));
   expect(found).toEqual(RELEASES.map(([, commit]) => `CHANGELOG.md: ${commit}`));
 });

@@ -1,13 +1,13 @@
 /** Goal: docs/reference/http.md lists exactly the public routes, and each route has the access rule of its mount. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
-import { testApiMount } from '../../src/control/http/mount.ts';
+import { systemClock } from '../../src/common/base/clock.ts';
 import { Router } from '../../src/http/router.ts';
 import { MOUNTS } from '../../src/node/http/mounts.ts';
 import { schemaRegistryMount } from '../../src/node/http/registry.ts';
-import type { WebUiContext } from '../../src/page/context.ts';
-import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
+import { CONTEXT_ROUTES, ROUTES } from '../../src/schema-registry/rest/routes.ts';
+import { testApiMount } from '../../src/services/test-api/http/mount.ts';
+import type { WebUiContext } from '../../src/services/web-ui/context.ts';
 
 const page = readFileSync(new URL('../../docs/reference/http.md', import.meta.url), 'utf8');
 
@@ -43,7 +43,7 @@ test('the page lists all routes but those below /_/', () => {
 });
 
 // `test-api` is a lower layer than `web-ui`, so these routes cannot use the web UI's code or context.
-test('src/control serves all routes below /ottla/v1', () => {
+test('src/services/test-api serves all routes below /ottla/v1', () => {
   const serving = MOUNTS.filter((mount) => routesOf(mount(context)).some((route) => route.includes(' /ottla/v1/')));
   expect(serving).toEqual([testApiMount]);
 });

@@ -11,7 +11,7 @@ const having = (pattern: RegExp): string[] =>
   FILES.filter((path) => pattern.test(readFileSync(join(repository, path), 'utf8')));
 
 test('the lists of the tiers name only test files that they can defer', () => {
-  const inProcess = FILES.filter((path) => !/^test\/(?:processes|foreign)\//.test(path));
+  const inProcess = FILES.filter((path) => !/^test\/e2e\/(?:processes|interop)\//.test(path));
   const others = FILES.filter(
     (path) => !inProcess.includes(path) && !/\/(?:smoke|strict-disk)\/|\.strict\./.test(path),
   );
@@ -22,13 +22,13 @@ test('the lists of the tiers name only test files that they can defer', () => {
 test('no in-process test needs another program', () => {
   const needing = having(/\bisMissing\(/);
   expect(needing.length).toBeGreaterThan(0);
-  expect(needing.filter((path) => !/^test\/(?:processes|foreign)\//.test(path))).toEqual([]);
+  expect(needing.filter((path) => !/^test\/e2e\/(?:processes|interop)\//.test(path))).toEqual([]);
 });
 
-test('only test/foreign runs Apache Kafka or a browser', () => {
-  const foreign = having(/\b(?:apacheKafk[a]|KafkaNod[e]|runJav[a]|startBrowse[r])\b/);
-  expect(foreign.length).toBeGreaterThan(0);
-  expect(foreign.filter((path) => !/^test\/foreign\/\w+\//.test(path))).toEqual([]);
+test('only test/e2e/interop runs Apache Kafka or a browser', () => {
+  const interop = having(/\b(?:apacheKafk[a]|KafkaNod[e]|runJav[a]|startBrowse[r])\b/);
+  expect(interop.length).toBeGreaterThan(0);
+  expect(interop.filter((path) => !/^test\/e2e\/interop\/\w+\//.test(path))).toEqual([]);
 });
 
 test("no test uses vitest's waits that give up after a second; `until` and `expect.poll` wait for a minute", () => {

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
+import { ALL_HANDLERS } from '../../src/server/broker/handlers/all-handlers.ts';
 
 test('a handler states only versions that both of its schemas have', () => {
   const beyond = ALL_HANDLERS.filter(({ versions: { min, max }, request, response }) =>
@@ -13,7 +13,7 @@ test('a handler states only versions that both of its schemas have', () => {
 });
 
 test('known-apis.ts has the versions of the handlers; --update writes them', async () => {
-  const path = fileURLToPath(new URL('../../src/tools/kafka/versions/known-apis.ts', import.meta.url));
+  const path = fileURLToPath(new URL('../../src/cli/kafka/versions/known-apis.ts', import.meta.url));
   const rows = ALL_HANDLERS.map(
     ({ apiKey, name, versions: { min, max }, listeners }) =>
       `  [${apiKey}, '${name}', ${min}, ${max}, ${listeners.includes('broker')}],\n`,

@@ -46,11 +46,11 @@ test('a release waits for every part of the full run', () => {
   expect(release['full']).toEqual({ uses: `./${FOLDER}/full.yml` });
   const [, named = ''] =
     /all_parts < <\(printf \S+ (.*) &&/.exec(readFileSync(join(repository, '.ci/run'), 'utf8')) ?? [];
-  const foreign = readdirSync(join(repository, 'test/foreign'), { withFileTypes: true }).filter((it) =>
+  const interop = readdirSync(join(repository, 'test/e2e/interop'), { withFileTypes: true }).filter((it) =>
     it.isDirectory(),
   );
   const parts = jobsOf(`${FOLDER}/full.yml`)['full']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
-  expect(parts?.sort()).toEqual([...named.split(' '), ...foreign.map(({ name }) => name)].sort());
+  expect(parts?.sort()).toEqual([...named.split(' '), ...interop.map(({ name }) => name)].sort());
 });
 
 test('npm gets a staged version, because it refuses a direct one from tokens and new trusted publishers', () => {

@@ -1,3 +1,3 @@
-"""These tests run against the installed wheel; test/foreign/packages/pytest.test.ts prepares that."""
+"""These tests run against the installed wheel; test/e2e/interop/packages/pytest.test.ts prepares that."""
 
 pytest_plugins = ["pytester"]

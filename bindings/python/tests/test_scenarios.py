@@ -1,4 +1,4 @@
-"""Goal: the public methods pass test/control/scenarios.json, on one broker and on three."""
+"""Goal: the public methods pass test/services/test-api/scenarios.json, on one broker and on three."""
 
 import base64
 import contextlib

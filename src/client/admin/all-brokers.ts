@@ -1,4 +1,4 @@
-import type { Timer } from '../../base/clock.ts';
+import type { Timer } from '../../common/base/clock.ts';
 import type { KafkaClient } from '../client.ts';
 import { isSnapshotMode } from './snapshot.ts';
 

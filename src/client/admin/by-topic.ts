@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import type { TopicPartition } from '../types.ts';
 
 /** Groups items by a key, in the order in which keys first appear. Node 20 has no `Map.groupBy`. */

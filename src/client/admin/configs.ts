@@ -1,14 +1,14 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
-import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { errorOf, namedError, throwIfError } from '../../common/network/errors.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../common/protocol/messages/32-describe-configs.ts';
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
-} from '../../protocol/messages/44-incremental-alter-configs.ts';
+} from '../../common/protocol/messages/44-incremental-alter-configs.ts';
 import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
-} from '../../protocol/messages/74-list-config-resources.ts';
+} from '../../common/protocol/messages/74-list-config-resources.ts';
 import type { KafkaClient, NodeChoice } from '../client.ts';
 import { resultOf } from '../results.ts';
 import type { CallOptions, ChangeOptions } from '../types.ts';

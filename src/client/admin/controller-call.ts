@@ -1,6 +1,6 @@
-import { namedError } from '../../network/errors.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import type { DecodedFields, Fields } from '../../protocol/schema.ts';
+import { namedError } from '../../common/network/errors.ts';
+import { ErrorCode } from '../../common/protocol/error-codes.ts';
+import type { DecodedFields, Fields } from '../../common/protocol/schema.ts';
 import type { KafkaClient, RequestCall } from '../client.ts';
 
 type ControllerCall<Q extends Fields, P extends Fields> = Omit<RequestCall<Q, P>, 'node'> & {

@@ -1,6 +1,9 @@
-import type { ExactInt64 } from '../../base/java/exact-int64.ts';
-import { asNonRetriable, errorOf, namedError } from '../../network/errors.ts';
-import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
+import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { asNonRetriable, errorOf, namedError } from '../../common/network/errors.ts';
+import {
+  describeProducersRequest,
+  describeProducersResponse,
+} from '../../common/protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
 import { callLeaders } from '../lookups.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';

@@ -3,7 +3,7 @@
  * brokers, leaders and coordinators of earlier responses. Other clients look them up for each call, as Kafka's Admin
  * client does.
  */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import type { KafkaClient } from '../client.ts';
 
 interface Snapshot {

@@ -1,12 +1,18 @@
-import type { ExactInt64 } from '../../base/java/exact-int64.ts';
-import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
-import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
+import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { errorOf, namedError, throwIfError } from '../../common/network/errors.ts';
+import { initProducerIdRequest, initProducerIdResponse } from '../../common/protocol/messages/22-init-producer-id.ts';
+import {
+  writeTxnMarkersRequest,
+  writeTxnMarkersResponse,
+} from '../../common/protocol/messages/27-write-txn-markers.ts';
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
-} from '../../protocol/messages/65-describe-transactions.ts';
-import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
+} from '../../common/protocol/messages/65-describe-transactions.ts';
+import {
+  listTransactionsRequest,
+  listTransactionsResponse,
+} from '../../common/protocol/messages/66-list-transactions.ts';
 import type { KafkaClient } from '../client.ts';
 import { callCoordinators, callLeaders } from '../lookups.ts';
 import { resultOf } from '../results.ts';

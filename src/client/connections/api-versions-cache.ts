@@ -2,9 +2,9 @@
  * Caches which version of ApiVersions the brokers accept, so that an old or strict cluster costs extra round trips only
  * once.
  */
-import { PeerError } from '../../network/errors.ts';
-import { hostPortText } from '../../network/tunnels.ts';
-import { apiVersionsRequest } from '../../protocol/messages/18-api-versions.ts';
+import { PeerError } from '../../common/network/errors.ts';
+import { hostPortText } from '../../common/network/tunnels.ts';
+import { apiVersionsRequest } from '../../common/protocol/messages/18-api-versions.ts';
 import type { NodeAddress } from '../environment.ts';
 
 /** The oldest version that has the client's software name (KIP-511) and the broker's features. */

@@ -1,9 +1,9 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { maskSecrets } from '../../base/text/secret-names.ts';
-import type { Node } from '../../network/connection.ts';
-import { configError } from '../../network/errors.ts';
-import { type Tunnel, tunnelTo } from '../../network/tunnels.ts';
+import { maskSecrets } from '../../common/base/text/secret-names.ts';
+import type { Node } from '../../common/network/connection.ts';
+import { configError } from '../../common/network/errors.ts';
+import { type Tunnel, tunnelTo } from '../../common/network/tunnels.ts';
 import type { ClientLogger } from '../environment.ts';
 
 const HOST_PORT = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+)$/;

@@ -1,11 +1,11 @@
 /** Finds out whether the address of a broker leads to that broker. Metadata does not say who has sent it. */
-import { safeLine } from '../../base/text/escape.ts';
-import type { Connection, Node } from '../../network/connection.ts';
-import { FIRST_VERSION_WITH_NODE_ID, softwareFields } from '../../network/negotiation.ts';
-import { hostPortText, type Tunnel, tunnelText, tunnelTo } from '../../network/tunnels.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
-import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import type { Connection, Node } from '../../common/network/connection.ts';
+import { FIRST_VERSION_WITH_NODE_ID, softwareFields } from '../../common/network/negotiation.ts';
+import { hostPortText, type Tunnel, tunnelText, tunnelTo } from '../../common/network/tunnels.ts';
+import { ErrorCode } from '../../common/protocol/error-codes.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../common/protocol/messages/18-api-versions.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../common/protocol/messages/32-describe-configs.ts';
 import type { ClusterMetadata } from '../metadata.ts';
 
 const BROKER_RESOURCE = 4;

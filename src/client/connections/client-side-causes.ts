@@ -1,6 +1,6 @@
 /** The causes of a wait that only the client can know, because the cluster is healthy: a wrong tunnel, or a quota. */
-import { PeerError } from '../../network/errors.ts';
-import { tunnelTo } from '../../network/tunnels.ts';
+import { PeerError } from '../../common/network/errors.ts';
+import { tunnelTo } from '../../common/network/tunnels.ts';
 import type { KafkaClient } from '../client.ts';
 import type { Wait } from '../waits.ts';
 import { routeText, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';

@@ -7,18 +7,18 @@
  * port's owner is first looked up in the instance registry.
  */
 
-import type { KafkaError } from '../../base/kafka-error.ts';
-import { ZERO_UUID } from '../../base/uuid.ts';
-import type { Connection, Node, PeerCheck } from '../../network/connection.ts';
-import { PeerError } from '../../network/errors.ts';
-import { hostPortText } from '../../network/tunnels.ts';
-import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
-import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts';
+import type { KafkaError } from '../../common/base/kafka-error.ts';
+import { ZERO_UUID } from '../../common/base/uuid.ts';
+import type { Connection, Node, PeerCheck } from '../../common/network/connection.ts';
+import { PeerError } from '../../common/network/errors.ts';
+import { hostPortText } from '../../common/network/tunnels.ts';
+import { metadataRequest, metadataResponse } from '../../common/protocol/messages/03-metadata.ts';
+import { describeClusterRequest, describeClusterResponse } from '../../common/protocol/messages/60-describe-cluster.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { NodeAddress } from '../environment.ts';
 import { describeMutation } from '../read-only.ts';
-import type { ReachabilityTracker } from './reachability-tracker.ts';
 import { ApiVersionsCache } from './api-versions-cache.ts';
+import type { ReachabilityTracker } from './reachability-tracker.ts';
 
 /** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster responds. */
 export const CLUSTER_CHECK_SETTING = 'metadata.cluster.check.enable';

@@ -1,5 +1,5 @@
-import type { KafkaError } from '../../base/kafka-error.ts';
-import type { Connection, Node } from '../../network/connection.ts';
+import type { KafkaError } from '../../common/base/kafka-error.ts';
+import type { Connection, Node } from '../../common/network/connection.ts';
 import type { NodeAddress } from '../environment.ts';
 
 export type SuspectedCause = 'TLS' | 'login' | 'certificate';

@@ -1,6 +1,6 @@
-import type { Connection } from '../../network/connection.ts';
-import { throwIfError } from '../../network/errors.ts';
-import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts';
+import type { Connection } from '../../common/network/connection.ts';
+import { throwIfError } from '../../common/network/errors.ts';
+import { describeClusterRequest, describeClusterResponse } from '../../common/protocol/messages/60-describe-cluster.ts';
 import type { KafkaClient } from '../client.ts';
 import { CONTROLLER_ENDPOINT } from './cluster-guard.ts';
 

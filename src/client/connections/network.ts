@@ -1,6 +1,6 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { withTimeout } from '../../base/waiting/deadline.ts';
-import { type Connection, type Node, unresponsivePeerError } from '../../network/connection.ts';
+import { withTimeout } from '../../common/base/async/deadline.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { type Connection, type Node, unresponsivePeerError } from '../../common/network/connection.ts';
 import {
   asNonRetriable,
   closedError,
@@ -9,12 +9,11 @@ import {
   isRetriable,
   PeerError,
   withReason,
-} from '../../network/errors.ts';
+} from '../../common/network/errors.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, ConnectionEvent } from '../environment.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
-import { connectFailureText, unreachableError } from './reachability-tracker.ts';
 import {
   type ClusterGuard,
   type ClusterIdentity,
@@ -22,9 +21,15 @@ import {
   fetchClusterIdentity,
   reportsClusterId,
 } from './cluster-guard.ts';
-import { isSameAddress, type NodeConnectionState, newConnectionState, type SuspectedCause } from './connection-state.ts';
+import {
+  isSameAddress,
+  type NodeConnectionState,
+  newConnectionState,
+  type SuspectedCause,
+} from './connection-state.ts';
 import type { ConnectAttempt } from './open-connection.ts';
 import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
+import { connectFailureText, unreachableError } from './reachability-tracker.ts';
 import { Throttle } from './throttle.ts';
 
 /**
@@ -374,7 +379,7 @@ export class Network {
     cause: SuspectedCause,
     attempt: ConnectAttempt,
   ): Promise<void> {
-    const { detectSaslRequired, detectTlsMismatch } = await import('../refusals/listener-probe.ts');
+    const { detectSaslRequired, detectTlsMismatch } = await import('../diagnostics/listener-probe.ts');
     if (attempt.signal.aborted) return;
     state.suspectedCause = undefined;
     if (cause === 'certificate') {

@@ -1,18 +1,18 @@
 import { connect as connectTcp, isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { Connection, type Node } from '../../network/connection.ts';
-import { KEEP_ALIVE, sharedReadBuffer } from '../../network/connector.ts';
-import { closedError, disconnectError, isRetriable } from '../../network/errors.ts';
-import { reusingAllocator } from '../../network/frame-splitter.ts';
-import { negotiateVersions } from '../../network/negotiation.ts';
-import { Pacer, stallsOnBufferedRequests } from '../../network/pacer.ts';
-import { serverNameOf, tunnelTo } from '../../network/tunnels.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { Connection, type Node } from '../../common/network/connection.ts';
+import { KEEP_ALIVE, sharedReadBuffer } from '../../common/network/connector.ts';
+import { closedError, disconnectError, isRetriable } from '../../common/network/errors.ts';
+import { reusingAllocator } from '../../common/network/frame-splitter.ts';
+import { negotiateVersions } from '../../common/network/negotiation.ts';
+import { Pacer, stallsOnBufferedRequests } from '../../common/network/pacer.ts';
+import { serverNameOf, tunnelTo } from '../../common/network/tunnels.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
-import { CONNECTION_REFUSED, connectFailureText } from './reachability-tracker.ts';
-import { addressText, resolveHost } from './bootstrap.ts';
 import { ApiVersionsCache, fallbackVersion } from './api-versions-cache.ts';
+import { addressText, resolveHost } from './bootstrap.ts';
+import { CONNECTION_REFUSED, connectFailureText } from './reachability-tracker.ts';
 
 /** True for a failure that a retry cannot fix: a wrong password, an unknown certificate, a mechanism that is not enabled. */
 export function isAuthenticationFailure(error: unknown): error is KafkaError {
@@ -117,7 +117,7 @@ export async function openConnection(
     if (negotiationError !== undefined) throw negotiationError;
     versionCache.record(node, connection.versions.requestVersion);
     if (saslConfig !== undefined) {
-      const { authenticate } = await import('../../network/login/sasl.ts');
+      const { authenticate } = await import('../../common/network/sasl/sasl.ts');
       await authenticate(connection, saslConfig, config.requestTimeoutMs, environment);
     }
   } catch (error) {
@@ -138,7 +138,7 @@ export async function openConnection(
 /** With TLS 1.3, a broker rejects the client's certificate only after the handshake. */
 async function tlsFailureIn(error: KafkaError | undefined, config: ClientConfig): Promise<KafkaError | undefined> {
   if (error === undefined || !config.securityProtocol.endsWith('SSL')) return undefined;
-  return (await import('../../network/tls/handshake.ts')).lateHandshakeError(error);
+  return (await import('../../common/network/tls/handshake.ts')).lateHandshakeError(error);
 }
 
 function logFailedAuthentication(
@@ -196,7 +196,7 @@ async function connectToAny(
       const connected = socket;
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (isPlain) return { socket, address };
-      const { startTls } = await import('../../network/tls/handshake.ts');
+      const { startTls } = await import('../../common/network/tls/handshake.ts');
       const serverName = node.id < 0 ? serverNameOf(config.tunnels, node) : node.host;
       const secure = await startTls(socket, serverName, config.values, setupTimeoutMs, environment.clock);
       if (config.usesClientCertificate) config.clientCertificate ??= secure.getX509Certificate();

@@ -1,7 +1,7 @@
-import type { Connection, Node } from '../../network/connection.ts';
-import { disconnectError, hasReason, type PeerError } from '../../network/errors.ts';
-import { FIRST_VERSION_WITH_NODE_ID } from '../../network/negotiation.ts';
-import { tunnelTo } from '../../network/tunnels.ts';
+import type { Connection, Node } from '../../common/network/connection.ts';
+import { disconnectError, hasReason, type PeerError } from '../../common/network/errors.ts';
+import { FIRST_VERSION_WITH_NODE_ID } from '../../common/network/negotiation.ts';
+import { tunnelTo } from '../../common/network/tunnels.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import type { ClusterMetadata } from '../metadata.ts';

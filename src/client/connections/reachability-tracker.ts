@@ -5,12 +5,12 @@
  */
 
 import { connect } from 'node:net';
-import type { Clock } from '../../base/clock.ts';
-import { safeLine } from '../../base/text/escape.ts';
-import { withTimeout } from '../../base/waiting/deadline.ts';
-import { connectError } from '../../network/addresses.ts';
-import { asNonRetriable, type ClientError, disconnectError, withReason } from '../../network/errors.ts';
-import { hostPortText, type Tunnel, tunnelTo } from '../../network/tunnels.ts';
+import { withTimeout } from '../../common/base/async/deadline.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import { connectError } from '../../common/network/addresses.ts';
+import { asNonRetriable, type ClientError, disconnectError, withReason } from '../../common/network/errors.ts';
+import { hostPortText, type Tunnel, tunnelTo } from '../../common/network/tunnels.ts';
 import type { NodeAddress } from '../environment.ts';
 import { resolveHost } from './bootstrap.ts';
 import { isSameAddress } from './connection-state.ts';

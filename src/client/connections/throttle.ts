@@ -2,9 +2,9 @@
  * Tracks the throttle times of a client that exceeds a quota (KIP-219). A broker that throttles is alive, so ottla
  * waits for it.
  */
-import type { Clock } from '../../base/clock.ts';
-import { safeLine } from '../../base/text/escape.ts';
-import type { Node } from '../../network/connection.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import type { Node } from '../../common/network/connection.ts';
 import type { ClientConfig } from '../client-config.ts';
 
 /** A response does not say which quota applies. `request_percentage` applies to every API. */

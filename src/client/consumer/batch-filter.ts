@@ -1,6 +1,6 @@
-import type { ExactInt64 } from '../../base/java/exact-int64.ts';
-import * as batch from '../../records/record-batch.ts';
-import { RecordCursor } from '../../records/record-cursor.ts';
+import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import * as batch from '../../common/records/record-batch.ts';
+import { RecordCursor } from '../../common/records/record-cursor.ts';
 
 export interface AbortedTransaction {
   readonly producerId: ExactInt64;

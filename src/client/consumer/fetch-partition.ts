@@ -1,10 +1,10 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
-import type { Node } from '../../network/connection.ts';
-import type { FetchTarget } from '../../network/fetch-session.ts';
-import { hasLegacyMessages, upConvertLegacyMessages } from '../../records/legacy-messages.ts';
-import * as batch from '../../records/record-batch.ts';
-import { RecordCursor } from '../../records/record-cursor.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { type Uuid, ZERO_UUID } from '../../common/base/uuid.ts';
+import type { Node } from '../../common/network/connection.ts';
+import type { FetchTarget } from '../../common/network/fetch-session.ts';
+import { hasLegacyMessages, upConvertLegacyMessages } from '../../common/records/legacy-messages.ts';
+import * as batch from '../../common/records/record-batch.ts';
+import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';
 import { partitionName, type TopicPartition } from '../types.ts';
 import { type AbortedTransaction, BatchFilter } from './batch-filter.ts';

@@ -1,5 +1,5 @@
-import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import { RecordCursor } from '../../records/record-cursor.ts';
+import { EMPTY_BUFFER } from '../../common/base/bytes.ts';
+import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { ReadRecord, RecordHeader } from '../record-json.ts';
 
 /** The byte range of a key or value in a buffer. `length` is -1 for null. */

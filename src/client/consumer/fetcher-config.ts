@@ -1,4 +1,4 @@
-import { parseIsoDuration } from '../../base/text/durations.ts';
+import { parseIsoDuration } from '../../common/base/text/durations.ts';
 import type { ConfigDefinitions, ConfigValues } from '../config-parser.ts';
 import { invalidValueError } from '../config-parser.ts';
 import type { ClientEnvironment } from '../environment.ts';

@@ -1,12 +1,12 @@
-import type { Timer } from '../../base/clock.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { ZERO_UUID } from '../../base/uuid.ts';
-import type { Connection, Node } from '../../network/connection.ts';
-import { errorOf, isRetriable } from '../../network/errors.ts';
-import { type FetchPosition, FetchSession, type FetchTarget } from '../../network/fetch-session.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
+import type { Timer } from '../../common/base/clock.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { ZERO_UUID } from '../../common/base/uuid.ts';
+import type { Connection, Node } from '../../common/network/connection.ts';
+import { errorOf, isRetriable } from '../../common/network/errors.ts';
+import { type FetchPosition, FetchSession, type FetchTarget } from '../../common/network/fetch-session.ts';
+import { ErrorCode } from '../../common/protocol/error-codes.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
 import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
@@ -31,7 +31,7 @@ import { PartitionErrors } from './partition-errors.ts';
 import { PendingError } from './pending-error.ts';
 import { PositionLookup } from './position-lookup.ts';
 
-export type { RecordCursor } from '../../records/record-cursor.ts';
+export type { RecordCursor } from '../../common/records/record-cursor.ts';
 
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 

@@ -1,6 +1,6 @@
-import { isRetriable } from '../../network/errors.ts';
+import { isRetriable } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
-import { checkTopicsAllowed } from '../refusals/authorization-errors.ts';
+import { checkTopicsAllowed } from '../diagnostics/authorization-errors.ts';
 import type { TopicPartition } from '../types.ts';
 
 export interface RefreshListener {

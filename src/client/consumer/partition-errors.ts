@@ -1,7 +1,7 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { ClientError } from '../../network/errors.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { ClientError } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
-import { topicAuthorizationError } from '../refusals/authorization-errors.ts';
+import { topicAuthorizationError } from '../diagnostics/authorization-errors.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherOptions } from './fetcher-config.ts';
 

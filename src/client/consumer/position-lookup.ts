@@ -1,8 +1,8 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { ClientError, isRetriable } from '../../network/errors.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { ClientError, isRetriable } from '../../common/network/errors.ts';
 import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
-import { withDeniedTopic } from '../refusals/authorization-errors.ts';
+import { withDeniedTopic } from '../diagnostics/authorization-errors.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 

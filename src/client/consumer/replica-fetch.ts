@@ -1,5 +1,5 @@
-import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
-import * as batch from '../../records/record-batch.ts';
+import { fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
+import * as batch from '../../common/records/record-batch.ts';
 import { byTopic } from '../admin/by-topic.ts';
 import type { KafkaClient } from '../client.ts';
 import { partitionName, type TopicPartition, type Uuid } from '../types.ts';

@@ -1,7 +1,7 @@
-import type { ExactInt64 } from '../../base/java/exact-int64.ts';
-import { BatchBuilder } from '../../records/batch-builder.ts';
-import { incrementSequence, setProducer, writeCrc } from '../../records/record-batch.ts';
-import { RecordCursor } from '../../records/record-cursor.ts';
+import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
+import { BatchBuilder } from '../../common/records/batch-builder.ts';
+import { incrementSequence, setProducer, writeCrc } from '../../common/records/record-batch.ts';
+import { RecordCursor } from '../../common/records/record-cursor.ts';
 import { Wait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
 

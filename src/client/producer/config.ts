@@ -1,5 +1,5 @@
-import { configError } from '../../network/errors.ts';
-import type { CodecName } from '../../records/compression.ts';
+import { configError } from '../../common/network/errors.ts';
+import type { CodecName } from '../../common/records/compression.ts';
 import { type ConfigDefinitions, type ConfigValues, invalidValueError } from '../config-parser.ts';
 import { type KeyHash, LIBRDKAFKA_PARTITIONERS } from './librdkafka-partitioners.ts';
 

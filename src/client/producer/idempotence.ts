@@ -3,9 +3,9 @@
  *
  * A partition's first batch is sent alone, because a broker accepts any sequence number from a new producer.
  */
-import { KafkaError } from '../../base/kafka-error.ts';
-import { throwIfError } from '../../network/errors.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { throwIfError } from '../../common/network/errors.ts';
+import { initProducerIdRequest, initProducerIdResponse } from '../../common/protocol/messages/22-init-producer-id.ts';
 import type { KafkaClient } from '../client.ts';
 import type { PartitionQueue, ProducerBatch, ProducerIdAndEpoch } from './batch.ts';
 import type { ProducerConfig } from './config.ts';

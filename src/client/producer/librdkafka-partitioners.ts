@@ -1,5 +1,5 @@
 /** The partitioners of librdkafka, by the values of its `partitioner` setting. */
-import { loadDependency } from '../../base/system/dependencies.ts';
+import { loadDependency } from '../../common/base/system/dependencies.ts';
 import { murmur2 } from './partitioner.ts';
 
 /** Returns a number from 0 whose remainder is the partition; undefined when any partition will do. */

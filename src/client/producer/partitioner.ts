@@ -1,4 +1,4 @@
-import type { Random } from '../../base/random.ts';
+import type { Random } from '../../common/base/random.ts';
 import type { ProducerConfig } from './config.ts';
 
 /**

@@ -1,9 +1,9 @@
-import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import type { Timer } from '../../base/clock.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { namedError } from '../../network/errors.ts';
-import { type HeaderToWrite, NO_HEADERS } from '../../records/batch-builder.ts';
-import type { RecordCursor } from '../../records/record-cursor.ts';
+import { EMPTY_BUFFER } from '../../common/base/bytes.ts';
+import type { Timer } from '../../common/base/clock.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { namedError } from '../../common/network/errors.ts';
+import { type HeaderToWrite, NO_HEADERS } from '../../common/records/batch-builder.ts';
+import type { RecordCursor } from '../../common/records/record-cursor.ts';
 import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import { throwIfReadOnly } from '../read-only.ts';

@@ -1,8 +1,8 @@
 /** The size of a record before it is encoded, and the producer's limits for it. */
-import { namedError } from '../../network/errors.ts';
-import { BatchBuilder, type HeaderToWrite } from '../../records/batch-builder.ts';
-import { BATCH_HEADER_SIZE } from '../../records/record-batch.ts';
-import { sizeOfVarint } from '../../records/varint.ts';
+import { namedError } from '../../common/network/errors.ts';
+import { BatchBuilder, type HeaderToWrite } from '../../common/records/batch-builder.ts';
+import { BATCH_HEADER_SIZE } from '../../common/records/record-batch.ts';
+import { sizeOfVarint } from '../../common/records/varint.ts';
 import type { ProducerConfig } from './config.ts';
 
 const HEADER_OVERHEAD = 20;

@@ -1,13 +1,13 @@
-import type { Timer } from '../../base/clock.ts';
-import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { ZERO_UUID } from '../../base/uuid.ts';
-import type { Connection, Node } from '../../network/connection.ts';
-import { errorOf, isRetriable, isStaleMetadata, timeoutError } from '../../network/errors.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { type ProduceResponse, produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
+import type { Timer } from '../../common/base/clock.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { ZERO_UUID } from '../../common/base/uuid.ts';
+import type { Connection, Node } from '../../common/network/connection.ts';
+import { errorOf, isRetriable, isStaleMetadata, timeoutError } from '../../common/network/errors.ts';
+import { ErrorCode } from '../../common/protocol/error-codes.ts';
+import { type ProduceResponse, produceRequest, produceResponse } from '../../common/protocol/messages/00-produce.ts';
 import type { KafkaClient } from '../client.ts';
-import { withDeniedTopic } from '../refusals/authorization-errors.ts';
+import { withDeniedTopic } from '../diagnostics/authorization-errors.ts';
 import {
   type PartitionQueue,
   POSSIBLY_PERSISTED_ERRORS,

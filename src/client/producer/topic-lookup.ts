@@ -1,7 +1,7 @@
-import type { KafkaError } from '../../base/kafka-error.ts';
-import { errorOf, isRetriable, namedError } from '../../network/errors.ts';
+import type { KafkaError } from '../../common/base/kafka-error.ts';
+import { errorOf, isRetriable, namedError } from '../../common/network/errors.ts';
 import type { KafkaClient } from '../client.ts';
-import { withDeniedTopic } from '../refusals/authorization-errors.ts';
+import { withDeniedTopic } from '../diagnostics/authorization-errors.ts';
 import type { ProducerSender } from './sender.ts';
 
 /** Loads the metadata of a topic until it has partitions, and returns their number. */

@@ -1,12 +1,12 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { ClientError, isRetriable, namedError, serverError } from '../../network/errors.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { ClientError, isRetriable, namedError, serverError } from '../../common/network/errors.ts';
+import { ErrorCode } from '../../common/protocol/error-codes.ts';
+import { initProducerIdRequest, initProducerIdResponse } from '../../common/protocol/messages/22-init-producer-id.ts';
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
-} from '../../protocol/messages/24-add-partitions-to-txn.ts';
-import { endTxnRequest, endTxnResponse } from '../../protocol/messages/26-end-txn.ts';
+} from '../../common/protocol/messages/24-add-partitions-to-txn.ts';
+import { endTxnRequest, endTxnResponse } from '../../common/protocol/messages/26-end-txn.ts';
 import { partitionsByTopic } from '../admin/by-topic.ts';
 import type { KafkaClient } from '../client.ts';
 import { Coordinator } from '../consumer/group/coordinator.ts';

@@ -1,11 +1,11 @@
 /** Resolves a command line with `--name` or `--detach` to a broker: its name, directory, port and options. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
-import { suggestedCommand } from '../../base/text/suggested-command.ts';
-import { isFree } from '../../cluster/spec/ports.ts';
-import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../configs/log-dirs.ts';
-import { listOf } from '../../configs/properties.ts';
+import { defaultDirectory, NO_HOME_TEXT } from '../../common/base/system/files/user-directories.ts';
+import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
+import { logDirsText, metaPropertiesIn, resolveLogDirs } from '../../common/configs/log-dirs.ts';
+import { listOf } from '../../common/configs/properties.ts';
+import { isFree } from '../../local/cluster/spec/ports.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejectionError } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';

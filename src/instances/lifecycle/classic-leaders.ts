@@ -1,6 +1,6 @@
 import { KafkaClient } from '../../client/index.ts';
-import { electPreferredLeaders } from '../../cluster/leaders.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
+import { readPropertiesFile } from '../../common/configs/properties.ts';
+import { electPreferredLeaders } from '../../local/cluster/leaders.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode } from '../instance.ts';
 import { localInstances } from '../instances.ts';

@@ -1,9 +1,9 @@
 /** Validates and starts the nodes of an existing cluster or compose project. */
-import { settleAll } from '../../base/waiting/settle-all.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import type { ClusterSpec, NodeSpec } from '../../cluster/layout.ts';
-import { portsOf } from '../../cluster/layout.ts';
-import { isNodeResponsive } from '../../cluster/readiness.ts';
+import { settleAll } from '../../common/base/async/settle-all.ts';
+import { Cluster } from '../../local/cluster/cluster.ts';
+import type { ClusterSpec, NodeSpec } from '../../local/cluster/layout.ts';
+import { portsOf } from '../../local/cluster/layout.ts';
+import { isNodeResponsive } from '../../local/cluster/readiness.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import type { LocalCluster, LocalInstance } from '../instance.ts';

@@ -1,9 +1,13 @@
 /** Writes the seed of a local cluster whose nodes have just been started, and resumes an interrupted one. */
-import type { Cluster } from '../../cluster/cluster.ts';
-import { ClusterNodes } from '../../cluster/node-control.ts';
-import { launcherProperties, launcherServers } from '../../cluster/security/access.ts';
-import { launchedTestCluster } from '../../control/launched-test-cluster.ts';
-import { hasPendingMarker, interruptedMessage, readPendingMarker } from '../../control/seeds/keeping/pending.ts';
+import type { Cluster } from '../../local/cluster/cluster.ts';
+import { ClusterNodes } from '../../local/cluster/node-control.ts';
+import { launcherProperties, launcherServers } from '../../local/cluster/security/access.ts';
+import { launchedTestCluster } from '../../services/test-api/launched-test-cluster.ts';
+import {
+  hasPendingMarker,
+  interruptedMessage,
+  readPendingMarker,
+} from '../../services/test-api/seeds/store/pending.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type StartSeed, writeStartSeed } from './start-seed.ts';
 

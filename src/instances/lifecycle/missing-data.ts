@@ -1,8 +1,8 @@
 /** Prepares the start of an instance whose data directory was deleted, renamed or unmounted. */
 import { existsSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { dataHome } from '../../base/system/files/runtime-directory.ts';
-import { safeLine } from '../../base/text/escape.ts';
+import { dataHome } from '../../common/base/system/files/runtime-directory.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
 import { isZooKeeperNode } from '../../instances/classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
 import { rejectionError } from '../error.ts';

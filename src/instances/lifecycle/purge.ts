@@ -1,11 +1,11 @@
 /** Removes an instance: its processes, ottla's files and its records. It needs no free space, and no readable options. */
 import { existsSync } from 'node:fs';
-import { FileInUseError } from '../../base/system/files/file-lock.ts';
-import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { knownTopics } from '../../base/system/files/own-partitions.ts';
-import { removeDataDir } from '../../base/system/files/safe-removal.ts';
-import { settleAll } from '../../base/waiting/settle-all.ts';
-import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
+import { settleAll } from '../../common/base/async/settle-all.ts';
+import { FileInUseError } from '../../common/base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
+import { knownTopics } from '../../common/base/system/files/own-partitions.ts';
+import { removeDataDir } from '../../common/base/system/files/safe-removal.ts';
+import { ClusterError, ClusterLayout } from '../../local/cluster/layout.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { clustersOf } from '../instance.ts';

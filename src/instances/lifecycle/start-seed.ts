@@ -1,8 +1,8 @@
 /** The option `--seed` of the commands that start brokers. */
-import { safeLine } from '../../base/text/escape.ts';
-import { hasPendingMarker } from '../../control/seeds/keeping/pending.ts';
-import type { SeedSource } from '../../control/seeds/source.ts';
-import type { TestCluster } from '../../control/test-cluster.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import type { SeedSource } from '../../services/test-api/seeds/source.ts';
+import { hasPendingMarker } from '../../services/test-api/seeds/store/pending.ts';
+import type { TestCluster } from '../../services/test-api/test-cluster.ts';
 import type { LifecycleContext } from '../context.ts';
 
 export interface StartSeed {
@@ -21,7 +21,7 @@ export async function writeStartSeed(
   { seed, startedMs, stopped }: StartSeed,
   { report, onInterrupt }: LifecycleContext,
 ): Promise<void> {
-  const { Session } = await import('../../control/session.ts');
+  const { Session } = await import('../../services/test-api/session.ts');
   const session = new Session(target);
   const reportAll = (messages: readonly string[]): void => {
     for (const message of messages) report(safeLine(message));
@@ -30,8 +30,9 @@ export async function writeStartSeed(
   void stopped?.then(session.end);
   try {
     if (hasPendingMarker(target.directory?.()))
-      reportAll(await (await import('../../control/seeds/resume.ts')).resumeAtStartup(session, startedMs));
-    if (seed !== undefined) reportAll(await (await import('../../control/seeds/seed.ts')).seedAtStart(session, seed));
+      reportAll(await (await import('../../services/test-api/seeds/resume.ts')).resumeAtStartup(session, startedMs));
+    if (seed !== undefined)
+      reportAll(await (await import('../../services/test-api/seeds/seed.ts')).seedAtStart(session, seed));
   } finally {
     unhook();
   }

@@ -1,6 +1,6 @@
 /** Starts the nodes of an instance of any kind with the options that it had. */
-import { settleAll } from '../../base/waiting/settle-all.ts';
-import { hasMetadataRecords } from '../../configs/log-dirs.ts';
+import { settleAll } from '../../common/base/async/settle-all.ts';
+import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { isZooKeeperNode } from '../classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
 import { rejectionError } from '../error.ts';

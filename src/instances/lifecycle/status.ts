@@ -1,8 +1,8 @@
 /** The state and the logs of an instance. They come from the registry, without a connection. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
+import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import type { LocalInstance } from '../instance.ts';
 
 interface NodeStatus {

@@ -1,13 +1,13 @@
 /** Stops and kills node processes. */
 import { join } from 'node:path';
-import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { findProcess } from '../../base/system/processes/process-identity.ts';
-import { safeLine } from '../../base/text/escape.ts';
-import { settleAll } from '../../base/waiting/settle-all.ts';
-import { ClusterError } from '../../cluster/layout.ts';
-import { NodeProcess } from '../../cluster/processes/node-process.ts';
-import type { VerifiedNode } from '../../cluster/processes/termination.ts';
-import { killNode, stopNode } from '../../cluster/processes/termination.ts';
+import { settleAll } from '../../common/base/async/settle-all.ts';
+import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
+import { findProcess } from '../../common/base/system/processes/process-identity.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import { ClusterError } from '../../local/cluster/layout.ts';
+import { NodeProcess } from '../../local/cluster/processes/node-process.ts';
+import type { VerifiedNode } from '../../local/cluster/processes/termination.ts';
+import { killNode, stopNode } from '../../local/cluster/processes/termination.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { clustersOf, isAlive, selectNodes } from '../instance.ts';

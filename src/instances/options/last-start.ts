@@ -1,14 +1,14 @@
 /** The options of a broker's last start. A start by name reuses them, and a second start is compared with them. */
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { maskSecrets } from '../../base/text/secret-names.ts';
-import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
+import { maskSecrets } from '../../common/base/text/secret-names.ts';
+import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../common/configs/variables.ts';
 import type { OptionName } from '../../node/options/table.ts';
 import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
-import type { StartupInfo } from '../startup-info.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type InstanceError, rejectionError } from '../error.ts';
 import { digestOf } from '../instance-records.ts';
+import type { StartupInfo } from '../startup-info.ts';
 import type { ServeOptions } from './broker-options.ts';
 
 type Options = Partial<ServeOptions>;

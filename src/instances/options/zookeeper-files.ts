@@ -1,9 +1,9 @@
 /** The properties files of the ZooKeeper era: zookeeper.properties, and a server.properties with `zookeeper.connect`. */
 import { join, resolve } from 'node:path';
-import { safeLine } from '../../base/text/escape.ts';
-import { isBrokerProperty } from '../../configs/config-tables.ts';
-import { logDirsText } from '../../configs/log-dirs.ts';
-import { listOf } from '../../configs/properties.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import { isBrokerProperty } from '../../common/configs/config-tables.ts';
+import { logDirsText } from '../../common/configs/log-dirs.ts';
+import { listOf } from '../../common/configs/properties.ts';
 import { InstanceError } from '../error.ts';
 import { hostAndPort } from '../node-addresses.ts';
 import type { ServeOptions } from './broker-options.ts';

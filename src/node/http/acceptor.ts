@@ -1,12 +1,12 @@
 import { createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { listenOn } from '../../base/system/listen.ts';
-import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
-import type { AcceptedStream } from '../../broker/index.ts';
-import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
-import type { Finding } from '../../doctor/types.ts';
+import type { Finding } from '../../admin/doctor/types.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { listenOn } from '../../common/base/system/listen.ts';
+import { CONTAINER_LISTENER } from '../../common/configs/container-listener.ts';
 import { isLoopback, schemeOf } from '../../http/addresses.ts';
+import type { ConnectionView, ListenerInfo } from '../../server/broker/broker-view.ts';
+import type { AcceptedStream } from '../../server/broker/index.ts';
 import type { ContainerAccess } from '../containers.ts';
 import type { HttpService, HttpServiceOptions, ServedBroker } from './service.ts';
 

@@ -1,23 +1,23 @@
-import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { silentLogger } from '../../base/logger.ts';
-import { WEB_UI_CLIENT_ID } from '../../base/client-ids.ts';
-import { pollUntil } from '../../base/waiting/deadline.ts';
+import type { Finding } from '../../admin/doctor/types.ts';
+import { setMetadataOnly } from '../../admin/inspect/metadata-only.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
+import { ALL_ALLOWED, getAuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { READ_ONLY_SETTING } from '../../client/read-only.ts';
-import { ALL_ALLOWED, getAuthorizedOperations } from '../../client/refusals/authorized-operations.ts';
-import type { Finding } from '../../doctor/types.ts';
-import { HttpError, type RequestHead } from '../../http/route.ts';
+import { withClientDefaults } from '../../client/timeout-defaults.ts';
+import { pollUntil } from '../../common/base/async/deadline.ts';
+import { WEB_UI_CLIENT_ID } from '../../common/base/client-ids.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { silentLogger } from '../../common/base/logger.ts';
 import type { Mount } from '../../http/mount.ts';
-import { setMetadataOnly } from '../../inspect/metadata-only.ts';
-import { webUiAccess } from '../../page/access.ts';
-import { hasController, type WebUiContext } from '../../page/context.ts';
-import { DiagnosisCache } from '../../page/doctor.ts';
-import type { HttpSource, RecordDecoder, SchemaRegistry } from '../../registry/index.ts';
-import type { RegistryConnection } from '../../registry/sources/http-client.ts';
-import { SchemaSourceError } from '../../registry/sources/source.ts';
+import { HttpError, type RequestHead } from '../../http/route.ts';
+import type { HttpSource, RecordDecoder, SchemaRegistry } from '../../schema-registry/index.ts';
+import type { RegistryConnection } from '../../schema-registry/sources/http-client.ts';
+import { SchemaSourceError } from '../../schema-registry/sources/source.ts';
+import { webUiAccess } from '../../services/web-ui/access.ts';
+import { hasController, type WebUiContext } from '../../services/web-ui/context.ts';
+import { DiagnosisCache } from '../../services/web-ui/doctor.ts';
 import { interBrokerAddress, internalClientEnvironment, internalClientProperties } from './client-settings.ts';
 import { MOUNTS } from './mounts.ts';
 import { isSchemaChange, openRegistry } from './registry.ts';
@@ -154,7 +154,7 @@ export class HttpApp {
 
   #sharedSource(access: RegistryConnection): Promise<HttpSource> {
     const { clock } = this.#context;
-    this.#externalRegistry ??= import('../../registry/index.ts').then(
+    this.#externalRegistry ??= import('../../schema-registry/index.ts').then(
       (registry) => new registry.HttpSource(access, clock),
     );
     return this.#externalRegistry;
@@ -163,7 +163,7 @@ export class HttpApp {
   async #decoder(): Promise<RecordDecoder> {
     const source = await this.#context.externalRegistry?.();
     if (source === undefined) return (await this.#sharedRegistry()).decoder;
-    return new (await import('../../registry/index.ts')).RecordDecoder(source);
+    return new (await import('../../schema-registry/index.ts')).RecordDecoder(source);
   }
 
   mountOf(head: RequestHead): Mount {

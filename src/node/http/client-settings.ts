@@ -1,9 +1,9 @@
 /** Connects the Kafka clients of the web UI, the metrics and the registry to the cluster of their broker. */
 
-import type { Clock } from '../../base/clock.ts';
-import type { BrokerView } from '../../broker/broker-view.ts';
 import type { ClientEnvironment, NodeAddress } from '../../client/environment.ts';
+import type { Clock } from '../../common/base/clock.ts';
 import type { GuardedBroker } from '../../http/guard.ts';
+import type { BrokerView } from '../../server/broker/broker-view.ts';
 import { InProcessStream } from './in-process-stream.ts';
 
 type ListenerConfig = BrokerView['firstListener'];

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
-import type { Clock } from '../../base/clock.ts';
-import type { InProcessHandler } from '../../broker/http-gateway.ts';
-import { FrameSplitter } from '../../network/frame-splitter.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import { FrameSplitter } from '../../common/network/frame-splitter.ts';
+import type { InProcessHandler } from '../../server/broker/http-gateway.ts';
 
 const MAX_FRAME_BYTES = 0x7fffffff;
 

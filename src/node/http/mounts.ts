@@ -1,8 +1,8 @@
-import { testApiMount } from '../../control/http/mount.ts';
 import type { Mount } from '../../http/mount.ts';
-import { health, metrics } from '../../metrics/index.ts';
-import type { WebUiContext } from '../../page/context.ts';
-import { webUiApi } from '../../page/index.ts';
+import { health, metrics } from '../../services/metrics/index.ts';
+import { testApiMount } from '../../services/test-api/http/mount.ts';
+import type { WebUiContext } from '../../services/web-ui/context.ts';
+import { webUiApi } from '../../services/web-ui/index.ts';
 import { schemaRegistryMount } from './registry.ts';
 
 /**

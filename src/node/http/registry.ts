@@ -1,12 +1,12 @@
-import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { SCHEMA_LOOKUP, SERIALIZER_HINT } from '../../admin/doctor/rules/permissions.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
-import { SCHEMA_LOOKUP, SERIALIZER_HINT } from '../../doctor/rules/permissions.ts';
-import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } from '../../http/route.ts';
+import { SCHEMAS_TOPIC } from '../../common/base/internal-topics.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
 import { sendRequest } from '../../http/client.ts';
 import { type AccessRule, acceptsJson, type Mount } from '../../http/mount.ts';
-import type { WebUiContext } from '../../page/context.ts';
-import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
+import { type CheckedRequest, HttpError, type HttpResult, type RequestHead } from '../../http/route.ts';
+import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } from '../../schema-registry/index.ts';
+import type { WebUiContext } from '../../services/web-ui/context.ts';
 
 const FORWARDED = 'x-ottla-forwarded';
 const FORWARD_TIMEOUT_MS = 10_000;
@@ -79,7 +79,7 @@ async function proxyToExternalRegistry(
 
 /** Loads the schema registry. In a cluster, the node that leads the registry's topic gets the requests that change something. */
 export async function openRegistry(context: WebUiContext): Promise<SchemaRegistry> {
-  const { SchemaRegistry: Registry } = await import('../../registry/index.ts');
+  const { SchemaRegistry: Registry } = await import('../../schema-registry/index.ts');
   const { clientProperties, clientEnvironment, logger, broker } = context;
   return new Registry({
     clientProperties,

@@ -1,23 +1,23 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import type { Clock } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Random } from '../../base/random.ts';
-import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerView } from '../../broker/broker-view.ts';
-import type { BrokerOperations } from '../../broker/operations.ts';
+import type { Finding } from '../../admin/doctor/types.ts';
+import { type CommandPrefix, commandLine } from '../../admin/inspect/format.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
-import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
-import type { Finding } from '../../doctor/types.ts';
-import { HttpError, REJECTION_HEADER, type RequestHead } from '../../http/route.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import type { Logger } from '../../common/base/logger.ts';
+import type { Random } from '../../common/base/random.ts';
+import { SECURITY_FILE_NAMES } from '../../common/base/system/files/safe-removal.ts';
 import { type GuardedBroker, HttpGuard } from '../../http/guard.ts';
 import type { Mount, Peer } from '../../http/mount.ts';
+import { HttpError, REJECTION_HEADER, type RequestHead } from '../../http/route.ts';
 import { HttpServer } from '../../http/server.ts';
-import { type CommandPrefix, commandLine } from '../../inspect/format.ts';
-import { webUiAccess } from '../../page/access.ts';
-import { webUiAssets } from '../../page/assets.ts';
-import type { RegistryConnection } from '../../registry/sources/http-client.ts';
+import { INTERNAL_LISTENER } from '../../local/cluster/spec/server-properties.ts';
+import type { RegistryConnection } from '../../schema-registry/sources/http-client.ts';
+import type { BrokerView } from '../../server/broker/broker-view.ts';
+import type { BrokerOperations } from '../../server/broker/operations.ts';
+import { webUiAccess } from '../../services/web-ui/access.ts';
+import { webUiAssets } from '../../services/web-ui/assets.ts';
 import type { HttpApp } from './app.ts';
 
 const DIAGNOSTICS_ONLY =

@@ -1,7 +1,8 @@
 /** Translates startup options for the cluster launcher. */
-import type { NodeFlags } from '../../cluster/layout.ts';
-import type { ClusterPlan } from '../../cluster/spec/plan.ts';
-import type { SecurityFlags } from '../../security/setup/security-options.ts';
+
+import type { SecurityFlags } from '../../common/security/setup/security-options.ts';
+import type { NodeFlags } from '../../local/cluster/layout.ts';
+import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
 import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
 
 /** The security options that the user set explicitly. */

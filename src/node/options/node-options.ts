@@ -1,9 +1,9 @@
-import { unsyncedFileSystem } from '../../base/system/files/file-system.ts';
-import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
-import { lenienciesOf } from '../../configs/leniencies.ts';
-import { NO_SECURITY } from '../../security/setup/security-options.ts';
-import type { AllowedDowngrade } from '../security/security-state.ts';
+import { unsyncedFileSystem } from '../../common/base/system/files/file-system.ts';
+import { CONTAINER_HOSTS } from '../../common/configs/container-listener.ts';
+import { lenienciesOf } from '../../common/configs/leniencies.ts';
+import { NO_SECURITY } from '../../common/security/setup/security-options.ts';
 import type { SecurityRequest } from '../security/prepare.ts';
+import type { AllowedDowngrade } from '../security/security-state.ts';
 import type { NodeOptions } from '../start-node.ts';
 import { securityOf } from './cluster-plan.ts';
 import type { StartOptions } from './table.ts';

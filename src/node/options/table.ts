@@ -2,11 +2,11 @@
  * The single definition of all startup options. The CLI flags, the library's validation and the arguments of a
  * cluster's nodes are generated from this table.
  */
-import type { Logger } from '../../base/logger.ts';
-import type { TopicSpec } from '../../configs/topic-spec.ts';
-import type { FaultRule } from '../../control/faults/types.ts';
-import type { SeedSource } from '../../control/seeds/source.ts';
-import type { User } from '../../security/setup/security-options.ts';
+import type { Logger } from '../../common/base/logger.ts';
+import type { TopicSpec } from '../../common/configs/topic-spec.ts';
+import type { User } from '../../common/security/setup/security-options.ts';
+import type { FaultRule } from '../../services/test-api/faults/types.ts';
+import type { SeedSource } from '../../services/test-api/seeds/source.ts';
 import type { NodeOptions } from '../start-node.ts';
 
 /** The options that mean the same for `startBroker` and `startCluster`. */

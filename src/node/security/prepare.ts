@@ -3,13 +3,13 @@
  * this file.
  */
 import { join } from 'node:path';
-import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerView } from '../../broker/broker-view.ts';
-import type { BrokerEnvironment } from '../../broker/index.ts';
-import { dataDirsOf } from '../../configs/log-dirs.ts';
-import { isSecured, type SecurityFlags } from '../../security/setup/security-options.ts';
-import type { AllowedDowngrade } from './security-state.ts';
+import { SECURITY_FILE_NAMES } from '../../common/base/system/files/safe-removal.ts';
+import { dataDirsOf } from '../../common/configs/log-dirs.ts';
+import { isSecured, type SecurityFlags } from '../../common/security/setup/security-options.ts';
+import type { BrokerView } from '../../server/broker/broker-view.ts';
+import type { BrokerEnvironment } from '../../server/broker/index.ts';
 import type { SecuredBroker } from './secure-broker.ts';
+import type { AllowedDowngrade } from './security-state.ts';
 
 export interface SecurityRequest {
   readonly choice: SecurityFlags;

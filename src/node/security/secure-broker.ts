@@ -1,27 +1,28 @@
 /** `--user`, `--tls` and `--acls` for a single broker. Loaded only for a broker that is or was secured. */
 import { join, resolve } from 'node:path';
-import { configError } from '../../base/kafka-error.ts';
+import { configError } from '../../common/base/kafka-error.ts';
 import {
   GENERATED_FILE_HEADER,
   isUserFile,
   OWNER_ONLY,
   SECURITY_FILE_NAMES,
-} from '../../base/system/files/safe-removal.ts';
-import { storageError } from '../../base/system/files/storage-error.ts';
-import type { BrokerView } from '../../broker/broker-view.ts';
-import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
-import { dataDirsOf, hasMetadataRecords } from '../../configs/log-dirs.ts';
-import { listOf, propertiesText } from '../../configs/properties.ts';
-import { ensureCertificates } from '../../security/certificates/generated-certificates.ts';
-import { isSecured, makeNodePassword, validateSecurityFlags } from '../../security/setup/security-options.ts';
+} from '../../common/base/system/files/safe-removal.ts';
+import { storageError } from '../../common/base/system/files/storage-error.ts';
+import { dataDirsOf, hasMetadataRecords } from '../../common/configs/log-dirs.ts';
+import { listOf, propertiesText } from '../../common/configs/properties.ts';
+import { ensureCertificates } from '../../common/security/certificates/generated-certificates.ts';
 import {
   checkClientFiles,
   clientFilesIn,
   type ListenerSecurity,
   UNSECURED_LISTENER,
   writeClientFiles,
-} from '../../security/setup/client-settings.ts';
-import { hostsOf, securedProperties } from '../../security/setup/node-properties.ts';
+} from '../../common/security/setup/client-settings.ts';
+import { hostsOf, securedProperties } from '../../common/security/setup/node-properties.ts';
+import { isSecured, makeNodePassword, validateSecurityFlags } from '../../common/security/setup/security-options.ts';
+import type { BrokerView } from '../../server/broker/broker-view.ts';
+import type { BrokerServer, BrokerServerOptions } from '../../server/broker/index.ts';
+import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 import {
   checkSecurityDowngrade,
   featuresToRecord,
@@ -30,7 +31,6 @@ import {
   securityFeaturesOf,
   writeSecurityState,
 } from './security-state.ts';
-import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 
 export interface SecuredBroker {
   /** These options replace those of the broker. */

@@ -3,11 +3,11 @@
  * expose it.
  */
 import { join } from 'node:path';
-import { KafkaError } from '../../base/kafka-error.ts';
-import type { FileSystem } from '../../base/system/files/file-system.ts';
-import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import { storageError } from '../../base/system/files/storage-error.ts';
-import type { BrokerView } from '../../broker/broker-view.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import type { FileSystem } from '../../common/base/system/files/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../common/base/system/files/safe-removal.ts';
+import { storageError } from '../../common/base/system/files/storage-error.ts';
+import type { BrokerView } from '../../server/broker/broker-view.ts';
 
 export interface SecurityFeatures {
   /** True when clients must authenticate, with SASL or a certificate: on some listener, and on all of them. */

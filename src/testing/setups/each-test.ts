@@ -1,5 +1,5 @@
 /** The `restore` option for Vitest and Jest: hooks that undo all changes of a test or a file. */
-import { isAboutMissedRecords } from '../../control/findings.ts';
+import { isAboutMissedRecords } from '../../services/test-api/findings.ts';
 import { warnProcess } from '../options.ts';
 import type { SuiteHelpers } from '../suite-helpers.ts';
 

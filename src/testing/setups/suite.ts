@@ -3,19 +3,23 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { systemClock } from '../../base/clock.ts';
-import { systemRandom } from '../../base/random.ts';
-import { workingDirectory } from '../../base/system/processes/working-directory.ts';
-import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
-import { type ClearOptions, checkClearOptions } from '../../control/clear.ts';
-import { formatInput } from '../../control/options.ts';
-import { createOperationsProxy, sendOperation } from '../../control/remote.ts';
-import { Session } from '../../control/session.ts';
-import { RESTORE_TIMEOUT_MS } from '../../control/states/types.ts';
-import type { AsyncOperations, BrokerHandle, TestCluster } from '../../control/test-cluster.ts';
-import { externalClusterSettings, externalTestCluster } from '../../control/use/external-run.ts';
-import { needsOttlaBrokerError } from '../../control/use/unsupported.ts';
-import { clientProperties, clientVariables, type ListenerSecurity } from '../../security/setup/client-settings.ts';
+import { systemClock } from '../../common/base/clock.ts';
+import { systemRandom } from '../../common/base/random.ts';
+import { workingDirectory } from '../../common/base/system/processes/working-directory.ts';
+import {
+  clientProperties,
+  clientVariables,
+  type ListenerSecurity,
+} from '../../common/security/setup/client-settings.ts';
+import type { ContainerAddresses } from '../../local/cluster/container-addresses.ts';
+import { type ClearOptions, checkClearOptions } from '../../services/test-api/clear.ts';
+import { externalClusterSettings, externalTestCluster } from '../../services/test-api/external-cluster/external-run.ts';
+import { needsOttlaBrokerError } from '../../services/test-api/external-cluster/unsupported.ts';
+import { formatInput } from '../../services/test-api/options.ts';
+import { createOperationsProxy, sendOperation } from '../../services/test-api/remote.ts';
+import { Session } from '../../services/test-api/session.ts';
+import { RESTORE_TIMEOUT_MS } from '../../services/test-api/snapshots/types.ts';
+import type { AsyncOperations, BrokerHandle, TestCluster } from '../../services/test-api/test-cluster.ts';
 import { type FaultOptions, warnProcess } from '../options.ts';
 import type { StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';

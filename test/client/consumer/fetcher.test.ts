@@ -5,9 +5,9 @@ import {
   type OffsetResetEvent,
   parseOffsetReset,
 } from '../../../src/client/consumer/fetcher-config.ts';
-import { type FetchRequest, fetchRequest, fetchResponse } from '../../../src/protocol/messages/01-fetch.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/messages/02-list-offsets.ts';
-import { BatchBuilder } from '../../../src/records/batch-builder.ts';
+import { type FetchRequest, fetchRequest, fetchResponse } from '../../../src/common/protocol/messages/01-fetch.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../src/common/protocol/messages/02-list-offsets.ts';
+import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
 import { until } from '../../support/wait.ts';
 import { FakeCluster, LogLines, quickSettings } from '../fake-cluster.ts';
 

@@ -1,8 +1,8 @@
 /** Goal: the records of a batch that is too large for its topic arrive once and in order, and only a record that is too large fails. */
 import { expect, test } from 'vitest';
-import { seededRandom } from '../../../src/base/random.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { brokers } from '../../broker/harness.ts';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { brokers } from '../../server/broker/harness.ts';
 import { seedOf } from '../../support/seeds.ts';
 
 const { start } = brokers();

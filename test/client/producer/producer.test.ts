@@ -1,10 +1,13 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { murmur2, partitionOfKey } from '../../../src/client/producer/partitioner.ts';
 import { type BatchResult, Producer } from '../../../src/client/producer/producer.ts';
-import { produceRequest, produceResponse } from '../../../src/protocol/messages/00-produce.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../../src/protocol/messages/22-init-producer-id.ts';
-import * as batch from '../../../src/records/record-batch.ts';
-import { forEachRecord } from '../../../src/records/record-cursor.ts';
+import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
+import {
+  initProducerIdRequest,
+  initProducerIdResponse,
+} from '../../../src/common/protocol/messages/22-init-producer-id.ts';
+import * as batch from '../../../src/common/records/record-batch.ts';
+import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import type { FakeBroker } from '../fake-broker.ts';
 import { FakeCluster, LogLines, quickSettings } from '../fake-cluster.ts';
 

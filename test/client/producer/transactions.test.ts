@@ -1,8 +1,8 @@
 /** Goal: a transaction of our producer is visible as a whole or not at all, with both transaction versions and after failures. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { tool as features } from '../../../src/cli/kafka/features/command.ts';
+import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { tool as features } from '../../../src/tools/kafka/features/command.ts';
-import { command as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { until } from '../../support/wait.ts';
 

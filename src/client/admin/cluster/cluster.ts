@@ -1,14 +1,20 @@
-import { asError } from '../../../base/errors.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Node } from '../../../network/connection.ts';
-import { throwIfError } from '../../../network/errors.ts';
-import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
-import { describeClusterRequest, describeClusterResponse } from '../../../protocol/messages/60-describe-cluster.ts';
-import { unregisterBrokerRequest, unregisterBrokerResponse } from '../../../protocol/messages/64-unregister-broker.ts';
+import { asError } from '../../../common/base/errors.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Node } from '../../../common/network/connection.ts';
+import { throwIfError } from '../../../common/network/errors.ts';
+import { metadataRequest, metadataResponse } from '../../../common/protocol/messages/03-metadata.ts';
+import {
+  describeClusterRequest,
+  describeClusterResponse,
+} from '../../../common/protocol/messages/60-describe-cluster.ts';
+import {
+  unregisterBrokerRequest,
+  unregisterBrokerResponse,
+} from '../../../common/protocol/messages/64-unregister-broker.ts';
 import {
   unregisterControllerRequest,
   unregisterControllerResponse,
-} from '../../../protocol/messages/94-unregister-controller.ts';
+} from '../../../common/protocol/messages/94-unregister-controller.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 

@@ -1,7 +1,7 @@
-import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
-import { softwareFields } from '../../../network/negotiation.ts';
-import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts';
-import { updateFeaturesRequest, updateFeaturesResponse } from '../../../protocol/messages/57-update-features.ts';
+import { errorOf, namedError, throwIfError } from '../../../common/network/errors.ts';
+import { softwareFields } from '../../../common/network/negotiation.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../common/protocol/messages/18-api-versions.ts';
+import { updateFeaturesRequest, updateFeaturesResponse } from '../../../common/protocol/messages/57-update-features.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, Results } from '../../types.ts';
 import { sendToController } from '../controller-call.ts';

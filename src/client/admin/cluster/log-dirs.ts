@@ -1,15 +1,15 @@
-import type { KafkaError } from '../../../base/kafka-error.ts';
-import type { Connection } from '../../../network/connection.ts';
-import { errorOf, namedError } from '../../../network/errors.ts';
+import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Connection } from '../../../common/network/connection.ts';
+import { errorOf, namedError } from '../../../common/network/errors.ts';
 import {
   alterReplicaLogDirsRequest,
   alterReplicaLogDirsResponse,
-} from '../../../protocol/messages/34-alter-replica-log-dirs.ts';
+} from '../../../common/protocol/messages/34-alter-replica-log-dirs.ts';
 import {
   type DescribeLogDirsResponse,
   describeLogDirsRequest,
   describeLogDirsResponse,
-} from '../../../protocol/messages/35-describe-log-dirs.ts';
+} from '../../../common/protocol/messages/35-describe-log-dirs.ts';
 import type { KafkaClient } from '../../client.ts';
 import { resultOf, resultsFor } from '../../results.ts';
 import type { CallOptions, Results, TopicPartition } from '../../types.ts';

@@ -1,12 +1,15 @@
-import { METADATA_TOPIC } from '../../../base/internal-topics.ts';
-import { asNonRetriable, errorOf, namedError, throwIfError } from '../../../network/errors.ts';
+import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
+import { asNonRetriable, errorOf, namedError, throwIfError } from '../../../common/network/errors.ts';
 import {
   type DescribeQuorumResponse,
   describeQuorumRequest,
   describeQuorumResponse,
-} from '../../../protocol/messages/55-describe-quorum.ts';
-import { addRaftVoterRequest, addRaftVoterResponse } from '../../../protocol/messages/80-add-raft-voter.ts';
-import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../../protocol/messages/81-remove-raft-voter.ts';
+} from '../../../common/protocol/messages/55-describe-quorum.ts';
+import { addRaftVoterRequest, addRaftVoterResponse } from '../../../common/protocol/messages/80-add-raft-voter.ts';
+import {
+  removeRaftVoterRequest,
+  removeRaftVoterResponse,
+} from '../../../common/protocol/messages/81-remove-raft-voter.ts';
 import type { KafkaClient, NodeChoice } from '../../client.ts';
 import type { CallOptions, Uuid } from '../../types.ts';
 

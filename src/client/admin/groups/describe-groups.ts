@@ -1,19 +1,22 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Connection, Node } from '../../../network/connection.ts';
-import { errorOf } from '../../../network/errors.ts';
-import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../../protocol/consumer-protocol.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Connection, Node } from '../../../common/network/connection.ts';
+import { errorOf } from '../../../common/network/errors.ts';
+import {
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '../../../common/protocol/consumer-protocol.ts';
 import {
   type DescribeGroupsResponse,
   describeGroupsRequest,
   describeGroupsResponse,
-} from '../../../protocol/messages/15-describe-groups.ts';
+} from '../../../common/protocol/messages/15-describe-groups.ts';
 import {
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
-} from '../../../protocol/messages/69-consumer-group-describe.ts';
-import type { ShareGroupDescribeResponse } from '../../../protocol/messages/77-share-group-describe.ts';
-import { Reader } from '../../../protocol/reader.ts';
+} from '../../../common/protocol/messages/69-consumer-group-describe.ts';
+import type { ShareGroupDescribeResponse } from '../../../common/protocol/messages/77-share-group-describe.ts';
+import { Reader } from '../../../common/protocol/reader.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Result, Results, TopicPartition } from '../../types.ts';

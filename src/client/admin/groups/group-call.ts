@@ -1,6 +1,6 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Connection } from '../../../network/connection.ts';
-import { namedError } from '../../../network/errors.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Connection } from '../../../common/network/connection.ts';
+import { namedError } from '../../../common/network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Result } from '../../types.ts';

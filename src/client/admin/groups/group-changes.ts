@@ -1,6 +1,6 @@
-import { errorOf } from '../../../network/errors.ts';
-import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
-import { deleteGroupsRequest, deleteGroupsResponse } from '../../../protocol/messages/42-delete-groups.ts';
+import { errorOf } from '../../../common/network/errors.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../../common/protocol/messages/13-leave-group.ts';
+import { deleteGroupsRequest, deleteGroupsResponse } from '../../../common/protocol/messages/42-delete-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { ChangeOptions, Results } from '../../types.ts';

@@ -1,14 +1,14 @@
-import type { Connection } from '../../../network/connection.ts';
-import { errorOf } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
-import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/messages/08-offset-commit.ts';
+import type { Connection } from '../../../common/network/connection.ts';
+import { errorOf } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../../common/protocol/messages/08-offset-commit.ts';
 import {
   type OffsetFetchResponse,
   offsetFetchRequest,
   offsetFetchResponse,
-} from '../../../protocol/messages/09-offset-fetch.ts';
-import { offsetDeleteRequest, offsetDeleteResponse } from '../../../protocol/messages/47-offset-delete.ts';
-import type { Decoded } from '../../../protocol/schema.ts';
+} from '../../../common/protocol/messages/09-offset-fetch.ts';
+import { offsetDeleteRequest, offsetDeleteResponse } from '../../../common/protocol/messages/47-offset-delete.ts';
+import type { Decoded } from '../../../common/protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import {

@@ -1,7 +1,7 @@
-import { asError } from '../../../base/errors.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { throwIfError, withReason } from '../../../network/errors.ts';
-import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
+import { asError } from '../../../common/base/errors.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { throwIfError, withReason } from '../../../common/network/errors.ts';
+import { listGroupsRequest, listGroupsResponse } from '../../../common/protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 import { queryAllBrokers } from '../all-brokers.ts';

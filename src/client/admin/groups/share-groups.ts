@@ -1,21 +1,21 @@
-import { errorOf } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
+import { errorOf } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
   shareGroupDescribeRequest,
   shareGroupDescribeResponse,
-} from '../../../protocol/messages/77-share-group-describe.ts';
+} from '../../../common/protocol/messages/77-share-group-describe.ts';
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
-} from '../../../protocol/messages/90-describe-share-group-offsets.ts';
+} from '../../../common/protocol/messages/90-describe-share-group-offsets.ts';
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
-} from '../../../protocol/messages/91-alter-share-group-offsets.ts';
+} from '../../../common/protocol/messages/91-alter-share-group-offsets.ts';
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
-} from '../../../protocol/messages/92-delete-share-group-offsets.ts';
+} from '../../../common/protocol/messages/92-delete-share-group-offsets.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import {

@@ -1,10 +1,10 @@
-import type { Node } from '../../../network/connection.ts';
-import { errorOf } from '../../../network/errors.ts';
+import type { Node } from '../../../common/network/connection.ts';
+import { errorOf } from '../../../common/network/errors.ts';
 import {
   type StreamsGroupDescribeResponse,
   streamsGroupDescribeRequest,
   streamsGroupDescribeResponse,
-} from '../../../protocol/messages/89-streams-group-describe.ts';
+} from '../../../common/protocol/messages/89-streams-group-describe.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Results, TopicPartition } from '../../types.ts';

@@ -1,15 +1,15 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
-import type { Acl, AclFilter } from '../../../protocol/acls.ts';
-import { describeAclsRequest, describeAclsResponse } from '../../../protocol/messages/29-describe-acls.ts';
-import { createAclsRequest, createAclsResponse } from '../../../protocol/messages/30-create-acls.ts';
-import { deleteAclsRequest, deleteAclsResponse } from '../../../protocol/messages/31-delete-acls.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { errorOf, namedError, throwIfError } from '../../../common/network/errors.ts';
+import type { Acl, AclFilter } from '../../../common/protocol/acls.ts';
+import { describeAclsRequest, describeAclsResponse } from '../../../common/protocol/messages/29-describe-acls.ts';
+import { createAclsRequest, createAclsResponse } from '../../../common/protocol/messages/30-create-acls.ts';
+import { deleteAclsRequest, deleteAclsResponse } from '../../../common/protocol/messages/31-delete-acls.ts';
 import type { KafkaClient } from '../../client.ts';
 import { resultOf } from '../../results.ts';
 import type { CallOptions, Result } from '../../types.ts';
 
 // Tools do not import the protocol, so they get its tables from here.
-export * from '../../../protocol/acls.ts';
+export * from '../../../common/protocol/acls.ts';
 
 /** An operation as kafka-acls takes it: `DescribeConfigs` for `DESCRIBE_CONFIGS`. */
 export function operationOption(name: string): string {

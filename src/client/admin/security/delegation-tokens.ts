@@ -1,21 +1,21 @@
 /** The admin client's calls about delegation tokens (KIP-48). Each rejects with the KafkaError of the response. */
-import { throwIfError } from '../../../network/errors.ts';
+import { throwIfError } from '../../../common/network/errors.ts';
 import {
   createDelegationTokenRequest,
   createDelegationTokenResponse,
-} from '../../../protocol/messages/38-create-delegation-token.ts';
+} from '../../../common/protocol/messages/38-create-delegation-token.ts';
 import {
   renewDelegationTokenRequest,
   renewDelegationTokenResponse,
-} from '../../../protocol/messages/39-renew-delegation-token.ts';
+} from '../../../common/protocol/messages/39-renew-delegation-token.ts';
 import {
   expireDelegationTokenRequest,
   expireDelegationTokenResponse,
-} from '../../../protocol/messages/40-expire-delegation-token.ts';
+} from '../../../common/protocol/messages/40-expire-delegation-token.ts';
 import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
-} from '../../../protocol/messages/41-describe-delegation-token.ts';
+} from '../../../common/protocol/messages/41-describe-delegation-token.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 

@@ -1,14 +1,14 @@
-import { inHashMapOrder, javaStringHash } from '../../../base/java/hash.ts';
-import type { KafkaError } from '../../../base/kafka-error.ts';
-import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
+import { inHashMapOrder, javaStringHash } from '../../../common/base/java/hash.ts';
+import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import { errorOf, namedError, throwIfError } from '../../../common/network/errors.ts';
 import {
   describeClientQuotasRequest,
   describeClientQuotasResponse,
-} from '../../../protocol/messages/48-describe-client-quotas.ts';
+} from '../../../common/protocol/messages/48-describe-client-quotas.ts';
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
-} from '../../../protocol/messages/49-alter-client-quotas.ts';
+} from '../../../common/protocol/messages/49-alter-client-quotas.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 import { sendToController } from '../controller-call.ts';

@@ -1,14 +1,14 @@
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../../common/network/errors.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
-} from '../../../protocol/messages/50-describe-user-scram-credentials.ts';
+} from '../../../common/protocol/messages/50-describe-user-scram-credentials.ts';
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from '../../../protocol/messages/51-alter-user-scram-credentials.ts';
+} from '../../../common/protocol/messages/51-alter-user-scram-credentials.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, ChangeOptions, Results } from '../../types.ts';
 import { sendToController } from '../controller-call.ts';

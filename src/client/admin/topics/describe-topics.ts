@@ -1,12 +1,16 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Node } from '../../../network/connection.ts';
-import { errorOf, namedError } from '../../../network/errors.ts';
-import { type MetadataResponse, metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Node } from '../../../common/network/connection.ts';
+import { errorOf, namedError } from '../../../common/network/errors.ts';
+import {
+  type MetadataResponse,
+  metadataRequest,
+  metadataResponse,
+} from '../../../common/protocol/messages/03-metadata.ts';
 import {
   type DescribeTopicPartitionsResponse,
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
-} from '../../../protocol/messages/75-describe-topic-partitions.ts';
+} from '../../../common/protocol/messages/75-describe-topic-partitions.ts';
 import type { KafkaClient } from '../../client.ts';
 import { metadataBody } from '../../metadata.ts';
 import type { CallOptions, Results, Uuid } from '../../types.ts';

@@ -1,10 +1,10 @@
-import type { KafkaError } from '../../../base/kafka-error.ts';
-import { ZERO_UUID } from '../../../base/uuid.ts';
-import { pollUntil } from '../../../base/waiting/deadline.ts';
-import type { Connection } from '../../../network/connection.ts';
-import { errorOf, isRetriable, namedError, timeoutError } from '../../../network/errors.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
-import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
+import { pollUntil } from '../../../common/base/async/deadline.ts';
+import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ZERO_UUID } from '../../../common/base/uuid.ts';
+import type { Connection } from '../../../common/network/connection.ts';
+import { errorOf, isRetriable, namedError, timeoutError } from '../../../common/network/errors.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../common/protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../../../common/protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
 import { metadataBody } from '../../metadata.ts';
 import type { CallOptions } from '../../types.ts';

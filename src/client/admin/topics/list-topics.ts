@@ -1,5 +1,9 @@
-import { throwIfError } from '../../../network/errors.ts';
-import { type MetadataResponse, metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
+import { throwIfError } from '../../../common/network/errors.ts';
+import {
+  type MetadataResponse,
+  metadataRequest,
+  metadataResponse,
+} from '../../../common/protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../../metadata.ts';
 import type { CallOptions, Uuid } from '../../types.ts';

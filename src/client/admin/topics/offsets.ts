@@ -1,6 +1,6 @@
-import { errorOf } from '../../../network/errors.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
-import { deleteRecordsRequest, deleteRecordsResponse } from '../../../protocol/messages/21-delete-records.ts';
+import { errorOf } from '../../../common/network/errors.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../common/protocol/messages/02-list-offsets.ts';
+import { deleteRecordsRequest, deleteRecordsResponse } from '../../../common/protocol/messages/21-delete-records.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callLeaders } from '../../lookups.ts';
 import {

@@ -1,13 +1,13 @@
-import { errorOf, throwIfError } from '../../../network/errors.ts';
-import { electLeadersRequest, electLeadersResponse } from '../../../protocol/messages/43-elect-leaders.ts';
+import { errorOf, throwIfError } from '../../../common/network/errors.ts';
+import { electLeadersRequest, electLeadersResponse } from '../../../common/protocol/messages/43-elect-leaders.ts';
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-} from '../../../protocol/messages/45-alter-partition-reassignments.ts';
+} from '../../../common/protocol/messages/45-alter-partition-reassignments.ts';
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
-} from '../../../protocol/messages/46-list-partition-reassignments.ts';
+} from '../../../common/protocol/messages/46-list-partition-reassignments.ts';
 import type { KafkaClient } from '../../client.ts';
 import {
   type CallOptions,

@@ -1,9 +1,12 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { ZERO_UUID } from '../../../base/uuid.ts';
-import { errorOf, namedError } from '../../../network/errors.ts';
-import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../../protocol/messages/20-delete-topics.ts';
-import { createPartitionsRequest, createPartitionsResponse } from '../../../protocol/messages/37-create-partitions.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ZERO_UUID } from '../../../common/base/uuid.ts';
+import { errorOf, namedError } from '../../../common/network/errors.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../../common/protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../../common/protocol/messages/20-delete-topics.ts';
+import {
+  createPartitionsRequest,
+  createPartitionsResponse,
+} from '../../../common/protocol/messages/37-create-partitions.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { ChangeOptions, Results, Uuid } from '../../types.ts';
 import { sendToController } from '../controller-call.ts';

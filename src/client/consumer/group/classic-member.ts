@@ -1,15 +1,15 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { withTimeout } from '../../../base/waiting/deadline.ts';
-import { isRetriable, namedError, withReason } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
+import { withTimeout } from '../../../common/base/async/deadline.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { isRetriable, namedError, withReason } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
   type JoinGroupResponse,
   joinGroupRequest,
   joinGroupResponse,
-} from '../../../protocol/messages/11-join-group.ts';
-import { heartbeatRequest, heartbeatResponse } from '../../../protocol/messages/12-heartbeat.ts';
-import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
-import { syncGroupRequest, syncGroupResponse } from '../../../protocol/messages/14-sync-group.ts';
+} from '../../../common/protocol/messages/11-join-group.ts';
+import { heartbeatRequest, heartbeatResponse } from '../../../common/protocol/messages/12-heartbeat.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../../common/protocol/messages/13-leave-group.ts';
+import { syncGroupRequest, syncGroupResponse } from '../../../common/protocol/messages/14-sync-group.ts';
 import type { KafkaClient } from '../../client.ts';
 import { InterruptibleSleep } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';

@@ -1,6 +1,9 @@
-import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../../protocol/consumer-protocol.ts';
-import { Reader } from '../../../protocol/reader.ts';
-import { Writer } from '../../../protocol/writer.ts';
+import {
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '../../../common/protocol/consumer-protocol.ts';
+import { Reader } from '../../../common/protocol/reader.ts';
+import { Writer } from '../../../common/protocol/writer.ts';
 import { partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { TopicPartition } from '../../types.ts';

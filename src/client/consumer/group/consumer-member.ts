@@ -1,14 +1,14 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { randomUuid } from '../../../base/random.ts';
-import { isRetriable, namedError } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { randomUuid } from '../../../common/base/random.ts';
+import { isRetriable, namedError } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import {
   type ConsumerGroupHeartbeatRequestInput,
   type ConsumerGroupHeartbeatResponse,
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
-} from '../../../protocol/messages/68-consumer-group-heartbeat.ts';
+} from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import type { KafkaClient } from '../../client.ts';
 import { InterruptibleSleep } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';

@@ -1,21 +1,24 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Connection, Node } from '../../../network/connection.ts';
-import { isRetriable, serverError } from '../../../network/errors.ts';
-import { SOFTWARE } from '../../../network/negotiation.ts';
-import type { VersionBounds } from '../../../network/node-versions.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../../protocol/messages/10-find-coordinator.ts';
-import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts';
-import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../protocol/schema.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Connection, Node } from '../../../common/network/connection.ts';
+import { isRetriable, serverError } from '../../../common/network/errors.ts';
+import { SOFTWARE } from '../../../common/network/negotiation.ts';
+import type { VersionBounds } from '../../../common/network/node-versions.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../../common/protocol/messages/10-find-coordinator.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../common/protocol/messages/18-api-versions.ts';
+import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../common/protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
 import { FIRST_VERSION_WITH_FEATURES } from '../../connections/api-versions-cache.ts';
+import { withDeniedGroup } from '../../diagnostics/authorization-errors.ts';
 import {
   CoordinatorType,
   coordinatedSubject,
   FIRST_VERSION_WITH_KEY_TYPE,
   FIRST_VERSION_WITH_SEVERAL_KEYS,
 } from '../../lookups.ts';
-import { withDeniedGroup } from '../../refusals/authorization-errors.ts';
 import type { Wait } from '../../waits.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */

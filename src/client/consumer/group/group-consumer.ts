@@ -1,12 +1,12 @@
-import { messageOf } from '../../../base/errors.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { pollUntil } from '../../../base/waiting/deadline.ts';
-import { ClientError, configError, isRetriable, reportInvalidSettings } from '../../../network/errors.ts';
+import { pollUntil } from '../../../common/base/async/deadline.ts';
+import { messageOf } from '../../../common/base/errors.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ClientError, configError, isRetriable, reportInvalidSettings } from '../../../common/network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
+import { isAuthorizationError } from '../../diagnostics/authorization-errors.ts';
 import { throwIfReadOnly } from '../../read-only.ts';
-import { isAuthorizationError } from '../../refusals/authorization-errors.ts';
 import { InterruptibleSleep } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { RecordVisitor } from '../fetch-partition.ts';

@@ -1,11 +1,11 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { serverError } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
-import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/messages/08-offset-commit.ts';
-import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { serverError } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../../common/protocol/messages/08-offset-commit.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../../common/protocol/messages/09-offset-fetch.ts';
 import { byTopic, partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
-import { withDeniedTopic } from '../../refusals/authorization-errors.ts';
+import { withDeniedTopic } from '../../diagnostics/authorization-errors.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
 

@@ -1,8 +1,8 @@
-import { errorOf, isRetriable, namedError } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
+import { errorOf, isRetriable, namedError } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { KafkaClient } from '../../client.ts';
+import { checkTopicsAllowed } from '../../diagnostics/authorization-errors.ts';
 import { topicErrorsEvent } from '../../metadata.ts';
-import { checkTopicsAllowed } from '../../refusals/authorization-errors.ts';
 
 /** The topics that a consumer reads: a list of names, or a pattern that must match the whole name. */
 export type SubscriptionRequest =

@@ -1,6 +1,6 @@
-import type { Uuid } from '../../../base/uuid.ts';
-import * as batch from '../../../records/record-batch.ts';
-import { RecordCursor } from '../../../records/record-cursor.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import * as batch from '../../../common/records/record-batch.ts';
+import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import { checkBatch } from '../fetch-partition.ts';
 

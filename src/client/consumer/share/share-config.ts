@@ -1,4 +1,4 @@
-import { configError, namedError, withReason } from '../../../network/errors.ts';
+import { configError, namedError, withReason } from '../../../common/network/errors.ts';
 import { type ConfigDefinitions, ConfigValues, invalidValueError } from '../../config-parser.ts';
 import { fetcherDefinitions } from '../fetcher-config.ts';
 

@@ -1,11 +1,11 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
-import type { KafkaError } from '../../../base/kafka-error.ts';
-import { isRetriable } from '../../../network/errors.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import { isRetriable } from '../../../common/network/errors.ts';
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
-} from '../../../protocol/messages/76-share-group-heartbeat.ts';
-import type { RecordCursor } from '../../../records/record-cursor.ts';
+} from '../../../common/protocol/messages/76-share-group-heartbeat.ts';
+import type { RecordCursor } from '../../../common/records/record-cursor.ts';
 import { KafkaClient } from '../../client.ts';
 import type { ClientEnvironment } from '../../environment.ts';
 import { throwIfReadOnly } from '../../read-only.ts';

@@ -1,14 +1,17 @@
-import { EMPTY_BUFFER } from '../../../base/bytes.ts';
-import { getOrInsert } from '../../../base/get-or-insert.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Uuid } from '../../../base/uuid.ts';
-import type { Connection, Node } from '../../../network/connection.ts';
-import { closedError, errorOf, namedError, serverError } from '../../../network/errors.ts';
-import { ErrorCode } from '../../../protocol/error-codes.ts';
-import { shareFetchRequest, shareFetchResponse } from '../../../protocol/messages/78-share-fetch.ts';
-import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../../protocol/messages/79-share-acknowledge.ts';
+import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import type { Connection, Node } from '../../../common/network/connection.ts';
+import { closedError, errorOf, namedError, serverError } from '../../../common/network/errors.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import { shareFetchRequest, shareFetchResponse } from '../../../common/protocol/messages/78-share-fetch.ts';
+import {
+  shareAcknowledgeRequest,
+  shareAcknowledgeResponse,
+} from '../../../common/protocol/messages/79-share-acknowledge.ts';
 import type { KafkaClient } from '../../client.ts';
-import { withDeniedGroup, withDeniedTopic } from '../../refusals/authorization-errors.ts';
+import { withDeniedGroup, withDeniedTopic } from '../../diagnostics/authorization-errors.ts';
 import type { TopicPartition } from '../../types.ts';
 import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
 import type { ShareConfig } from './share-config.ts';

@@ -2,22 +2,25 @@
 
 import { afterEach, describe, expect, test } from 'vitest';
 import { GroupConsumer } from '../../../../src/client/consumer/group/group-consumer.ts';
-import { consumerProtocolAssignment } from '../../../../src/protocol/consumer-protocol.ts';
-import { ErrorCode } from '../../../../src/protocol/error-codes.ts';
-import { fetchRequest, fetchResponse } from '../../../../src/protocol/messages/01-fetch.ts';
-import { listOffsetsRequest, listOffsetsResponse } from '../../../../src/protocol/messages/02-list-offsets.ts';
-import { offsetCommitRequest, offsetCommitResponse } from '../../../../src/protocol/messages/08-offset-commit.ts';
-import { offsetFetchRequest, offsetFetchResponse } from '../../../../src/protocol/messages/09-offset-fetch.ts';
+import { consumerProtocolAssignment } from '../../../../src/common/protocol/consumer-protocol.ts';
+import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
+import { fetchRequest, fetchResponse } from '../../../../src/common/protocol/messages/01-fetch.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../../src/common/protocol/messages/02-list-offsets.ts';
+import {
+  offsetCommitRequest,
+  offsetCommitResponse,
+} from '../../../../src/common/protocol/messages/08-offset-commit.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../../../src/common/protocol/messages/09-offset-fetch.ts';
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from '../../../../src/protocol/messages/10-find-coordinator.ts';
-import { joinGroupRequest, joinGroupResponse } from '../../../../src/protocol/messages/11-join-group.ts';
-import { heartbeatRequest, heartbeatResponse } from '../../../../src/protocol/messages/12-heartbeat.ts';
-import { leaveGroupRequest, leaveGroupResponse } from '../../../../src/protocol/messages/13-leave-group.ts';
-import { syncGroupRequest, syncGroupResponse } from '../../../../src/protocol/messages/14-sync-group.ts';
-import { Writer } from '../../../../src/protocol/writer.ts';
-import { BatchBuilder } from '../../../../src/records/batch-builder.ts';
+} from '../../../../src/common/protocol/messages/10-find-coordinator.ts';
+import { joinGroupRequest, joinGroupResponse } from '../../../../src/common/protocol/messages/11-join-group.ts';
+import { heartbeatRequest, heartbeatResponse } from '../../../../src/common/protocol/messages/12-heartbeat.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../../../src/common/protocol/messages/13-leave-group.ts';
+import { syncGroupRequest, syncGroupResponse } from '../../../../src/common/protocol/messages/14-sync-group.ts';
+import { Writer } from '../../../../src/common/protocol/writer.ts';
+import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import { NEVER_MS, untilTrue } from '../../../support/wait.ts';
 import { FakeCluster, quickSettings } from '../../fake-cluster.ts';
 

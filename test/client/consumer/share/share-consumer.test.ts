@@ -1,9 +1,9 @@
 /** Goal: the share consumer delivers exactly the records that it has locked, and every acknowledgement gets a true result. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { ZERO_UUID } from '../../../../src/base/uuid.ts';
+import { tool as shareGroups } from '../../../../src/cli/kafka/share-groups/command.ts';
 import { AcquiredRecords } from '../../../../src/client/consumer/share/acquired-records.ts';
 import { type AcknowledgeType, ShareConsumer } from '../../../../src/client/consumer/share/share-consumer.ts';
-import { tool as shareGroups } from '../../../../src/tools/kafka/share-groups/command.ts';
+import { ZERO_UUID } from '../../../../src/common/base/uuid.ts';
 import { batchOf, withByte } from '../../../support/batches.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 

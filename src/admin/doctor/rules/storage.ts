@@ -1,0 +1,189 @@
+/** One finding for each corruption or data loss that a broker has detected in its log files. */
+import {
+  METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../../../common/base/internal-topics.ts';
+import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
+import type { StorageDamage } from '../../../server/broker/broker-view.ts';
+import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/format.ts';
+import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
+import type { RuleContext } from '../context.ts';
+import { type FindingDraft, rule } from '../rule.ts';
+
+/** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Damage without a loss is then left out. */
+const RECENT_MS = 24 * 3_600_000;
+
+/** The topics that the broker itself loads. It continues without the records that it cannot read. */
+const STATE_TOPICS = new Map<string, { effect: string; purpose: string; command: readonly string[] }>([
+  [
+    OFFSETS_TOPIC,
+    {
+      effect: 'Groups may have fallen back to older offsets, and consume records again.',
+      purpose: 'To check the lag of the groups',
+      command: ['groups'],
+    },
+  ],
+  [
+    TRANSACTIONS_TOPIC,
+    {
+      effect: 'Transactional ids may have fallen back to an older state: restart their producers.',
+      purpose: 'To check the transactions',
+      command: ['kafka-transactions', 'list'],
+    },
+  ],
+  [
+    SHARE_STATE_TOPIC,
+    {
+      effect: 'Share groups may get acknowledged records again.',
+      purpose: 'To check the lag of the groups',
+      command: ['groups'],
+    },
+  ],
+  [
+    METADATA_TOPIC,
+    {
+      effect:
+        'Later changes of topics, configs and ACLs are undone. The records of lost topics are in directories named *-stray.',
+      purpose: 'To see which topics are left',
+      command: ['topics'],
+    },
+  ],
+]);
+
+export const STORAGE_RULE = rule({
+  names: ['storage-damaged'],
+  needs: ['inside'],
+  checkName: 'no broker has found damaged files',
+  *find(context) {
+    const { brokerView, nowMs } = context;
+    if (brokerView === undefined) return;
+    const lost = new Set(brokerView.lostReplicas().map(({ topic, partition }) => `${topic}-${partition}`));
+    for (const damage of brokerView.storageDamage()) {
+      const { topic, partition, kind, message } = damage;
+      // The rule `records-lost` reports it until the next restart.
+      if (kind === 'truncated' && lost.has(`${topic}-${partition}`)) continue;
+      const isRecent = nowMs - damage.foundMs < RECENT_MS;
+      if (!isRecent && (isHarmless(damage) || isRefetched(damage))) continue;
+      yield {
+        severity: severityOf(damage, isRecent),
+        about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: brokerView.nodeId },
+        sentence: `${topic}-${partition} on broker ${brokerView.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
+        evidence: [message, ...deletionHint(damage)],
+        ...suggestionFor(damage, context),
+      };
+    }
+  },
+});
+
+/**
+ * True when truncated records will be fetched from the leader again. A defined `nextOffset` means that no replica had
+ * them.
+ */
+function isRefetched({ kind, isReplicated, nextOffset }: StorageDamage): boolean {
+  return kind === 'truncated' && isReplicated && nextOffset === undefined;
+}
+
+function isHarmless({ kind, firstOffset, nextOffset }: StorageDamage): boolean {
+  return kind === 'rebuilt' || (kind === 'damaged' && firstOffset === nextOffset);
+}
+
+function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage): boolean {
+  return !STATE_TOPICS.has(topic) && (failsFetches === true || undecidedOffset !== undefined);
+}
+
+function severityOf(damage: StorageDamage, isRecent: boolean): FindingDraft['severity'] {
+  if (isHarmless(damage) || isRefetched(damage)) return 'note';
+  if (damage.kind === 'unopened' || damage.kind === 'removed' || blocksConsumers(damage)) return 'problem';
+  return isRecent ? 'warning' : 'note';
+}
+
+function offsetsOf({ firstOffset, nextOffset }: StorageDamage): string {
+  if (nextOffset === undefined) return `offsets from ${firstOffset} on`;
+  return nextOffset > firstOffset + 1 ? `offsets ${firstOffset} to ${nextOffset - 1}` : `offset ${firstOffset}`;
+}
+
+function stateOf(damage: StorageDamage): string {
+  const { kind, firstOffset } = damage;
+  if (kind === 'unopened') return 'cannot be opened';
+  if (kind === 'removed') return `has lost files with ${offsetsOf(damage)}`;
+  if (kind === 'rebuilt') return `had a wrong index in the segment at offset ${firstOffset}`;
+  if (kind === 'undecided') return `has lost the outcome of the transaction at ${offsetsOf(damage)}`;
+  return `${kind === 'damaged' || kind === 'skipped' ? 'is corrupt at' : 'has lost'} ${offsetsOf(damage)}`;
+}
+
+function effectOf(damage: StorageDamage): string {
+  const { topic, kind, failsFetches, undecidedOffset, isReplicated } = damage;
+  if (kind === 'unopened') return 'No offset of this replica can be read or written.';
+  if (kind === 'removed')
+    return isReplicated
+      ? 'Restart the broker, so that it fetches them from another replica.'
+      : 'New records may be lost too. Save the records that can still be read, and restart the broker.';
+  if (isHarmless(damage)) return 'No record is lost.';
+  if (isRefetched(damage)) return 'It fetches them again if the leader has them.';
+  const repair = isReplicated && failsFetches !== undefined ? ' An in-sync replica that has them will repair it.' : '';
+  const stateEffect = STATE_TOPICS.get(topic)?.effect;
+  if (stateEffect !== undefined) return stateEffect + repair;
+  if (topic === SCHEMAS_TOPIC)
+    return (
+      (failsFetches ? 'The schema registry cannot load its schemas.' : 'Their schemas are gone: register them again.') +
+      repair
+    );
+  if (kind === 'truncated') return 'New records reuse these offsets.';
+  const undecided = `A read_committed fetch fails from offset ${undecidedOffset}, because a transaction there has no known outcome.`;
+  if (kind === 'undecided') return 'A read_committed fetch fails there with CORRUPT_MESSAGE.';
+  const effect = failsFetches ? 'A fetch fails there with CORRUPT_MESSAGE.' : 'Consumers skip these offsets.';
+  return `${effect}${undecidedOffset === undefined ? '' : ` ${undecided}`}${repair}`;
+}
+
+/** DeleteRecords also deletes intact records, so this is a hint and not a suggested command. */
+function deletionHint(damage: StorageDamage): string[] {
+  const { topic, partition, nextOffset: offset, log } = damage;
+  if (!blocksConsumers(damage) || isHarmless(damage) || !log?.config.cleanupPolicy.includes('delete')) return [];
+  const json = JSON.stringify({ partitions: [{ topic, partition, offset }] });
+  return [
+    `deleting all records before offset ${offset} clears this problem: run kafka-delete-records with the --offset-json-file ${json}`,
+  ];
+}
+
+function suggestionFor(damage: StorageDamage, { prefix, groups }: RuleContext): OptionalSuggestion {
+  const { topic, partition, topicId, metadataPath, firstOffset, nextOffset, undecidedOffset = firstOffset } = damage;
+  if (metadataPath !== undefined) {
+    const write = suggestedCommand('printf', [`version: 0\\ntopic_id: ${topicId}`]);
+    return suggest('If its records belong to the current topic', suggestedCommand(`${write} >`, [metadataPath]));
+  }
+  const state = STATE_TOPICS.get(topic);
+  if (state !== undefined) return suggest(state.purpose, commandLine(prefix, ...state.command));
+  const describe = suggest(
+    'To see the offsets and groups of the topic',
+    subcommandLine(prefix, 'topic', 'describe', topic),
+  );
+  const { log, kind } = damage;
+  if (log === undefined || nextOffset === undefined) return describe;
+  const [index, offset] = [String(partition), String(nextOffset)];
+  const read = (which: string, ...options: string[]) =>
+    suggest(`To read the records ${which}`, consumeLine(prefix, topic, '-p', index, ...options, '-e'));
+  // The active segment's file is still open.
+  if (kind === 'removed' && nextOffset === log.logEndOffset)
+    return read(
+      'of the newest segment',
+      '-o',
+      String(Math.max(log.logStartOffset, log.segmentBaseOffsets.at(-1) ?? 0)),
+    );
+  if ((kind !== 'removed' && !blocksConsumers(damage)) || isHarmless(damage)) return describe;
+  const blocked = groups.find(({ partitions }) =>
+    partitions.some((it) => {
+      const offset = it.committed ?? -1;
+      return it.topic === topic && it.partition === partition && offset >= undecidedOffset && offset < nextOffset;
+    }),
+  );
+  if (blocked === undefined) {
+    if (nextOffset < log.logEndOffset) return read('after the damage', '-o', offset);
+    const count = undecidedOffset - log.logStartOffset;
+    return count > 0 ? read('before the damage', '-n', String(count)) : describe;
+  }
+  const reset = subcommandLine(prefix, 'group', 'reset', blocked.groupId, '-t', topic, '-p', index, '--to', offset);
+  return suggest(`To move group ${nameText(blocked.groupId)} past the damage, with its consumers stopped`, reset);
+}

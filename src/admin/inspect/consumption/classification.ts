@@ -1,0 +1,386 @@
+/** Classifies the offsets of one partition for one group as read, waiting, skipped, deleted or unknown. It sends no request. */
+import { isOffsetTool, TEST_API_CLIENT_ID } from '../../../common/base/client-ids.ts';
+import type { BrokerDiagnostics, CommitSeries, OffsetSample } from '../../../server/broker/operations.ts';
+import type { LogOffsets } from '../topics.ts';
+import {
+  areConcurrent,
+  type ConsumerSession,
+  chainsOf,
+  type FetchChain,
+  fitsOnlyGroup,
+  jumpsOf,
+  offsetsIn,
+  resumes,
+  sentToMembers,
+} from './fetch-chains.ts';
+import { intersect, type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
+import type { SkipCause, TopicRecreation, UnknownCause } from './types.ts';
+
+/** The commit and fetch history that the coordinator and all replicas of a partition reported. */
+export interface PartitionHistory {
+  readonly groupId: string;
+  readonly chains: readonly FetchChain[];
+  readonly series: readonly CommitSeries[];
+  /** The group's current consumer. Without one and without a commit, its last member. */
+  readonly consumer: Pick<ConsumerSession, 'memberId' | 'clientId' | 'connectedMs' | 'lastMs'> | undefined;
+  /** The time at which a member first got partitions of the topic. */
+  readonly beganMs: number | undefined;
+  /** The fetch history of every replica is complete after this time, and from this offset on. */
+  readonly completeSinceMs: number;
+  readonly completeFromOffset: number;
+  readonly deletions: readonly OffsetSample[];
+  readonly recreated?: TopicRecreation | undefined;
+}
+
+export class OffsetClassification {
+  read: OffsetRanges = [];
+  waiting: OffsetRanges = [];
+  deleted: OffsetRanges = [];
+  /** The unknown offsets that the group may yet consume. */
+  mayWait: OffsetRanges = [];
+  readonly skipped = new Map<SkipCause, OffsetRanges>();
+  /** The offsets that a consumer with the group's client id has skipped by starting at the end, while another one has read them. */
+  possibleSkip: { readonly clientId: string; readonly offsets: OffsetRanges } | undefined;
+  lossMs: number | null = null;
+  unknownCause: UnknownCause = 'forgotten';
+  /** All offsets that concern the group. */
+  #all: OffsetRanges;
+  readonly #outside: OffsetRanges;
+
+  /** @param floorOffset the offsets before it belong to earlier tests */
+  constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
+    this.#outside = [...offsetRange(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
+    this.#all = subtract(offsetRange(startOffset, endOffset), this.#outside);
+  }
+
+  get unknown(): OffsetRanges {
+    return subtract(this.#all, this.read, this.waiting, this.deleted, ...this.skipped.values());
+  }
+
+  /** Moves offsets into one class. Only an offset reset turns consumed records into lag again. */
+  mark(kind: SkipCause | 'read' | 'waiting' | 'deleted' | 'unknown', offsets: OffsetRanges): OffsetRanges {
+    const marked = subtract(offsets, this.#outside, kind === 'waiting' ? [] : this.read);
+    if (marked.length === 0) return marked;
+    this.#all = union(this.#all, marked);
+    for (const field of ['read', 'waiting', 'deleted'] as const) this[field] = subtract(this[field], marked);
+    for (const [cause, ranges] of this.skipped) this.skipped.set(cause, subtract(ranges, marked));
+    if (kind === 'read' || kind === 'waiting' || kind === 'deleted') this[kind] = union(this[kind], marked);
+    else if (kind !== 'unknown') this.skipped.set(kind, union(this.skipped.get(kind) ?? [], marked));
+    return marked;
+  }
+
+  markUnknown(offsets: OffsetRanges, cause: UnknownCause): OffsetRanges {
+    const marked = this.mark('unknown', offsets);
+    if (marked.length > 0) this.unknownCause = cause;
+    return marked;
+  }
+}
+
+/** The log start offset at a time, or a later one when the history is truncated. */
+function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOffsets): number {
+  return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
+}
+
+/** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
+function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
+  const committers = series.filter(({ memberId, firstMs }) => memberId === '' && firstMs <= lastMs);
+  const clientIds = new Set(committers.flatMap(({ clientId }) => (isOffsetTool(clientId) ? [] : clientId)));
+  const standalone = chains.filter(
+    ({ first, members }) => members.length === 0 && clientIds.has(first.clientId) && first.firstMs <= lastMs,
+  );
+  return union(sentToMembers(groupId, lastMs, chains), offsetsIn(standalone));
+}
+
+/** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */
+function isStartLost(session: ConsumerSession, matching: readonly FetchChain[], history: PartitionHistory): boolean {
+  const { completeSinceMs } = history;
+  const isRestored = session.memberId !== '' && session.connectedMs === 0;
+  return isRestored && completeSinceMs > 0 && matching.every(({ first }) => first.firstMs >= completeSinceMs);
+}
+
+/**
+ * Classifies offsets that a consumer has passed and that no delivery covers. The delivery after each gap shows the
+ * cause. A start at the log end proves a skip, unless the member began earlier; any other gap is a skip only where no
+ * replica has lost its history.
+ */
+function classifyGaps(
+  classification: OffsetClassification,
+  gaps: OffsetRanges,
+  session: ConsumerSession,
+  matching: readonly FetchChain[],
+  history: PartitionHistory,
+  log: LogOffsets,
+): OffsetRanges {
+  const { memberId, connectedMs, beforeOffset, firstMs } = session;
+  const deliveries = matching.flatMap((chain) => chain.deliveries).sort((a, b) => a.firstMs - b.firstMs);
+  const isComplete = history.completeSinceMs <= (memberId === '' ? 0 : connectedMs);
+  const withoutHistory = gaps.map(([offset, endOffset]) => {
+    const after = deliveries.find(({ firstOffset }) => firstOffset >= endOffset);
+    const logStartOffset = after?.logStartOffset ?? logStartAt(firstMs, history, log);
+    // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
+    const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;
+    const isFromEnd = followsReset && after?.isFromEnd === true;
+    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, matching, history));
+    const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
+    if (classification.mark('deleted', offsetRange(from, Math.min(endOffset, logStartOffset))).length > 0)
+      classification.lossMs = after?.firstMs ?? firstMs;
+    const withoutFetch = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
+    const cause = matching.length === 0 ? withoutFetch : isFromEnd ? 'latest' : 'seek';
+    classification.mark(cause, offsetRange(Math.max(from, logStartOffset), endOffset));
+    return offsetRange(offset, from);
+  });
+  return classification.markUnknown(union(...withoutHistory), 'forgotten');
+}
+
+/**
+ * The offsets that only some of a session's chains jumped over. Records a start at the log end that also matches
+ * another group's member.
+ */
+function ambiguousOffsets(
+  classification: OffsetClassification,
+  session: ConsumerSession,
+  matching: readonly FetchChain[],
+  from: number,
+): OffsetRanges {
+  const { groupId, clientId } = session;
+  const atEnd = matching.filter((chain) => chain.first.isFromEnd && chain.members.length > 0);
+  const shared = atEnd.filter((chain) => !fitsOnlyGroup(chain, groupId));
+  const offsets = union(
+    ...shared.map((chain) => intersect(jumpsOf(chain, from, matching), offsetRange(0, chain.first.firstOffset))),
+  );
+  if (offsets.length > 0) classification.possibleSkip = { clientId, offsets };
+  return union(...matching.map((chain) => jumpsOf(chain, from, matching)));
+}
+
+/**
+ * A standalone consumer begins a new commit series with each connection. Its session began with the first consecutive
+ * one.
+ */
+function sessionOf(
+  consumer: Omit<ConsumerSession, 'groupId' | 'beforeMs'>,
+  earlier: readonly CommitSeries[],
+  groupId: string,
+): ConsumerSession {
+  const isSame = ({ memberId, clientId }: CommitSeries): boolean =>
+    memberId === consumer.memberId && clientId === consumer.clientId;
+  const { connectedMs } = earlier[earlier.findLastIndex((other) => !isSame(other)) + 1] ?? consumer;
+  return { ...consumer, groupId, connectedMs, beforeMs: earlier.at(-1)?.lastMs ?? 0 };
+}
+
+function classifyReset(
+  classification: OffsetClassification,
+  series: CommitSeries,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
+  const { beforeOffset, highestOffset, clientId, firstMs } = series;
+  const passed = offsetRange(
+    beforeOffset ?? logStartAt(Math.min(history.beganMs ?? firstMs, firstMs), history, log),
+    highestOffset,
+  );
+  const withoutHistory = intersect(passed, offsetRange(0, beforeOffset === null ? 0 : history.completeFromOffset));
+  const received = intersect(passed, sentToGroup(history, series));
+  const gaps = subtract(passed, received, withoutHistory);
+  const deleted = classification.mark('deleted', intersect(gaps, offsetRange(0, logStartAt(firstMs, history, log))));
+  if (deleted.length > 0) classification.lossMs = firstMs;
+  classification.mark(clientId === TEST_API_CLIENT_ID ? 'seed' : 'reset', subtract(gaps, deleted));
+  classification.markUnknown(withoutHistory, 'forgotten');
+  classification.markUnknown(received, 'uncommitted');
+}
+
+/**
+ * The offsets for which a chain proves nothing. A broker that has lost the fetches of the group's consumer may know only those of another
+ * application with its client id. Such a chain has no member, and begins before every offset at which the group has been since.
+ */
+function unprovenOffsets(
+  matching: readonly FetchChain[],
+  series: readonly CommitSeries[],
+  history: PartitionHistory,
+): OffsetRanges {
+  const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? 0));
+  const proven = matching.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
+  return subtract(offsetRange(0, history.completeFromOffset), offsetsIn(proven));
+}
+
+function classifySeries(
+  classification: OffsetClassification,
+  series: CommitSeries,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
+  const earlier = history.series.slice(0, history.series.indexOf(series));
+  const session = sessionOf(series, earlier, history.groupId);
+  const { matching, exclusive, possible, startMs } = chainsOf(session, history.chains);
+  const from =
+    series.beforeOffset ??
+    logStartAt(Math.min(history.beganMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
+  const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
+  const ambiguous = intersect(
+    committed,
+    offsetsIn(matching),
+    ambiguousOffsets(classification, session, matching, from),
+  );
+  const fetched = union(intersect(passed, offsetsIn(matching)), intersect(committed, offsetsIn(exclusive)));
+  classification.mark('read', subtract(fetched, ambiguous, unprovenOffsets(matching, [...earlier, series], history)));
+  const received = union(offsetsIn(possible), sentToGroup(history, series));
+  classification.markUnknown(intersect(passed, received), 'uncommitted');
+  // Fetches with another client id make an earlier skip uncertain only where the commits have passed over it again.
+  const sameClientId = possible.filter(({ first }) => first.clientId === series.clientId);
+  const replayed = union(offsetsIn(sameClientId), offsetRange(series.firstOffset, series.highestOffset));
+  const uncertain = union(passed, intersect(union(...classification.skipped.values()), replayed));
+  classification.markUnknown(intersect(uncertain, committed, offsetsIn(possible)), 'ambiguous');
+  classifyGaps(classification, subtract(passed, received), session, matching, history, log);
+}
+
+/** Only a member's first connection may begin anywhere. While it reconnects, another application with its client id fits as well. */
+function showsPosition(
+  current: readonly FetchChain[],
+  { memberId, connectedMs, beforeOffset }: ConsumerSession,
+  matching: readonly FetchChain[],
+  { completeSinceMs }: PartitionHistory,
+): boolean {
+  const first = connectedMs > 0 && completeSinceMs <= connectedMs ? matching[0] : undefined;
+  return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, matching));
+}
+
+/** Classifies the offsets after the commit. The consumer may have passed some of them without committing yet. */
+function classifyUncommitted(
+  classification: OffsetClassification,
+  committed: number | null,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
+  const { groupId, consumer, series, chains } = history;
+  const lastMs = Number.POSITIVE_INFINITY;
+  const session =
+    consumer && sessionOf({ ...consumer, beforeOffset: committed, firstMs: lastMs, lastMs }, series, groupId);
+  const { matching = [], exclusive = [], startMs = lastMs } = session === undefined ? {} : chainsOf(session, chains);
+  const from = committed ?? logStartAt(history.beganMs ?? startMs, history, log);
+  const deletedRange = offsetRange(from, log.startOffset);
+  const newest = matching
+    .toSorted((a, b) => (a.deliveries.at(-1)?.firstMs ?? 0) - (b.deliveries.at(-1)?.firstMs ?? 0))
+    .at(-1);
+  const current = matching.filter((chain) => chain === newest || (newest && areConcurrent(chain, newest)));
+  // A connection that was opened after the last commit of a client outside the group may belong to another application.
+  const isOwn = (chain: FetchChain): boolean =>
+    exclusive.includes(chain) &&
+    (consumer?.memberId === '' ? chain.first.connectedMs <= consumer.lastMs : fitsOnlyGroup(chain, groupId));
+  const received = union(offsetsIn(matching), sentToGroup(history, { lastMs }));
+  const missed = union(
+    deletedRange,
+    intersect(offsetRange(0, committed ?? 0), union(...classification.skipped.values())),
+  );
+  classification.mark('waiting', offsetRange(Math.max(from, log.startOffset), log.endOffset));
+  classification.mark('read', intersect(missed, offsetsIn(matching.filter(isOwn))));
+  classification.markUnknown(intersect(missed, received), 'uncommitted');
+  classification.mark('deleted', subtract(deletedRange, received));
+  // A client outside the group counts only from its first commit on, whatever its client id.
+  const isAnonymous =
+    consumer?.memberId === '' &&
+    consumer.lastMs > 0 &&
+    matching.every(({ first }) => first.connectedMs > consumer.lastMs);
+  if (session === undefined || isAnonymous) return;
+  const positions = current.map(({ deliveries }) => deliveries.at(-1)?.firstOffset ?? 0);
+  const jumped = intersect(
+    ambiguousOffsets(classification, session, matching, from),
+    offsetRange(0, Math.max(0, ...positions)),
+  );
+  const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
+  const certain = isLive
+    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), offsetsIn(matching))
+    : [];
+  const withoutHistory = subtract(
+    classifyGaps(classification, subtract(certain, received), session, matching, history, log),
+    deletedRange,
+  );
+  const uncommitted = subtract(classification.markUnknown(intersect(certain, received), 'uncommitted'), deletedRange);
+  if (committed !== null) {
+    const unproven = showsPosition(current, session, matching, history)
+      ? []
+      : intersect(certain, union(...classification.skipped.values()));
+    classification.mark('deleted', intersect(unproven, deletedRange));
+    // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
+    classification.mark('waiting', union(withoutHistory, uncommitted, subtract(unproven, deletedRange)));
+    return;
+  }
+  // A member that joined under an earlier coordinator may have begun anywhere.
+  if (matching.length === 0 && session.connectedMs === 0)
+    classification.mayWait = classification.markUnknown(classification.waiting, 'forgotten');
+  else if (isStartLost(session, matching, history))
+    classification.mayWait = classification.markUnknown(
+      subtract(union(jumped, offsetRange(from, history.completeFromOffset)), deletedRange),
+      'forgotten',
+    );
+  else
+    classification.mayWait = union(
+      withoutHistory,
+      classification.markUnknown(subtract(jumped, certain, deletedRange), 'ambiguous'),
+    );
+}
+
+/** Classifies offsets for a group that commits them. Without a history, only the records after the commit are known. */
+export function classifyOffsets(
+  committed: number | null,
+  log: LogOffsets,
+  floorOffset: number,
+  history: PartitionHistory | undefined,
+): OffsetClassification {
+  const classification = new OffsetClassification(log, floorOffset);
+  if (history === undefined) {
+    classification.unknownCause = 'no-history';
+    if (committed === null) classification.mayWait = classification.unknown;
+    else {
+      classification.mark('waiting', offsetRange(Math.max(committed, log.startOffset), log.endOffset));
+      classification.mark('deleted', offsetRange(committed, log.startOffset));
+    }
+    return classification;
+  }
+  for (const series of history.series)
+    (series.memberId === '' && isOffsetTool(series.clientId) ? classifyReset : classifySeries)(
+      classification,
+      series,
+      history,
+      log,
+    );
+  // A group that was rewound before its history begins may have consumed the records that it has passed since.
+  const withoutHistory = offsetRange(0, history.series[0]?.peakOffset ?? 0);
+  classification.markUnknown(
+    intersect(withoutHistory, union(classification.deleted, ...classification.skipped.values())),
+    'forgotten',
+  );
+  classifyUncommitted(classification, committed, history, log);
+  return classification;
+}
+
+/**
+ * Classifies offsets for a share group. The leader has delivered every record from the group's initial offset to its
+ * start offset.
+ */
+export function classifyShareOffsets(
+  startOffset: number | null,
+  log: LogOffsets,
+  floorOffset: number,
+  consumedRange: BrokerDiagnostics['shareRuns'][number] | undefined,
+  hasHistory: boolean,
+): OffsetClassification {
+  // A group without a session and without a start offset begins anew.
+  const position = startOffset ?? (consumedRange?.endOffset === null ? consumedRange.offset : null);
+  const classification = classifyOffsets(position, log, floorOffset, undefined);
+  // The stored start offset lags behind the deliveries.
+  classification.mark('unknown', classification.deleted);
+  if (hasHistory) classification.unknownCause = 'forgotten';
+  if (consumedRange === undefined || position === null) return classification;
+  if (consumedRange.isChosen)
+    classification.mark('latest', offsetRange(consumedRange.logStartOffset, Math.min(consumedRange.offset, position)));
+  classification.mark('unknown', offsetRange(consumedRange.offset, consumedRange.logStartOffset));
+  classification.mark(
+    'read',
+    offsetRange(
+      Math.max(consumedRange.offset, log.startOffset),
+      Math.min(position, consumedRange.endOffset ?? position),
+    ),
+  );
+  if (subtract(classification.unknown, offsetRange(0, log.startOffset)).length === 0)
+    classification.unknownCause = 'deleted';
+  return classification;
+}

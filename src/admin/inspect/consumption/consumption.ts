@@ -1,0 +1,301 @@
+/**
+ * Computes a group's consumption: how many records it has read, has waiting, has skipped or has lost to deletion.
+ * `ottla groups`, `ottla topics`, the doctor, the web UI and the test waits all use {@link computeConsumption}. Kafka's
+ * tools and the metrics count offsets instead.
+ */
+
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { topicsReadBy } from '../../../client/admin/groups/streams-groups.ts';
+import { comparePartitions, type KafkaClient, nameOfPartition } from '../../../client/index.ts';
+import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
+import { withTimeout } from '../../../common/base/async/deadline.ts';
+import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
+import { type DiagnosticsSource, readDiagnostics } from '../diagnostics.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
+import type { CountedLog, RecordCounter } from '../record-counter.ts';
+import { type LogOffsets, type LogOffsetsByPartition, readLogOffsets, readTopics, type TopicInfo } from '../topics.ts';
+import { classifyOffsets, classifyShareOffsets, type OffsetClassification } from './classification.ts';
+import { PartitionHistories } from './histories.ts';
+import { inferredTopics } from './inferred-topics.ts';
+import { intersect, type OffsetRanges, offsetRange, sizeOf, subtract, union } from './offset-ranges.ts';
+import { droppedIn } from './totals.ts';
+import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from './types.ts';
+
+type Topics = ReadonlyMap<string, TopicInfo>;
+
+export interface ConsumptionOptions {
+  /** The timeout of each request. */
+  readonly timeoutMs?: number | undefined;
+  /** The unresponsive brokers, which are not queried. */
+  readonly unresponsive?: ReadonlySet<number> | undefined;
+  /**
+   * Topics and log offsets that the caller has already read. The default is each partition's `log`; missing ones are
+   * fetched.
+   */
+  readonly topics?: Topics | undefined;
+  readonly logs?: LogOffsetsByPartition | undefined;
+  /** True when the counter already tracks `logs`. */
+  readonly isCounted?: boolean | undefined;
+  /** True when the result is used for a group status, which needs more diagnostics. */
+  readonly isForStatus?: boolean;
+}
+
+export interface ConsumptionResult<G> {
+  /**
+   * The groups, with all partitions of their topics in order. Each partition with a leader has its log offsets and
+   * consumption.
+   */
+  readonly groups: G[];
+  /** What the brokers reported about these groups and their topics. */
+  readonly diagnostics: BrokerDiagnostics;
+}
+
+/** A share group also lists partitions that it has never read. */
+const isUsedByGroup = ({ committed, member }: GroupPartitionInfo): boolean =>
+  committed !== null || member !== undefined;
+
+/** The topics that a group subscribes to or has committed in. A streams group names its topics also while it has no tasks. */
+export function topicsOfGroup({ partitions, members, subtopologies = [] }: GroupInfo): Set<string> {
+  return new Set([
+    ...partitions.filter(isUsedByGroup).map(({ topic }) => topic),
+    ...members.flatMap(({ subscribedTopics }) => subscribedTopics),
+    ...subtopologies.flatMap(topicsReadBy),
+  ]);
+}
+
+function allPartitions(group: GroupInfo, names: Iterable<string>, topics: Topics): GroupPartitionInfo[] {
+  const partitions = new Map(group.partitions.filter(isUsedByGroup).map((entry) => [nameOfPartition(entry), entry]));
+  for (const topic of group.offsetsError === undefined ? names : []) {
+    for (const partition of topics.get(topic)?.partitions.keys() ?? []) {
+      const entry = { topic, partition, committed: null };
+      if (!partitions.has(nameOfPartition(entry))) partitions.set(nameOfPartition(entry), entry);
+    }
+  }
+  return [...partitions.values()].sort(comparePartitions);
+}
+
+async function withTopics(client: KafkaClient, names: readonly string[], options: ConsumptionOptions): Promise<Topics> {
+  const { topics: known = new Map(), timeoutMs } = options;
+  const missing = names.filter((name) => !known.has(name));
+  if (missing.length === 0) return known;
+  return new Map([...known, ...((await ignoreKafkaError(readTopics(client, missing, { timeoutMs }))) ?? [])]);
+}
+
+/**
+ * Drops log offsets that end before a committed offset, so that they are fetched from the leader. A follower learns the
+ * high watermark later than a consumer, and a caller may have read end offsets and commits concurrently.
+ */
+function withoutStaleLogs(logs: LogOffsetsByPartition, groups: readonly GroupInfo[]): LogOffsetsByPartition {
+  const current = new Map(logs);
+  for (const entry of groups.flatMap(({ partitions }) => partitions)) {
+    const log = logs.get(nameOfPartition(entry));
+    if (log !== undefined && (entry.committed ?? 0) > log.endOffset) current.delete(nameOfPartition(entry));
+  }
+  return current;
+}
+
+async function withLogs(
+  client: KafkaClient,
+  partitions: readonly GroupPartitionInfo[],
+  topics: Topics,
+  options: ConsumptionOptions,
+): Promise<LogOffsetsByPartition> {
+  const { unresponsive, timeoutMs } = options;
+  const known =
+    options.logs ??
+    new Map(partitions.flatMap((entry) => (entry.log ? [[nameOfPartition(entry), entry.log] as const] : [])));
+  // Skip partitions without a responsive leader.
+  const missing = partitions.filter((entry) => {
+    const leader = topics.get(entry.topic)?.partitions[entry.partition]?.leader ?? -1;
+    return !known.has(nameOfPartition(entry)) && leader >= 0 && !unresponsive?.has(leader);
+  });
+  if (missing.length === 0) return known;
+  const unique = [...new Map(missing.map((entry) => [nameOfPartition(entry), entry])).values()];
+  return new Map([...known, ...successfulResults(await readLogOffsets(client, unique, { timeoutMs }))]);
+}
+
+interface Classified {
+  readonly entry: GroupPartitionInfo;
+  readonly log: LogOffsets | undefined;
+  readonly classification: OffsetClassification | undefined;
+  readonly dropped?: DroppedRecords | undefined;
+  readonly recreated?: TopicRecreation | undefined;
+}
+
+const unreadRanges = ({ waiting, mayWait, skipped }: OffsetClassification): OffsetRanges =>
+  union(waiting, mayWait, ...skipped.values());
+/** Without a fetch history these would be all records before the commit, which are not worth fetching. */
+const pastRanges = ({ read, unknown, unknownCause }: OffsetClassification): OffsetRanges =>
+  unknownCause === 'no-history' ? [] : union(read, unknown);
+
+/**
+ * The logs that need an exact count, excluding control records and compaction gaps, each from the first relevant
+ * offset.
+ */
+function logsToCount(
+  classified: readonly Classified[],
+  topics: Topics,
+  options: ConsumptionOptions,
+  rangesOf: (classification: OffsetClassification) => OffsetRanges,
+): CountedLog[] {
+  const logs = new Map<string, CountedLog>();
+  for (const { entry, log, classification } of classified) {
+    const name = nameOfPartition(entry);
+    if (log === undefined || classification === undefined || (options.isCounted && options.logs?.has(name))) continue;
+    const [first] = rangesOf(classification);
+    if (first === undefined || first[0] >= (logs.get(name)?.fromOffset ?? Number.POSITIVE_INFINITY)) continue;
+    const { topic, partition } = entry;
+    logs.set(name, {
+      topic,
+      partition,
+      ...log,
+      topicId: topics.get(topic)?.id ?? '',
+      sizeBytes: null,
+      fromOffset: first[0],
+    });
+  }
+  return [...logs.values()];
+}
+
+function withCounts(
+  { entry, log, classification, dropped, recreated }: Classified,
+  counter: RecordCounter,
+): GroupPartitionInfo {
+  const { topic, partition, committed, member, shareLag } = entry;
+  const base = { topic, partition, committed, shareLag, ...(member && { member }) };
+  if (log === undefined || classification === undefined) return base;
+  const countsOf = (ranges: OffsetRanges) =>
+    ranges.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
+  const deletedRange = offsetRange(0, log.startOffset);
+  // Deleted offsets all count as records: only a long-running counter knows the markers among them, and a new one must
+  // agree with it.
+  const countOf = (ranges: OffsetRanges): number =>
+    countsOf(subtract(ranges, deletedRange)).reduce(
+      (sum, { count }) => sum + count,
+      sizeOf(intersect(ranges, deletedRange)),
+    );
+  const isExact = (ranges: OffsetRanges): boolean =>
+    countsOf(subtract(ranges, deletedRange)).every((part) => part.isExact);
+  const missed = [...classification.skipped, ['deleted', classification.deleted] as const].flatMap(
+    ([cause, ranges]): MissedRecords[] => {
+      const count = countOf(ranges);
+      return count === 0 ? [] : [{ topic, partition, offset: ranges[0]?.[0] ?? 0, count, cause }];
+    },
+  );
+  // A share group acknowledges records in any order, and the broker counts the unacknowledged ones.
+  const waiting = Math.min(countOf(classification.waiting), shareLag ?? Number.POSITIVE_INFINITY);
+  const skipped = union(...classification.skipped.values());
+  const counts = {
+    read: countOf(classification.read) + countOf(classification.waiting) - waiting,
+    waiting,
+    skipped: countOf(skipped),
+    deleted: countOf(classification.deleted),
+    unknown: countOf(classification.unknown),
+  };
+  const mayWait = countOf(classification.mayWait);
+  const isKnown =
+    committed !== null || classification.unknownCause !== 'no-history' || classification.waiting.length > 0;
+  const hasPosition = isKnown && (classification.waiting.length > 0 || mayWait === 0);
+  const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
+  // A single offset that was sent and never committed is most likely the marker of a transaction.
+  const unclearLoss = sizeOf(intersect(classification.unknown, deletedAfterCommit));
+  const possibleCount = countOf(intersect(classification.unknown, classification.possibleSkip?.offsets ?? []));
+  const consumption: PartitionConsumption = {
+    counts,
+    missed,
+    mayWait,
+    lossMs: classification.lossMs,
+    pendingLoss: sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (unclearLoss > 1 ? unclearLoss : 0),
+    unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
+    next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
+    ...(!isExact(skipped) && { isSkipEstimate: true }),
+    ...(classification.possibleSkip &&
+      possibleCount > 0 && { possibleSkip: { clientId: classification.possibleSkip.clientId, count: possibleCount } }),
+    ...(recreated &&
+      missed.some(({ offset, cause }) => offset === 0 && (cause === 'seek' || cause === 'latest')) && { recreated }),
+    ...(dropped && { dropped }),
+  };
+  const isLagEstimate = shareLag === undefined && !isExact(classification.waiting);
+  return {
+    ...base,
+    log,
+    account: consumption,
+    lag: hasPosition ? waiting : undefined,
+    ...(isLagEstimate && { isLagEstimate }),
+  };
+}
+
+/** Classifies every record of the topics that the groups subscribe to, have been assigned, or have committed in. */
+export async function computeConsumption<G extends GroupInfo>(
+  client: KafkaClient,
+  groups: readonly G[],
+  { source, counter }: { readonly source: DiagnosticsSource; readonly counter: RecordCounter },
+  input: ConsumptionOptions = {},
+): Promise<ConsumptionResult<G>> {
+  const options = { ...input, logs: input.logs && withoutStaleLogs(input.logs, groups) };
+  const groupIds = groups.map(({ groupId }) => groupId);
+  const topicsByGroup = groups.map(topicsOfGroup);
+  const queryDiagnostics = (names: readonly string[]) =>
+    readDiagnostics(source, {
+      groupIds,
+      topics: names,
+      ...(options.isForStatus && { growingTopics: names, wantsRefusals: true }),
+    });
+  const namesOf = (): string[] => [...new Set(topicsByGroup.flatMap((names) => [...names]))];
+  // End offsets are read before the fetch history, so that a record in flight does not look skipped.
+  let topics = await withTopics(client, namesOf(), options);
+  const partitionsOf = () => groups.map((group, index) => allPartitions(group, topicsByGroup[index] ?? [], topics));
+  let logs = await withLogs(client, partitionsOf().flat(), topics, options);
+  const queriedTopics = namesOf();
+  let diagnostics = await (groups.length === 0 ? readDiagnostics(async () => [], {}) : queryDiagnostics(queriedTopics));
+  const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+  for (const [index, group] of groups.entries())
+    for (const name of inferredTopics(group, coordinated.get(group.groupId), diagnostics))
+      topicsByGroup[index]?.add(name);
+  if (namesOf().length > queriedTopics.length) {
+    topics = await withTopics(client, namesOf(), { ...options, topics });
+    logs = await withLogs(client, partitionsOf().flat(), topics, { ...options, logs });
+    diagnostics = await queryDiagnostics(namesOf());
+  }
+  const histories = new PartitionHistories(diagnostics, topics);
+  // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
+  const shareHistories = diagnostics.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
+  const shares = groupBy(shareHistories, (share) => `${nameOfPartition(share)} ${share.groupId}`);
+  const partitions = partitionsOf();
+  const classified = groups.map((group, index) => {
+    const historyOf = histories.of(group);
+    return (partitions[index] ?? []).map((entry): Classified => {
+      const log = logs.get(nameOfPartition(entry));
+      if (log === undefined) return { entry, log, classification: undefined };
+      const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];
+      if (group.groupType !== 'share')
+        return {
+          entry,
+          log,
+          classification: classifyOffsets(entry.committed, log, floorOffset, history),
+          recreated: history?.recreated,
+        };
+      const share = shares.get(`${nameOfPartition(entry)} ${group.groupId}`) ?? [];
+      const classification = classifyShareOffsets(
+        entry.committed,
+        log,
+        floorOffset,
+        share.at(-1),
+        history !== undefined,
+      );
+      return { entry, log, classification, dropped: droppedIn(share) };
+    });
+  });
+  const count = (rangesOf: typeof unreadRanges) =>
+    counter.refresh(client, logsToCount(classified.flat(), topics, options, rangesOf));
+  // Count the lag first, so that a long history does not exhaust the limits. Test waits need nothing else.
+  const counting = count(unreadRanges).then(() => (options.isForStatus ? count(pastRanges) : undefined));
+  await (options.timeoutMs === undefined
+    ? counting
+    : withTimeout(client.environment.clock, options.timeoutMs, counting, true));
+  const countedGroups = groups.map((group, index) => ({
+    ...group,
+    partitions: (classified[index] ?? []).map((one) => withCounts(one, counter)),
+  }));
+  return { groups: countedGroups, diagnostics };
+}

@@ -1,0 +1,195 @@
+/**
+ * Attributes fetches to groups. A Fetch names no group, and many applications keep their library's default client id, so a connection
+ * may fit several consumers. Only the order of events and the offsets decide which ones fit; no duration does.
+ */
+
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import type { DeliveryView, PartitionOwner } from '../../../server/broker/operations.ts';
+import { type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
+
+/** A member of any group, with the time at which it first got the partition. */
+export type Member = Omit<PartitionOwner, 'partitions'>;
+
+/** The fetches of one connection from one partition. */
+export interface FetchChain {
+  /** Oldest first; each seek begins a new one. */
+  readonly deliveries: readonly DeliveryView[];
+  readonly first: DeliveryView;
+  /** The members of any group that may have opened it. Empty for a consumer that no coordinator has seen joining. */
+  readonly members: readonly Member[];
+}
+
+/** A member, or a client that commits without joining, while it consumes a partition. */
+export interface ConsumerSession {
+  readonly groupId: string;
+  /** Empty for a client that has not joined. */
+  readonly memberId: string;
+  readonly clientId: string;
+  /** 0 for a member that joined under an earlier coordinator. */
+  readonly connectedMs: number;
+  /** The group's offset before the session, and the time of that commit if it is known. */
+  readonly beforeOffset: number | null;
+  readonly beforeMs: number;
+  /** The times of its first and last commit; infinite while it is yet to commit. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+export function offsetsIn(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
+  return union(
+    ...chains.flatMap(({ deliveries }) => deliveries.map((it) => offsetRange(it.firstOffset, it.endOffset))),
+  );
+}
+
+const closedMsOf = ({ first }: FetchChain): number => first.closedMs ?? Number.POSITIVE_INFINITY;
+const lastActiveMs = ({ deliveries }: FetchChain): number =>
+  Math.max(...deliveries.flatMap(({ firstMs, sentMs }) => [firstMs, sentMs]));
+
+/** A consumer fetches a partition from a broker over one connection at a time, so concurrent chains belong to different consumers. */
+export function areConcurrent(a: FetchChain, b: FetchChain): boolean {
+  return a.first.nodeId === b.first.nodeId && a.first.firstMs < closedMsOf(b) && b.first.firstMs < closedMsOf(a);
+}
+
+/** True when a chain goes on where another has stopped. A broker may notice late that a client has given up a connection. */
+function takesOver({ first }: FetchChain, earlier: FetchChain): boolean {
+  const { responseOffset, endOffset } = earlier.deliveries.at(-1) ?? earlier.first;
+  const continues = responseOffset <= first.firstOffset && first.firstOffset <= endOffset;
+  return continues && !first.isFromEnd && lastActiveMs(earlier) <= first.firstMs;
+}
+
+/** The chains of a partition, oldest first. A member fits a chain if it had the partition by then, and no other connection for it. */
+export function fetchChainsOf(all: readonly DeliveryView[], owners: readonly Member[]): FetchChain[] {
+  const chains: FetchChain[] = [];
+  // A takeover may also be another application, so it does not count as a member's connection.
+  const opened: FetchChain[] = [];
+  const sorted = all.toSorted((a, b) => a.firstMs - b.firstMs);
+  for (const deliveries of groupBy(sorted, ({ nodeId, connection }) => `${nodeId} ${connection}`).values()) {
+    const [first] = deliveries;
+    if (first === undefined) continue;
+    const chain = { deliveries, first, members: [] };
+    const open = opened.filter((other) => other.first.clientId === first.clientId && areConcurrent(chain, other));
+    const isFree = (owner: Member): boolean => {
+      const taken = open.filter(({ members }) => members.includes(owner));
+      return taken.length === 0 || taken.length < new Set(taken.flatMap(({ members }) => members)).size;
+    };
+    const members = owners.filter((owner) => {
+      const { clientId, assignedMs, endMs = first.firstMs } = owner;
+      return clientId === first.clientId && assignedMs <= first.firstMs && first.firstMs <= endMs && isFree(owner);
+    });
+    const previous = members.length > 0 ? undefined : open.findLast((other) => takesOver(chain, other));
+    if (members.length > 0) opened.push({ ...chain, members });
+    chains.push({ ...chain, members: previous?.members ?? members });
+  }
+  return chains;
+}
+
+const fitsGroup = ({ members }: FetchChain, groupId: string): boolean =>
+  members.some((member) => member.groupId === groupId);
+
+export const fitsOnlyGroup = ({ members }: FetchChain, groupId: string): boolean =>
+  members.length > 0 && members.every((member) => member.groupId === groupId);
+
+/** True when a chain begins where a consumer does: at the committed offset, or else where `auto.offset.reset` puts it. */
+function beginsSession({ deliveries }: FetchChain, { beforeOffset, beforeMs, firstMs }: ConsumerSession): boolean {
+  return deliveries.some(({ firstOffset, endOffset, logStartOffset, isFromEnd, firstMs: startMs }) => {
+    if (startMs > firstMs) return false;
+    if (beforeOffset === null || beforeOffset < logStartOffset) return isFromEnd || firstOffset <= logStartOffset;
+    return (
+      firstOffset === beforeOffset || (startMs <= beforeMs && firstOffset < beforeOffset && beforeOffset <= endOffset)
+    );
+  });
+}
+
+/**
+ * A consumer with `assign()` may reconnect before its first commit, or after a producer's. Returns the pairs of chains that show this: one
+ * began the session and was closed before the committer connected, and the other goes on at exactly its next offset.
+ */
+function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[]): FetchChain[] {
+  const { memberId, clientId, connectedMs, beforeMs, firstMs } = session;
+  if (memberId !== '') return [];
+  const unjoined = all.filter(
+    ({ first, members }) => members.length === 0 && first.clientId === clientId && first.firstMs <= firstMs,
+  );
+  const lost = unjoined.filter(
+    (chain) => beforeMs <= closedMsOf(chain) && closedMsOf(chain) < connectedMs && beginsSession(chain, session),
+  );
+  const resumed = unjoined.filter((chain) => closedMsOf(chain) >= connectedMs && !beginsSession(chain, session));
+  return resumed.flatMap((chain) => {
+    const previous = lost.findLast(
+      (other) => takesOver(chain, other) && other.deliveries.at(-1)?.endOffset === chain.first.firstOffset,
+    );
+    return previous === undefined ? [] : [previous, chain];
+  });
+}
+
+/**
+ * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
+ * one. For lack of a better match, it may also have received the records of `possible`.
+ */
+export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
+  const { groupId, memberId, clientId, connectedMs, lastMs } = session;
+  const reconnected = new Set(reconnectedChains(session, all).map(({ first }) => first));
+  const overlapping: FetchChain[] = all
+    .filter(
+      (chain) => chain.first.firstMs <= lastMs && (closedMsOf(chain) >= connectedMs || reconnected.has(chain.first)),
+    )
+    .map((chain) => ({ ...chain, deliveries: chain.deliveries.filter(({ firstMs }) => firstMs <= lastMs) }));
+  const sameClientId = overlapping.filter(({ first }) => first.clientId === clientId);
+  const begins = (chain: FetchChain): boolean => beginsSession(chain, session);
+  const wasSeenJoining = memberId !== '' && connectedMs > 0;
+  // A process that rejoins gets a new member id, and keeps its connections.
+  const joined = sameClientId.filter(({ members }) =>
+    members.some((it) => it.groupId === groupId && it.connectedMs === connectedMs),
+  );
+  const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || fitsGroup(chain, groupId));
+  const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
+  const starts = candidates.filter(begins);
+  const matching = candidates.filter(
+    (chain) =>
+      starts.includes(chain) ||
+      reconnected.has(chain.first) ||
+      (joined.includes(chain) && fitsOnlyGroup(chain, groupId)) ||
+      starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
+  );
+  // Some applications consume with one client, and commit with another.
+  const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
+  const possible = [...matching, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
+  const exclusive = matching.filter((chain) =>
+    matching.every((other) => other === chain || !areConcurrent(chain, other)),
+  );
+  return { matching, exclusive, possible, startMs: starts.at(-1)?.first.firstMs };
+}
+
+/** True when a chain begins at the committed offset, or where another chain of the session has stopped. */
+export function resumes(chain: FetchChain, committed: number | null, matching: readonly FetchChain[]): boolean {
+  return chain.first.firstOffset === committed || matching.some((other) => other !== chain && takesOver(chain, other));
+}
+
+/** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */
+export function jumpsOf(chain: FetchChain, fromOffset: number, matching: readonly FetchChain[]): OffsetRanges {
+  const { first, deliveries } = chain;
+  const sequential = matching.filter((other) => !areConcurrent(chain, other));
+  const later = sequential.filter((other) => lastActiveMs(other) >= first.firstMs);
+  const furthestOffset = Math.max(...deliveries.map(({ firstOffset }) => firstOffset));
+  const atStart = subtract(offsetRange(fromOffset, first.firstOffset), offsetsIn(sequential));
+  const inside = subtract(offsetRange(Math.max(fromOffset, first.firstOffset), furthestOffset), offsetsIn(later));
+  return subtract(union(atStart, inside), offsetsIn([chain]));
+}
+
+/** The offsets that the members of a group may have received until some time, without committing them. */
+export function sentToMembers(groupId: string, untilMs: number, all: readonly FetchChain[]): OffsetRanges {
+  const chains = all.filter((chain) => fitsGroup(chain, groupId));
+  const isLate = ({ members }: FetchChain, timeMs: number): boolean =>
+    members.every((member) => member.groupId !== groupId || timeMs > (member.endMs ?? timeMs));
+  const hasOutlived = (chain: FetchChain): boolean => isLate(chain, lastActiveMs(chain));
+  // A concurrent chain that went on after the group's member had ended belongs to the other group.
+  const isOfOtherGroup = (chain: FetchChain): boolean =>
+    hasOutlived(chain) && chains.some((other) => areConcurrent(chain, other) && !hasOutlived(other));
+  const received = chains.flatMap((chain) =>
+    (!fitsOnlyGroup(chain, groupId) && isOfOtherGroup(chain) ? [] : chain.deliveries)
+      .filter(({ firstMs }) => firstMs <= untilMs)
+      // The response to a client's last fetch may be sent after it has left.
+      .map((it) => (isLate(chain, it.sentMs) ? { ...it, endOffset: it.responseOffset } : it)),
+  );
+  return offsetsIn([{ deliveries: received }]);
+}

@@ -1,0 +1,126 @@
+/** Indexes the fetch and commit histories of all brokers by group and partition. */
+
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
+import { isOffsetTool } from '../../../common/base/client-ids.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type {
+  BrokerDiagnostics,
+  CoordinatedGroup,
+  MemberSession,
+  PartitionOwner,
+  ReplicaDeliveriesView,
+} from '../../../server/broker/operations.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
+import type { TopicInfo } from '../topics.ts';
+import type { PartitionHistory } from './classification.ts';
+import { type FetchChain, fetchChainsOf, type Member } from './fetch-chains.ts';
+
+/** A coordinator truncates a member's recorded assignment at these sizes. */
+const ASSIGNMENT_LIMITS = { topics: 20, partitions: 50 };
+
+/** True when a member was assigned a partition, or its recorded assignment is truncated. */
+export function mayHaveOwned(
+  { partitions }: Pick<MemberSession, 'partitions'>,
+  { topic, partition }: TopicPartition,
+): boolean {
+  const partitionLists = partitions
+    .filter((assigned) => assigned.topic === topic)
+    .map((assigned) => assigned.partitions);
+  if (partitionLists.length === 0) return partitions.length >= ASSIGNMENT_LIMITS.topics;
+  return partitionLists.some(
+    (numbers) => numbers.length >= ASSIGNMENT_LIMITS.partitions || numbers.includes(partition),
+  );
+}
+
+/** Undefined for a member that has not had the partition, or that joined under an earlier coordinator. */
+function memberOf(owner: PartitionOwner, topicPartition: TopicPartition): Member | undefined {
+  if (owner.connectedMs === 0 || !mayHaveOwned(owner, topicPartition)) return undefined;
+  const first = owner.partitions.findLast((assigned) => mayHaveOwned({ partitions: [assigned] }, topicPartition));
+  return { ...owner, assignedMs: Math.max(owner.connectedMs, first?.sinceMs ?? 0) };
+}
+
+/** The client that has last committed for a group without joining it, unless it is a tool. */
+function standaloneConsumer(
+  { commits }: CoordinatedGroup,
+  diagnostics: BrokerDiagnostics,
+): PartitionHistory['consumer'] {
+  const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
+  if (last?.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
+  const connected = diagnostics.deliveries
+    .flatMap(({ all }) => all)
+    .filter(
+      (it) => it.clientId === last.clientId && it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
+    );
+  const open = connected.filter(({ firstMs }) => firstMs <= last.lastMs);
+  // With two connections to one broker, or with none as after a restart, its commit does not show which is its own.
+  const isShared =
+    new Set(open.map((it) => `${it.nodeId} ${it.connectedMs}`)).size > new Set(open.map((it) => it.nodeId)).size;
+  return isShared || connected.length === 0 ? { ...last, lastMs: 0 } : last;
+}
+
+export class PartitionHistories {
+  readonly #diagnostics: BrokerDiagnostics;
+  readonly #topics: ReadonlyMap<string, TopicInfo>;
+  readonly #groups: ReadonlyMap<string, CoordinatedGroup>;
+  readonly #replicas: ReadonlyMap<string, readonly ReplicaDeliveriesView[]>;
+  readonly #chains = new Map<string, FetchChain[]>();
+
+  constructor(diagnostics: BrokerDiagnostics, topics: ReadonlyMap<string, TopicInfo>) {
+    this.#diagnostics = diagnostics;
+    this.#topics = topics;
+    this.#groups = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+    this.#replicas = groupBy(diagnostics.deliveries, nameOfPartition);
+  }
+
+  floorOffsetOf(topicPartition: TopicPartition): number {
+    return Math.max(
+      0,
+      ...(this.#replicas.get(nameOfPartition(topicPartition)) ?? []).map(({ floorOffset }) => floorOffset),
+    );
+  }
+
+  /** Gives the history of each partition of a group; undefined where its coordinator or the leader has not reported it. */
+  of({ groupId, members }: GroupInfo): (entry: GroupPartitionInfo) => PartitionHistory | undefined {
+    const group = this.#groups.get(groupId);
+    if (group === undefined) return () => undefined;
+    const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series]));
+    const sessions = new Map(group.lives.map((session) => [session.memberId, session]));
+    const standalone = members.length === 0 ? standaloneConsumer(group, this.#diagnostics) : undefined;
+    return (entry) => {
+      const replicas = this.#replicas.get(nameOfPartition(entry)) ?? [];
+      const topic = this.#topics.get(entry.topic);
+      const partitionInfo = topic?.partitions[entry.partition];
+      const leader = replicas.find(({ nodeId }) => nodeId === partitionInfo?.leader);
+      if (topic === undefined || partitionInfo === undefined || leader === undefined) return undefined;
+      const highest = (field: 'completeSinceMs' | 'completeFromOffset'): number =>
+        Math.max(
+          ...partitionInfo.replicas.map((id) => replicas.find(({ nodeId }) => nodeId === id)?.[field] ?? Infinity),
+        );
+      const series = commits.get(nameOfPartition(entry)) ?? [];
+      const last =
+        entry.committed === null ? group.lives.findLast((it) => it.end && mayHaveOwned(it, entry)) : undefined;
+      const member = entry.member ? { connectedMs: 0, ...entry.member, ...sessions.get(entry.member.memberId) } : last;
+      const consumer = standalone ?? (member && { ...member, lastMs: Number.POSITIVE_INFINITY });
+      const deleted = group.deletedTopics?.find(({ name }) => name === entry.topic);
+      const isAffected =
+        deleted && (deleted.hadOffsets || [...series, consumer].some((it) => it && it.connectedMs <= deleted.timeMs));
+      return {
+        groupId,
+        series,
+        consumer,
+        chains: getOrInsert(this.#chains, nameOfPartition(entry), () =>
+          fetchChainsOf(
+            replicas.flatMap(({ all }) => all),
+            this.#diagnostics.owners.flatMap((owner) => memberOf(owner, entry) ?? []),
+          ),
+        ),
+        beganMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
+        completeSinceMs: highest('completeSinceMs'),
+        completeFromOffset: highest('completeFromOffset'),
+        deletions: leader.deletions,
+        recreated: isAffected ? { oldTopicId: deleted.id, newTopicId: topic.id } : undefined,
+      };
+    };
+  }
+}

@@ -1,0 +1,110 @@
+/** Merges the rejected requests of all brokers, and keeps those that healthy clients do not cause. */
+
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { classifyClient } from '../../../common/base/client-ids.ts';
+import type { ErrorName } from '../../../common/protocol/error-codes.ts';
+import {
+  INTERACTIVE_COMMAND_TOLERANCE,
+  MAX_STREAK_GAP_MS,
+  PRODUCER_FENCED_ERRORS,
+  toleranceOf,
+  UNKNOWN_TOPIC_ERRORS,
+} from '../../../common/protocol/expected-errors.ts';
+import type { RejectionSummary } from '../../../server/broker/operations.ts';
+
+/**
+ * The rejections of one client with one error for one resource, on all brokers. The details are those of the first one,
+ * so that all brokers report the same message.
+ */
+export interface UnexpectedRejection extends RejectionSummary {
+  readonly apis: readonly string[];
+  readonly topics: readonly string[];
+  /** The reason why the rejection is unexpected. */
+  readonly category: 'never-normal' | 'lost-records' | 'lasts' | 'repeated-fencing' | 'failed-change';
+}
+
+/** A client that has had no error for this long, or for three of its retry intervals, has recovered from a transient error. */
+const MIN_QUIET_MS = 10_000;
+/** An interactive command ends within this time after its error. */
+const COMMAND_MS = 5000;
+/** A success does not clear these, because it belongs to the other process. */
+const DUPLICATE_INSTANCES: readonly ErrorName[] = ['FENCED_INSTANCE_ID'];
+
+/** The rejections that are findings, the oldest first. */
+export function unexpectedRejections(all: readonly RejectionSummary[], nowMs: number): UnexpectedRejection[] {
+  const fencings = fencingCounts(
+    all.filter((summary) => isFencing(summary) && nowMs - summary.lastMs <= MAX_STREAK_GAP_MS),
+  );
+  const open = all.flatMap((summary) => {
+    const isRepeated = isFencing(summary) && (fencings.get(summary.transactionalId) ?? 0) > 1;
+    const category = isRepeated ? 'repeated-fencing' : categoryOf(summary, nowMs);
+    return category === undefined
+      ? []
+      : { ...summary, category, apis: [summary.api], topics: summary.topic === null ? [] : [summary.topic] };
+  });
+  return [...groupBy(open, identityOf).values()].flatMap(merged).sort((a, b) => a.firstMs - b.firstMs);
+}
+
+function isFencing({ error, transactionalId }: RejectionSummary): boolean {
+  return transactionalId !== null && PRODUCER_FENCED_ERRORS.includes(error);
+}
+
+/** The number of fenced producers for each transactional id. One producer is rejected in several APIs, and by several brokers. */
+function fencingCounts(fencings: readonly RejectionSummary[]): Map<string | null, number> {
+  const counts = new Map<string | null, number>();
+  for (const clientFencings of groupBy(fencings, (it) =>
+    JSON.stringify([it.transactionalId, it.host, it.clientId]),
+  ).values()) {
+    const id = clientFencings[0]?.transactionalId ?? null;
+    counts.set(id, (counts.get(id) ?? 0) + Math.max(...clientFencings.map(({ producerCount }) => producerCount)));
+  }
+  return counts;
+}
+
+function categoryOf(summary: RejectionSummary, nowMs: number): UnexpectedRejection['category'] | undefined {
+  const { api, error, hasEnded, runCount, runSinceMs, lastMs } = summary;
+  const tolerance = toleranceOf(summary);
+  const quietMs = nowMs - lastMs;
+  if (tolerance === null) {
+    // A producer waits for a disk, and gives up its records after any other of these errors.
+    const isLoss = api === 'Produce' && (error !== 'KAFKA_STORAGE_ERROR' || summary.circumstance === 'unanswered');
+    if (isLoss) return 'lost-records';
+    const isRecurring =
+      quietMs <= MAX_STREAK_GAP_MS && (summary.relapseCount > 1 || DUPLICATE_INSTANCES.includes(error));
+    return !hasEnded || isRecurring ? 'never-normal' : undefined;
+  }
+  if (hasEnded || quietMs > MAX_STREAK_GAP_MS) return undefined;
+  const lastedMs = lastMs - runSinceMs;
+  const hasLasted = runCount > tolerance.times && lastedMs >= tolerance.forMs;
+  if (tolerance === INTERACTIVE_COMMAND_TOLERANCE) {
+    const isApplication = summary.isConnected || classifyClient(summary.clientId) === 'application';
+    return hasLasted || (isApplication && nowMs - runSinceMs >= COMMAND_MS) ? 'failed-change' : undefined;
+  }
+  // A success on another broker is not seen here, so a rejection must still be going on.
+  const isOngoing = tolerance.forMs === 0 || quietMs <= Math.max(MIN_QUIET_MS, (3 * lastedMs) / runCount);
+  return hasLasted && isOngoing ? 'lasts' : undefined;
+}
+
+/** Equal for the rejections that make one finding. */
+function identityOf(rejection: UnexpectedRejection): string {
+  const { clientId, host, error, topic, group, transactionalId, category } = rejection;
+  if (category === 'repeated-fencing') return JSON.stringify([category, transactionalId]);
+  if (UNKNOWN_TOPIC_ERRORS.includes(error)) return JSON.stringify([clientId, host, UNKNOWN_TOPIC_ERRORS[0], topic]);
+  return JSON.stringify([clientId, host, error, group ?? topic ?? transactionalId]);
+}
+
+function merged(rejections: readonly UnexpectedRejection[]): UnexpectedRejection | [] {
+  const [first] = rejections.toSorted((a, b) => a.firstMs - b.firstMs || a.host.localeCompare(b.host));
+  if (first === undefined) return [];
+  return {
+    ...first,
+    apis: [...new Set(rejections.map(({ api }) => api))].sort(),
+    topics: [...new Set(rejections.flatMap(({ topics }) => topics))].sort(),
+    partitions: [
+      ...new Set(rejections.flatMap(({ topic, partitions }) => (topic === first.topic ? partitions : []))),
+    ].sort((a, b) => a - b),
+    count: rejections.reduce((sum, { count }) => sum + count, 0),
+    lastMs: Math.max(...rejections.map(({ lastMs }) => lastMs)),
+    isConnected: rejections.some(({ isConnected }) => isConnected),
+  };
+}

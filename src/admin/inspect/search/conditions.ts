@@ -1,0 +1,111 @@
+import type { RecordHeader } from '../../../common/records/record-cursor.ts';
+import { sizeOfVarint } from '../../../common/records/varint.ts';
+
+/** The fields of a record that queries look at. */
+export interface QueriedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly sizeBytes: number;
+  /** The decoded texts; null when there is no key or value. */
+  readonly keyText: string | null;
+  readonly valueText: string | null;
+  readonly headers: readonly RecordHeader[];
+  /** True when a text is the JSON of a key or value that was written with a schema. */
+  isDecoded(part: 'key' | 'value'): boolean;
+  /** The JSON of Protobuf with the fields that its text leaves out because they are zero or empty; undefined for other content. */
+  protobufJson(part: 'key' | 'value'): string | undefined;
+}
+
+/** The bytes that headers take in a record, with their lengths. */
+export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
+  const stored = (length: number): number => sizeOfVarint(length) + Math.max(length, 0);
+  let size = 0;
+  for (const { key, keyBytes, value } of headers)
+    size += stored(Buffer.byteLength(keyBytes ?? key)) + stored(value?.length ?? -1);
+  return size;
+}
+
+export type TopicPartitionRef = Pick<QueriedRecord, 'topic' | 'partition'>;
+
+export interface Condition {
+  readonly matches: (record: QueriedRecord) => boolean;
+  /** Tells whether all records of a partition match (true) or none (false); undefined when it depends on the record. */
+  readonly covers: (topicPartition: TopicPartitionRef) => boolean | undefined;
+  /** Older records do not match. */
+  readonly afterMs: number;
+  /** The only offset that can match; undefined when there are others. */
+  readonly offset?: number | undefined;
+}
+
+const ALWAYS = Number.NEGATIVE_INFINITY;
+
+/** The condition of an empty query. */
+export const matchAll: Condition = { matches: () => true, covers: () => true, afterMs: ALWAYS };
+
+export function onRecord(matches: Condition['matches']): Condition {
+  return { matches, covers: () => undefined, afterMs: ALWAYS };
+}
+
+export function onPartition(matches: (topicPartition: TopicPartitionRef) => boolean): Condition {
+  return { matches, covers: matches, afterMs: ALWAYS };
+}
+
+const OPTIONAL_ESCAPE = /\\(?:u([\da-fA-F]{4})|(\/)|.)/g;
+
+/** Tests a text as it is, and without the escapes that some writers of JSON use for `ü` and `/`. */
+export function matchesRawOrUnescaped(text: string, predicate: (text: string) => boolean): boolean {
+  if (predicate(text)) return true;
+  if (!text.includes('\\') || !/^\s*["[{]/.test(text)) return false;
+  return predicate(
+    text.replace(OPTIONAL_ESCAPE, (match, hex?: string, slash?: string) =>
+      hex === undefined ? (slash ?? match) : String.fromCharCode(Number.parseInt(hex, 16)),
+    ),
+  );
+}
+
+/** A condition on any of the texts of a record: key, value, names and values of headers. */
+export function anyText(predicate: (text: string) => boolean): Condition {
+  const isIn = (text: string | null): boolean => text !== null && matchesRawOrUnescaped(text, predicate);
+  return onRecord(
+    (record) =>
+      isIn(record.valueText) ||
+      isIn(record.keyText) ||
+      record.headers.some(({ key, value }) => predicate(key) || isIn(value?.toString() ?? null)),
+  );
+}
+
+export function not({ matches, covers }: Condition): Condition {
+  return {
+    matches: (record) => !matches(record),
+    covers: (topicPartition) => {
+      const isCovered = covers(topicPartition);
+      return isCovered === undefined ? undefined : !isCovered;
+    },
+    afterMs: ALWAYS,
+  };
+}
+
+export function allOf(parts: readonly Condition[]): Condition {
+  return {
+    matches: (record) => parts.every(({ matches }) => matches(record)),
+    covers: (topicPartition) => {
+      const results = parts.map(({ covers }) => covers(topicPartition));
+      return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
+    },
+    afterMs: Math.max(...parts.map(({ afterMs }) => afterMs)),
+    offset: parts.find(({ offset }) => offset !== undefined)?.offset,
+  };
+}
+
+export function anyOf(parts: readonly Condition[]): Condition {
+  return {
+    matches: (record) => parts.some(({ matches }) => matches(record)),
+    covers: (topicPartition) => {
+      const results = parts.map(({ covers }) => covers(topicPartition));
+      return results.includes(true) ? true : results.includes(undefined) ? undefined : false;
+    },
+    afterMs: Math.min(...parts.map(({ afterMs }) => afterMs)),
+  };
+}

@@ -1,0 +1,124 @@
+/** The fields of a record that a search names, and the ways to compare them. */
+import { compareNumbers, isNumber } from '../../../common/base/text/decimal.ts';
+import { jsonMembers } from '../../../common/base/text/json-members.ts';
+import { unquoted } from '../../../common/base/text/json-reader.ts';
+import { parseInstant } from '../../../common/base/text/timestamps.ts';
+import { wildcard } from '../wildcard.ts';
+import type { QueriedRecord } from './conditions.ts';
+
+/** A value in a search. Without quotes, `null` also means a missing key or value, and digits mean a number. */
+export interface Literal {
+  readonly text: string;
+  readonly isQuoted: boolean;
+}
+
+/** A value in a record. The kind `word` is JSON other than a string or number; `missing` is a null key or value. */
+export interface FieldValue {
+  readonly text: string;
+  readonly kind: 'text' | 'word' | 'missing';
+}
+
+export type FieldPredicate = (actual: FieldValue) => boolean;
+
+const ANY_MEMBER = Symbol('any member');
+type Step = string | number | typeof ANY_MEMBER;
+
+/** One step of a path: `.name`, `[0]`, `[-1]`, `[*]`, `[]`, `."any name"` or `["any name"]`. */
+export const STEP = String.raw`\.([\p{L}\p{M}\p{N}_$@-]+)|\[(-?\d{1,9}|\*?)\]|\.("(?:[^"\\]|\\.)*")|\[("(?:[^"\\]|\\.)*"|'[^']*')\]`;
+
+export function stepsOf(path: string): Step[] {
+  return [...path.matchAll(new RegExp(STEP, 'gu'))].map(([, name, index, dotted, bracketed = '']) => {
+    if (index !== undefined) return index === '' || index === '*' ? ANY_MEMBER : Number(index);
+    return name ?? withoutEscapes((dotted ?? bracketed).slice(1, -1));
+  });
+}
+
+/** The maximum number of path steps that are tried in both camelCase and snake_case. */
+const MAX_ALIASED_STEPS = 6;
+
+/** The paths that a user may mean in Protobuf. Its JSON has `orderId` for the field `order_id`, but the keys of a map stay as they are. */
+export function withProtobufNames(steps: readonly Step[]): Step[][] {
+  let paths: Step[][] = [[]];
+  for (const step of steps) {
+    const camel: Step =
+      typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
+    const names: Step[] = camel === step || paths.length >= 2 ** MAX_ALIASED_STEPS ? [camel] : [camel, step];
+    paths = paths.flatMap((path) => names.map((name): Step[] => [...path, name]));
+  }
+  return paths;
+}
+
+export const withoutEscapes = (text: string): string => text.replaceAll(/\\(.)/g, '$1');
+
+const MISSING: FieldValue = { text: '', kind: 'missing' };
+
+/** A whole key or value. A string that was written with a schema is JSON; its quotes count only if the search has quotes, too. */
+export function keyOrValueOf(record: QueriedRecord, part: 'key' | 'value', literal: Literal): FieldValue {
+  const text = part === 'key' ? record.keyText : record.valueText;
+  if (text === null) return MISSING;
+  const isString = text.startsWith('"') && record.isDecoded(part) && !literal.text.includes('"');
+  return isString ? fieldValueOfJson(text) : { text, kind: 'text' };
+}
+
+function fieldValueOfJson(json: string): FieldValue {
+  if (json.startsWith('"'))
+    return { text: json.length > 1 && json.endsWith('"') ? unquoted(json) : json, kind: 'text' };
+  return { text: json, kind: isNumber(json) ? 'text' : 'word' };
+}
+
+/** True when a value at a path within JSON text passes the test. Numbers keep all their digits. */
+export function testPath(json: string, steps: readonly Step[], test: FieldPredicate, depth = 0): boolean {
+  const step = steps[depth];
+  if (step === undefined) return test(fieldValueOfJson(json));
+  if (typeof step === 'number' && step < 0) {
+    const member = [...jsonMembers(json)].at(step);
+    return typeof member?.name === 'number' && testPath(member.text, steps, test, depth + 1);
+  }
+  for (const { name, text } of jsonMembers(json)) {
+    if (step === ANY_MEMBER) {
+      if (testPath(text, steps, test, depth + 1)) return true;
+    } else if (name === step || (typeof name === 'number' && String(name) === step)) {
+      return testPath(text, steps, test, depth + 1);
+    }
+  }
+  return false;
+}
+
+const isNull = ({ text, isQuoted }: Literal): boolean => text === 'null' && !isQuoted;
+
+/** The test after a colon, where `*` stands for any text. */
+export function patternTest(literal: Literal): FieldPredicate {
+  const fits = wildcard(literal.text);
+  return ({ text, kind }) => fits(text) || (kind === 'missing' && isNull(literal));
+}
+
+const ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
+  '<': (order) => order < 0,
+  '<=': (order) => order <= 0,
+  '>': (order) => order > 0,
+  '>=': (order) => order >= 0,
+};
+
+export const isOperator = (token: string): boolean => ['=', '==', '!='].includes(token) || Object.hasOwn(ORDERS, token);
+
+/** The seconds may be left out. */
+const instantOf = (text: string): ReturnType<typeof parseInstant> =>
+  parseInstant(text.replace(/(?<=T\d\d:\d\d)(?=[Z+-])/, ':00'));
+
+/** Compares as numbers when both are numbers, as times when both are times with a zone, and else as texts. */
+export function comparisonTest(operator: string, literal: Literal): FieldPredicate {
+  const expected = literal.text;
+  const time = instantOf(expected);
+  const order = (text: string): number => {
+    const actual = time && instantOf(text);
+    if (time && actual) return Number(actual.seconds - time.seconds) || actual.nanos - time.nanos;
+    return compareNumbers(text, expected) ?? (text === expected ? 0 : text < expected ? -1 : 1);
+  };
+  if (operator === '!=') return ({ text, kind }) => kind !== 'missing' && order(text) !== 0;
+  const isInOrder = ORDERS[operator];
+  if (isInOrder === undefined) return ({ text, kind }) => (kind === 'missing' ? isNull(literal) : order(text) === 0);
+  // Compared as strings, `null` and "n/a" would be greater than every number. A date such as 2026-12-01 is greater than
+  // 2026.
+  const needsDigits = !literal.isQuoted && isNumber(expected);
+  return ({ text, kind }) => kind === 'text' && (!needsDigits || /^-?\d/.test(text)) && isInOrder(order(text));
+}

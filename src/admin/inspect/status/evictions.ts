@@ -1,0 +1,119 @@
+/** The statuses of a consumer that processes records for so long that the group evicts it. */
+import { formatCount } from '../../../common/base/text/counts.ts';
+import { durationText } from '../../../common/base/text/durations.ts';
+import type { MemberSession } from '../../../server/broker/operations.ts';
+import type { CommandPrefix } from '../format.ts';
+import { isOpenedBy } from './consumers.ts';
+import * as messages from './messages.ts';
+import { firstArrival, type LaggingPartition, lastCommitMs, maxOf } from './offset-history.ts';
+import { consecutiveRuns, isOngoing, LOOP_PAUSE_MS, MIN_LOOP_RUNS, runsOf } from './runs.ts';
+import type { Assessment, GroupEvidence } from './types.ts';
+
+/** An application that leaves on purpose commits at its end, and closes its connections within this time. */
+const CLOSING_MS = 2500;
+/** The Java client says why it leaves a classic group. Other clients, and the new protocol, give no reason. */
+const POLL_TIMEOUT = /poll timeout/;
+const NO_REASON = /^leaves(?:; client reason: not provided)?$/;
+const TIMED_OUT = /no heartbeat|in time/;
+
+const CAUSES = {
+  poll: 'exceeds max.poll.interval.ms',
+  session: 'is busy or frozen, and sends no heartbeat within the session timeout',
+  unsaid: 'leaves while processing records, probably because it exceeds max.poll.interval.ms',
+} as const;
+
+/**
+ * Why the group may have evicted a member. `unsaid` (it left without a reason) counts only when the same process
+ * rejoins.
+ */
+function causeOf(
+  { end, closedMs, assignedMs }: MemberSession,
+  { partitions }: GroupEvidence,
+): keyof typeof CAUSES | undefined {
+  if (end === null || closedMs !== null) return undefined;
+  if (POLL_TIMEOUT.test(end.text)) return 'poll';
+  if (end.kind === 'expired') return TIMED_OUT.test(end.text) ? 'session' : undefined;
+  const hasJustCommitted = partitions.some(({ moves: commits }) =>
+    commits.some(([timeMs]) => timeMs <= end.timeMs && end.timeMs - timeMs < CLOSING_MS),
+  );
+  return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted ? 'unsaid' : undefined;
+}
+
+/** Assesses an application that the group has removed several times in a row, and that has joined again each time. */
+export function repeatedEvictions(
+  evidence: GroupEvidence,
+  lagging: readonly LaggingPartition[],
+  prefix: CommandPrefix,
+): Assessment | undefined {
+  const { nowMs, account: history } = evidence;
+  const hasRejoined = (session: MemberSession): boolean =>
+    (history?.lives ?? []).some(
+      (other) => other.clientId === session.clientId && other.connectedMs === session.connectedMs && other !== session,
+    );
+  const runs = runsOf(evidence, []).flatMap((run) => {
+    const cause = run.session && causeOf(run.session, evidence);
+    return run.session && cause && (cause !== 'unsaid' || hasRejoined(run.session)) ? { ...run, cause } : [];
+  });
+  const evictions = consecutiveRuns(runs);
+  const [first, last] = [evictions[0], evictions.at(-1)];
+  if (first === undefined || last === undefined || !isOngoing(evictions, LOOP_PAUSE_MS, nowMs)) return undefined;
+  const [next] = lagging.toSorted((a, b) => lastCommitMs(b) - lastCommitMs(a));
+  const hasWaited = lagging.some((partition) => firstArrival(partition, nowMs).fromMs <= last.endMs);
+  if (next === undefined || !hasWaited || evictions.length < (last.cause === 'unsaid' ? MIN_LOOP_RUNS : 2))
+    return undefined;
+  const limit = last.cause === 'session' ? 'the session timeout' : 'max.poll.interval.ms';
+  return {
+    kind: 'rebalancing',
+    severity: 'problem',
+    rule: 'group-rebalances-often',
+    sinceMs: first.endMs,
+    client: last.clientId,
+    topics: messages.topicsOf(lagging),
+    sentence: `${messages.groupText(evidence)} evicted ${messages.clientText(last)} ${formatCount(evictions.length)} times in ${durationText(nowMs - first.endMs)}: it ${CAUSES[last.cause]}. Each rebalance may cause duplicates. Process fewer records per poll, or raise ${limit}.`,
+    evidence: [last.exitText, messages.nextRecordText(lagging), messages.lagText(lagging, nowMs)],
+    ...messages.showRecordCommand(prefix, messages.positionOf(next)),
+  };
+}
+
+/** Assesses a group without members whose last member still has the records that it was working on. */
+export function evictedWhileBusy(
+  evidence: GroupEvidence,
+  lagging: readonly LaggingPartition[],
+  prefix: CommandPrefix,
+): Assessment | undefined {
+  const { nowMs, account: history, partitions } = evidence;
+  const session = history?.lives.at(-1);
+  const cause = session && causeOf(session, evidence);
+  const endMs = session?.end?.timeMs ?? nowMs;
+  if (session === undefined || cause === undefined || (cause === 'unsaid' && nowMs - endMs < CLOSING_MS))
+    return undefined;
+  const inFlight = lagging.filter(({ readings: fetchHistories, next }) =>
+    fetchHistories.some(
+      (fetchHistory) =>
+        fetchHistory.clientId === session.clientId &&
+        fetchHistory.closedMs === null &&
+        isOpenedBy(session, fetchHistory) &&
+        fetchHistory.lastMs < endMs + CLOSING_MS &&
+        fetchHistory.sentOffset > next,
+    ),
+  );
+  const [first] = inFlight.toSorted((a, b) => lastCommitMs(b) - lastCommitMs(a));
+  if (first === undefined) return undefined;
+  const position = messages.positionOf(first);
+  const sinceMs = Math.min(
+    endMs,
+    Math.max(maxOf(partitions, lastCommitMs), firstArrival(first, nowMs).toMs, session.assignedMs),
+  );
+  return {
+    kind: 'standing',
+    severity: 'warning',
+    rule: 'group-stands-still',
+    sinceMs,
+    place: position,
+    client: session.clientId,
+    topics: messages.topicsOf(inFlight),
+    sentence: `${messages.stalledText(evidence, position, sinceMs)}. Consumer ${messages.clientText(session)} is still connected, but no longer a member: it ${CAUSES[cause]}.${messages.otherSuspectsText(inFlight, first)}`,
+    evidence: [messages.lagText(lagging, nowMs), messages.nextRecordText(lagging)],
+    ...messages.showRecordCommand(prefix, position),
+  };
+}

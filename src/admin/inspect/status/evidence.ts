@@ -1,0 +1,87 @@
+/** Joins what every Kafka reports about groups with the histories that ottla's brokers keep. */
+
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { nameOfPartition } from '../../../client/types.ts';
+import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
+import type { GroupInfo } from '../groups.ts';
+import type { GroupEvidence, MemberEvidence, PartitionEvidence } from './types.ts';
+
+function membersOf({ members }: GroupInfo): MemberEvidence[] {
+  return members.map(({ memberId, clientId, host, groupInstanceId, subscribedTopics: topics }) => {
+    return { memberId, clientId, host: host.replace(/^\//, ''), isStatic: groupInstanceId !== null, topics };
+  });
+}
+
+/** @param groups the result of `computeConsumption` */
+export function evidenceOf(
+  groups: readonly GroupInfo[],
+  diagnostics: BrokerDiagnostics,
+  nowMs: number,
+): GroupEvidence[] {
+  const coordinated = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
+  const fetchHistoriesByPartition = groupBy(diagnostics.readings, nameOfPartition);
+  const ends = new Map(diagnostics.ends.map((entry) => [nameOfPartition(entry), entry.marks]));
+  return groups.map((group) => {
+    const { groupId, groupType, state } = group;
+    const history = coordinated.get(groupId);
+    const {
+      lives: sessions = [],
+      rebalancesMs = [],
+      committer = null,
+      reconnections = [],
+      deletedTopics = [],
+    } = history ?? {};
+    const commits = new Map(history?.commits.map((entry) => [nameOfPartition(entry), entry]));
+    const clientIds = new Set([...sessions, ...group.members].map(({ clientId }) => clientId));
+    const partitions = group.partitions.map((entry): PartitionEvidence => {
+      const { topic, partition, committed, member, log, account: consumption } = entry;
+      const { moves: commitSamples = [], isCut: isTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
+      const fetchHistories = (
+        history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? [])
+      )
+        .filter(({ clientId }) => group.members.length === 0 || clientIds.has(clientId))
+        .map(({ topic: _, partition: __, ...fetchHistory }) => fetchHistory);
+      return {
+        topic,
+        partition,
+        committed,
+        memberId: member?.memberId ?? null,
+        log: log === undefined ? null : { startOffset: log.startOffset, endOffset: log.endOffset },
+        next: consumption === undefined ? committed : consumption.next,
+        lag: entry.lag ?? null,
+        ...(entry.isLagEstimate && { isLagEstimate: true }),
+        ...(consumption && { account: consumption }),
+        nextRecordMs: null,
+        moves: commitSamples,
+        isCut: isTruncated,
+        ends: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
+        readings: fetchHistories,
+        transaction: null,
+      };
+    });
+    return {
+      nowMs,
+      groupId,
+      groupType,
+      state,
+      assignor: group.partitionAssignor,
+      isDescribed: group.coordinator !== undefined && group.offsetsError === undefined,
+      members: membersOf(group),
+      partitions,
+      pendingOffsets: [],
+      account:
+        history === undefined
+          ? null
+          : {
+              lives: sessions,
+              rebalancesMs,
+              rebalanceSequences: history.rebalanceSequences,
+              committer,
+              reconnections,
+              deletedTopics,
+            },
+      watchedSinceMs: null,
+      hasShareMoved: diagnostics.shares.some((share) => share.groupId === groupId && share.hasMoved),
+    };
+  });
+}

@@ -1,0 +1,137 @@
+/** Observes groups: computes their consumption, gathers the remaining evidence, and derives their statuses. */
+import { effectiveTimeoutMs } from '../../../client/admin/snapshot.ts';
+import { type KafkaClient, nameOfPartition } from '../../../client/index.ts';
+import { ignoreKafkaError } from '../../../client/results.ts';
+import { type ConsumptionOptions, computeConsumption } from '../consumption/consumption.ts';
+import type { DiagnosticsSource } from '../diagnostics.ts';
+import type { CommandPrefix } from '../format.ts';
+import type { GroupInfo } from '../groups.ts';
+import { RecordCounter } from '../record-counter.ts';
+import { recordTimes } from '../record-times.ts';
+import { evidenceOf } from './evidence.ts';
+import { isFinishedConsoleGroup, statusOf } from './group-status.ts';
+import { firstArrival, hasLag } from './offset-history.ts';
+import { withTransactions } from './open-transactions.ts';
+import { withRejections } from './rejections.ts';
+import { SampledHistory } from './samples.ts';
+import type { GroupEvidence, GroupStatus, PartitionEvidence } from './types.ts';
+
+/** The maximum number of record timestamps looked up per observation. */
+const MAX_TIMESTAMPS = 50;
+const MAX_CACHED_TIMESTAMPS = 5000;
+const REQUEST_TIMEOUT_MS = 2000;
+
+export interface Observation<G> {
+  /** The groups in input order, with the consumption of each partition. */
+  readonly groups: G[];
+  /** Groups of other protocols, such as Connect's, have no evidence and no status. */
+  readonly evidence: GroupEvidence[];
+  readonly statuses: Map<string, GroupStatus>;
+}
+
+interface SharedState {
+  /** An observer whose samples this one continues. */
+  readonly previous?: GroupObserver | undefined;
+  /** The counter of records, if other views share it. */
+  readonly counter?: RecordCounter;
+}
+
+function readsTopics({ groupType, protocolType }: GroupInfo): boolean {
+  return groupType !== 'classic' || protocolType === 'consumer' || protocolType === '';
+}
+
+const keyOf = (entry: PartitionEvidence): string =>
+  `${nameOfPartition(entry)} ${entry.next} ${entry.moves.at(-1)?.[0]}`;
+
+export class GroupObserver {
+  readonly counter: RecordCounter;
+  /** True when the timeout may have cut short the last lookup of record ages and open transactions. */
+  hasTimedOut = false;
+  readonly #source: DiagnosticsSource;
+  readonly #prefix: CommandPrefix;
+  readonly #samples: SampledHistory;
+  readonly #timestamps = new Map<string, number>();
+
+  constructor(source: DiagnosticsSource, prefix: CommandPrefix, { previous, counter }: SharedState = {}) {
+    this.counter = counter ?? previous?.counter ?? new RecordCounter();
+    this.#samples = previous === undefined ? new SampledHistory() : previous.#samples;
+    this.#source = source;
+    this.#prefix = prefix;
+  }
+
+  /** The groups with their consumption, for callers that need no status. */
+  async withConsumption<G extends GroupInfo>(
+    client: KafkaClient,
+    groups: readonly G[],
+    options?: ConsumptionOptions,
+  ): Promise<G[]> {
+    return (await this.#computeConsumption(client, groups, options)).groups;
+  }
+
+  async observe<G extends GroupInfo>(
+    client: KafkaClient,
+    found: readonly G[],
+    options: ConsumptionOptions = {},
+  ): Promise<Observation<G>> {
+    const { timeoutMs = effectiveTimeoutMs(client, REQUEST_TIMEOUT_MS) } = options;
+    const { clock } = client.environment;
+    // Taken first: the group offsets were read earlier, and a status must not count the time of the requests below.
+    const nowMs = clock.nowMs();
+    const { groups, diagnostics } = await this.#computeConsumption(client, found, { ...options, isForStatus: true });
+    const sampled = evidenceOf(groups.filter(readsTopics), diagnostics, nowMs)
+      .map((group) => withRejections(group, diagnostics))
+      .map((group) => (group.account === null ? this.#samples.add(group) : group));
+    const startMs = clock.monotonicMs();
+    const [times, withOpenTransactions = sampled] = await Promise.all([
+      ignoreKafkaError(this.#timestampsOf(client, sampled, timeoutMs)),
+      ignoreKafkaError(withTransactions(client, sampled, { timeoutMs })),
+    ]);
+    this.hasTimedOut = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
+    const evidence = withOpenTransactions.map((group) => ({
+      ...group,
+      partitions: group.partitions.map((entry) => ({ ...entry, nextRecordMs: times?.get(keyOf(entry)) ?? null })),
+    }));
+    const finishedIds = new Set(evidence.filter(isFinishedConsoleGroup).map(({ groupId }) => groupId));
+    const statuses = new Map(
+      evidence.map((group) => [
+        group.groupId,
+        statusOf(isFinishedConsoleGroup(group) ? { ...group, partitions: [] } : group, this.#prefix),
+      ]),
+    );
+    const visibleGroups = groups.map((group) =>
+      finishedIds.has(group.groupId) ? { ...group, partitions: [] } : group,
+    );
+    return { groups: visibleGroups, evidence, statuses };
+  }
+
+  #computeConsumption<G extends GroupInfo>(
+    client: KafkaClient,
+    groups: readonly G[],
+    options: ConsumptionOptions | undefined,
+  ) {
+    const sources = { source: this.#source, counter: this.counter };
+    return computeConsumption(client, groups, sources, {
+      ...options,
+      timeoutMs: options?.timeoutMs ?? effectiveTimeoutMs(client, REQUEST_TIMEOUT_MS),
+    });
+  }
+
+  /** Finds the timestamp of each next record that is older than the history of its partition. */
+  async #timestampsOf(
+    client: KafkaClient,
+    groups: readonly GroupEvidence[],
+    timeoutMs: number,
+  ): Promise<ReadonlyMap<string, number>> {
+    const cache = this.#timestamps;
+    if (cache.size > MAX_CACHED_TIMESTAMPS) cache.clear();
+    const old = groups.flatMap(({ partitions, nowMs }) =>
+      partitions.filter(hasLag).filter((entry) => firstArrival(entry, nowMs).fromMs === 0),
+    );
+    const unknown = old.filter((entry) => !cache.has(keyOf(entry))).slice(0, MAX_TIMESTAMPS);
+    // Markers may lie before the first record.
+    const positions = unknown.map((entry) => ({ ...entry, offset: entry.log.endOffset - entry.lag }));
+    const times = await recordTimes(client, positions, timeoutMs);
+    for (const [at, entry] of unknown.entries()) if (times[at] !== undefined) cache.set(keyOf(entry), times[at]);
+    return cache;
+  }
+}

@@ -1,0 +1,93 @@
+/** Finds consumer runs, each from an application's start to its exit, in a group's membership history. */
+import type { MemberSession } from '../../../server/broker/operations.ts';
+import { fetchHistoriesOf, isSameClient, sessionsByMemberId } from './consumers.ts';
+import type { GroupEvidence, MemberEvidence } from './types.ts';
+
+/** This many consecutive exits are a crash loop. Fewer may be manual restarts. */
+export const MIN_LOOP_RUNS = 3;
+const LOOP_WINDOW_MS = 600_000;
+/** A loop is over when there was no exit for this long, or for three of its periods. */
+export const LOOP_PAUSE_MS = 60_000;
+/** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
+const RECONNECT_MS = 7000;
+const STATIC_RESTART_MS = 15_000;
+/** The connections of a process that ends close within this time. */
+export const SAME_EXIT_MS = 500;
+
+/** A run of an application that has ended. */
+export interface ConsumerRun {
+  readonly clientId: string;
+  readonly startMs: number;
+  readonly endMs: number;
+  /** True when it has ended without leaving the group. */
+  readonly isUncleanExit: boolean;
+  /** The evidence that tells how it ended. */
+  readonly exitText: string;
+  readonly session?: MemberSession;
+}
+
+export interface DeadMember {
+  readonly member: MemberEvidence;
+  readonly session: MemberSession;
+  readonly sinceMs: number;
+}
+
+/** The members whose processes have ended, although the group still counts them. */
+export function deadMembers({ account: history, members, partitions, nowMs }: GroupEvidence): DeadMember[] {
+  const sessions = sessionsByMemberId(history?.lives);
+  return members.flatMap((member) => {
+    const session = sessions.get(member.memberId);
+    const sinceMs = session?.closedMs ?? session?.end?.timeMs;
+    if (session === undefined || sinceMs === undefined) return [];
+    const candidates = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
+    // A new connection with its client id is its own, unless a successor has come.
+    const mayBeBack = (): boolean =>
+      (history?.reconnections ?? []).some(
+        (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,
+      ) && !history?.lives.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
+    const hasEnded = (): boolean =>
+      candidates.some(({ readings: fetchHistories }) =>
+        fetchHistoriesOf(member, session, fetchHistories).some(
+          ({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < SAME_EXIT_MS,
+        ),
+      ) && !mayBeBack();
+    const graceMs = member.isStatic ? STATIC_RESTART_MS : hasEnded() ? SAME_EXIT_MS : RECONNECT_MS;
+    return nowMs - sinceMs >= graceMs ? { member, session, sinceMs } : [];
+  });
+}
+
+/** The runs that have ended in the last ten minutes, with those of dead members. */
+export function runsOf({ account: history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
+  const runs = (history?.lives ?? []).flatMap((session) => {
+    const { clientId, end, closedMs, joinedMs } = session;
+    if (end === null && !dead.some((deadMember) => deadMember.session === session)) return [];
+    const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
+    const isUncleanExit = end === null || end.kind === 'expired';
+    const event = (end?.text ?? '').replace('; client reason: not provided', '').replace(/^is /, 'was ');
+    const reason =
+      closedMs !== null && isUncleanExit ? 'ended without leaving' : event.replace(/^leaves/, 'left the group');
+    return {
+      clientId,
+      startMs: joinedMs ?? 0,
+      endMs,
+      isUncleanExit,
+      exitText: `last exit: the member ${reason}`,
+      session,
+    };
+  });
+  return runs.filter(({ endMs }) => nowMs - endMs < LOOP_WINDOW_MS);
+}
+
+/** The longest sequence of non-overlapping runs. Members that exit concurrently are not a loop. */
+export function consecutiveRuns<R extends ConsumerRun>(runs: readonly R[]): R[] {
+  const sequence: R[] = [];
+  for (const run of runs.toSorted((a, b) => a.endMs - b.endMs))
+    if (run.startMs >= (sequence.at(-1)?.endMs ?? 0)) sequence.push(run);
+  return sequence;
+}
+
+/** True while the next run of a loop is not overdue. */
+export function isOngoing(sequence: readonly ConsumerRun[], pauseMs: number, nowMs: number): boolean {
+  const [firstMs = 0, lastMs = 0] = [sequence[0]?.endMs, sequence.at(-1)?.endMs];
+  return nowMs - lastMs < Math.max(pauseMs, (MIN_LOOP_RUNS * (lastMs - firstMs)) / Math.max(1, sequence.length - 1));
+}

@@ -1,0 +1,296 @@
+/**
+ * Decides whether a consumer is stalled. A broker sees only fetches and commits, and a slow batch or a rare commit looks like a
+ * hang for a while. So a pause is first `unknown`, and a stall only when no healthy application explains it.
+ */
+
+import { nameOfPartition } from '../../../client/types.ts';
+import { durationText } from '../../../common/base/text/durations.ts';
+import type { FetchHistoryView } from '../../../server/broker/operations.ts';
+import { type CommandPrefix, formatList } from '../format.ts';
+import type { CommitCadence } from './commit-cadence.ts';
+import { type Consumer, openFetchHistories } from './consumers.ts';
+import { committedAhead, fetchesOnDemand, isReplaying, isRetryingRecord, pausesOnPurpose } from './libraries.ts';
+import * as messages from './messages.ts';
+import { firstArrival, hasLag, type LaggingPartition, lastCommitMs, maxOf, sumOf } from './offset-history.ts';
+import type { Assessment, GroupEvidence, PartitionEvidence } from './types.ts';
+
+/** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
+const PAUSE_MS = 10_000;
+const STREAMS_PAUSE_MS = 40_000;
+const SLACK_MS = 2000;
+/** An external cluster must be observed for this long to see one commit at the default interval. */
+export const MIN_OBSERVATION_MS = 5500;
+/** Few applications commit less often than once a minute. */
+const RARE_COMMIT_MS = 65_000;
+/** `max.poll.interval.ms`: a member that needs longer for its records loses its partitions. */
+const LONG_PAUSE_MS = 300_000;
+/** A fetch waits for up to five seconds at the broker, and heartbeats come as often. */
+const FETCH_PAUSE_MS = 7000;
+const HEARTBEAT_PAUSE_MS = 10_000;
+/** The consumer of a retry topic pauses until its next record is due. */
+const PLANNED_PAUSE_MS = 30_000;
+/** The time that an application may take for a record when nothing is known about it. Large batches have quick records. */
+const SMALL_BATCH = { count: 30, recordMs: 1200 };
+const LARGE_BATCH_RECORD_MS = 300;
+
+/** A partition whose commit has not moved for longer than usual. */
+interface Stall {
+  readonly partition: LaggingPartition;
+  readonly sinceMs: number;
+  /** The length of the pause, without the time in which the consumer was busy with older records. */
+  readonly pauseMs: number;
+  /** Undefined when the consumer's connection is not known for certain. */
+  readonly fetchHistory: FetchHistoryView | undefined;
+  readonly isFetching: boolean;
+  /** True when a connection that may be the consumer's has stopped fetching. */
+  readonly mayHaveStopped: boolean;
+}
+
+/**
+ * What a consumer does while it does not commit; {@link CAUSES} describes each. `outside` means that no fetch history
+ * is available.
+ */
+type Cause = 'repeats' | 'replays' | 'pauses' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
+
+function stallOf(
+  partition: LaggingPartition,
+  consumer: Consumer,
+  cadence: CommitCadence,
+  evidence: GroupEvidence,
+): Stall {
+  const { nowMs, watchedSinceMs } = evidence;
+  const fetchHistories = openFetchHistories(consumer, partition);
+  const assignedMs =
+    watchedSinceMs ??
+    consumer.session?.assignedMs ??
+    (consumer.memberId === null ? maxOf(fetchHistories, (fetchHistory) => fetchHistory.firstMs) : nowMs);
+  const awaitedMs = maxOf(fetchHistories, (fetchHistory) =>
+    fetchHistory.awaitedOffset <= partition.log.endOffset - partition.lag &&
+    fetchHistory.awaitedOffset <= partition.next + 1
+      ? fetchHistory.awaitedUntilMs
+      : 0,
+  );
+  const fetchHistory = fetchHistories.length === 1 ? fetchHistories[0] : undefined;
+  // A new member that fails at the same record does not reset the stall.
+  const beginMs = isRetryingRecord(partition, fetchHistory) ? 0 : assignedMs;
+  const sinceMs = Math.max(lastCommitMs(partition), firstArrival(partition, nowMs).toMs, beginMs, awaitedMs);
+  // An application with a backlog works through one partition after the other.
+  const busyMs = maxOf(cadence.advances, ({ timeMs, arrival }) => {
+    const isBehind = timeMs - arrival.toMs > cadence.pauseMs + SLACK_MS || arrival.fromMs <= sinceMs;
+    return isBehind && timeMs - sinceMs <= 2 * (timeMs - arrival.fromMs) ? timeMs : 0;
+  });
+  return {
+    partition,
+    sinceMs,
+    pauseMs: nowMs - Math.max(sinceMs, busyMs),
+    fetchHistory,
+    isFetching: fetchHistories.some(({ lastMs }) => nowMs - lastMs < FETCH_PAUSE_MS),
+    mayHaveStopped:
+      fetchHistories.length === 0 || fetchHistories.some(({ lastMs }) => nowMs - lastMs >= FETCH_PAUSE_MS),
+  };
+}
+
+/** The time that a consumer may need for the records that it has fetched and not committed. */
+function batchMs(stalls: readonly Stall[], { recordMs }: CommitCadence): number {
+  const batches = stalls.map(({ partition: { next, lag }, fetchHistory, isFetching }) => {
+    const { sentOffset = next, sentFromOffset = next } = isFetching ? {} : (fetchHistory ?? {});
+    return {
+      count: Math.max(0, Math.min(lag, sentOffset - next)),
+      isBegun: sentFromOffset < next && next < sentOffset,
+    };
+  });
+  // An application that commits in the middle of a batch does not wait for its end.
+  if (batches.some(({ isBegun }) => isBegun)) return 0;
+  const total = sumOf(batches, (batch) => batch.count);
+  const small = Math.min(total, SMALL_BATCH.count);
+  const guessMs = small * SMALL_BATCH.recordMs + (total - small) * LARGE_BATCH_RECORD_MS;
+  if (recordMs === undefined) return Math.min(guessMs, LONG_PAUSE_MS);
+  return Math.min(Math.max(2 * total * recordMs.min, Math.min(guessMs, 2 * total * recordMs.max)), LONG_PAUSE_MS);
+}
+
+function hasCommit({ committed }: PartitionEvidence): boolean {
+  return committed !== null;
+}
+
+function commonDivisor(a: number, b: number): number {
+  return b === 0 ? a : commonDivisor(b, a % b);
+}
+
+/** Assesses a consumer that goes on fetching and does not commit. */
+function assessFetching(stall: Stall, uncommitted: number, { steps }: CommitCadence, evidence: GroupEvidence) {
+  const takesRecords = stall.fetchHistory !== undefined && fetchesOnDemand(stall.fetchHistory, evidence);
+  const isLong = stall.pauseMs >= RARE_COMMIT_MS;
+  if (takesRecords) {
+    const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
+    return isOverdue && steps.length > 0 ? 'stalled' : 'reads';
+  }
+  // A cache reads from the start each time, and never commits.
+  if (steps.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'stalled' : 'unclear';
+  // It may commit after every so many records.
+  return steps.length >= 2 && steps.reduce(commonDivisor) > uncommitted ? 'unclear' : 'stalled';
+}
+
+function causeOf(
+  stall: Stall,
+  stalls: readonly Stall[],
+  consumer: Consumer,
+  cadence: CommitCadence,
+  evidence: GroupEvidence,
+): readonly [Cause, 'stalled' | 'unclear' | 'reads'] {
+  const { partition, fetchHistory, pauseMs } = stall;
+  const { nowMs, account: history } = evidence;
+  if (history === null) {
+    const isOld = nowMs - firstArrival(partition, nowMs).toMs >= RARE_COMMIT_MS;
+    const isOverdue = cadence.steps.length >= 2 && pauseMs >= PAUSE_MS;
+    return ['outside', isOld || isOverdue ? 'stalled' : 'unclear'];
+  }
+  if (isRetryingRecord(partition, fetchHistory)) return ['repeats', 'stalled'];
+  if (consumer.session !== undefined && nowMs - consumer.session.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayHaveStopped)
+    return ['silent', 'stalled'];
+  if (pauseMs < LONG_PAUSE_MS && isReplaying(partition, fetchHistory)) return ['replays', 'unclear'];
+  if (stall.isFetching) {
+    const uncommitted = sumOf(consumer.partitions, ({ lag }) => lag ?? 0);
+    // The commits of the other partitions show that this one is left out.
+    const isLeftOut = cadence.advances.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
+    return [
+      stall.mayHaveStopped ? 'unseen' : 'fetches',
+      isLeftOut ? 'stalled' : assessFetching(stall, uncommitted, cadence, evidence),
+    ];
+  }
+  if (
+    consumer.session !== undefined &&
+    nowMs - stall.sinceMs < PLANNED_PAUSE_MS &&
+    pausesOnPurpose(fetchHistory, evidence)
+  )
+    return ['pauses', 'unclear'];
+  const holds = (fetchHistory?.sentOffset ?? 0) > partition.next;
+  return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, cadence) ? 'unclear' : 'stalled'];
+}
+
+const UNSUBSCRIBED =
+  'is assigned this partition without subscribing to its topic: two applications probably share the group id.';
+const CAUSES: Readonly<Record<Cause, string>> = {
+  repeats: 'keeps fetching that record again: it is probably a poison record.',
+  replays: 'is replaying older records.',
+  pauses: 'has probably paused the partition.',
+  silent: 'is connected, but sends no fetches or heartbeats: it hangs in a record, or its process is frozen.',
+  holds: 'received the records and stopped fetching: it hangs in one of them, or has paused the partition.',
+  ignores: 'does not fetch the partition: it is busy with other records, or has paused it.',
+  fetches: 'still fetches, which its library may do in the background: it hangs in a record, or does not commit.',
+  unseen:
+    'hangs in a record, or does not commit. Another application has the same client.id, so its fetches do not show which.',
+  outside: 'hangs in a record, is dead, or does not commit.',
+};
+
+/** Checks the lagging partitions of one consumer for a stall; undefined when its commits are no later than usual. */
+export function stallStatus(
+  consumer: Consumer,
+  lagging: readonly LaggingPartition[],
+  cadence: CommitCadence,
+  evidence: GroupEvidence,
+  prefix: CommandPrefix,
+): Assessment | undefined {
+  const { groupType, assignor, account: history } = evidence;
+  const minPauseMs =
+    groupType === 'streams' || assignor === 'stream'
+      ? STREAMS_PAUSE_MS
+      : history === null
+        ? MIN_OBSERVATION_MS
+        : PAUSE_MS;
+  const usualPauseMs = Math.max(minPauseMs, 2 * cadence.pauseMs + SLACK_MS, cadence.maxPauseMs + SLACK_MS);
+  const all = lagging.map((partition) => stallOf(partition, consumer, cadence, evidence));
+  const found = all
+    .filter(({ pauseMs }) => pauseMs >= usualPauseMs)
+    .map((stall) => ({ stall, result: causeOf(stall, all, consumer, cadence, evidence) }))
+    // An application most likely hangs in the partition of its last commit.
+    .sort(
+      (a, b) =>
+        Number(b.result[0] === 'repeats') - Number(a.result[0] === 'repeats') ||
+        lastCommitMs(b.stall.partition) - lastCommitMs(a.stall.partition),
+    );
+  const worst = ['stalled', 'unclear', 'reads'].flatMap(
+    (level) => found.find(({ result }) => result[1] === level) ?? [],
+  )[0];
+  if (worst === undefined) return undefined;
+  const stalled = found.map(({ stall }) => stall.partition);
+  return assessmentOf(worst.stall, worst.result, stalled, consumer, evidence, prefix);
+}
+
+function assessmentOf(
+  { partition, sinceMs, fetchHistory }: Stall,
+  [cause, result]: ReturnType<typeof causeOf>,
+  stalled: readonly LaggingPartition[],
+  consumer: Consumer,
+  evidence: GroupEvidence,
+  prefix: CommandPrefix,
+): Assessment {
+  const { nowMs, partitions } = evidence;
+  const position = {
+    ...messages.positionOf(partition),
+    ...(cause === 'repeats' && fetchHistory && { offset: fetchHistory.repeatedOffset }),
+  };
+  const [group, client] = [messages.groupText(evidence), messages.clientText(consumer)];
+  const bound = cause === 'outside' ? 'at least ' : '';
+  const time = `${bound}${durationText(nowMs - sinceMs)}`;
+  const otherSuspects =
+    cause === 'repeats' || cause === 'ignores' ? '' : messages.otherSuspectsText(stalled, partition);
+  const isAll = partitions.filter(hasLag).length === stalled.length;
+  const scope = isAll ? '' : ` in ${formatList(stalled, nameOfPartition)}`;
+  const hasCommits = partitions.some(hasCommit);
+  const base = {
+    sinceMs,
+    place: position,
+    client: consumer.clientId,
+    topics: messages.topicsOf(stalled),
+    evidence: [`${messages.lagText(stalled, nowMs)}${scope}`, messages.nextRecordText(stalled)],
+    ...messages.showRecordCommand(prefix, position),
+  };
+  if (result !== 'stalled' && cause === 'fetches' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
+    const message = `${group} has never committed an offset, although ${client} has been fetching for ${time}. Each restart follows auto.offset.reset.`;
+    const kind = result === 'reads' ? 'working' : 'unknown';
+    return { kind, severity: 'note', rule: 'nothing-committed', sentence: message, sinceMs, client: consumer.clientId };
+  }
+  if (result === 'unclear') {
+    const message = `${group} has not committed past ${messages.positionText(position)} for ${time}. Consumer ${client} may be slow, paused or stuck.`;
+    return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence: message };
+  }
+  const isOneBehind = cause === 'fetches' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
+  const offByOne = isOneBehind
+    ? ' Committing the offset of a record instead of the next offset also leaves a lag of 1.'
+    : '';
+  if (result === 'reads') {
+    const message = `${group} is working: ${client} is consuming, but has not committed for ${time}.${offByOne}`;
+    return {
+      kind: 'working',
+      severity: 'note',
+      rule: 'group-working',
+      sentence: message,
+      sinceMs,
+      client: consumer.clientId,
+    };
+  }
+  const fetchedMs = maxOf(consumer.partitions, (partition) =>
+    maxOf(openFetchHistories(consumer, partition), ({ lastMs }) => lastMs),
+  );
+  const subscribed = evidence.members.find(({ memberId }) => memberId === partition.memberId)?.topics ?? [];
+  const isUnsubscribed =
+    evidence.groupType === 'classic' && subscribed.length > 0 && !subscribed.includes(position.topic);
+  const isHanging = cause !== 'repeats' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + PAUSE_MS;
+  // A partition without lag comes first: it is quiet, so its last record is the least likely to be a coincidence.
+  const suspects = (isHanging ? committedAhead(consumer, fetchHistory) : [])
+    .sort((a, b) => (a.lag ?? 0) - (b.lag ?? 0))
+    .map(({ topic, partition, next }) => ({ topic, partition, offset: (next ?? 0) - 1 }));
+  const [suspect] = suspects;
+  const hint =
+    suspect &&
+    ` Auto-commit includes the record in progress, so check ${formatList(suspects, messages.positionText)} first.`;
+  return {
+    ...base,
+    ...(suspect && messages.showRecordCommand(prefix, suspect, 2)),
+    kind: 'standing',
+    severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
+    rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
+    sentence: `${messages.stalledText(evidence, position, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Consumer ${client} ${isUnsubscribed ? UNSUBSCRIBED : CAUSES[cause]}${hint ?? ''}${offByOne || otherSuspects}`,
+    notFetchingSinceMs: fetchHistory !== undefined && nowMs - fetchedMs >= PAUSE_MS ? fetchedMs : null,
+  };
+}

@@ -1,0 +1,80 @@
+/** The input from which a group's status is derived. It is serialized as JSON; all times are wall-clock times. */
+
+import type { TopicPartition } from '../../../client/index.ts';
+import type {
+  CoordinatedGroup,
+  FetchHistoryView,
+  OffsetSample,
+  RejectionSummary,
+} from '../../../server/broker/operations.ts';
+import type { PartitionConsumption } from '../consumption/types.ts';
+import type { OptionalSuggestion } from '../suggestion.ts';
+import type { OpenTransaction } from '../transactions.ts';
+import type { StatusFields } from './kinds.ts';
+
+export type { GroupStatus, PartitionOffset } from './kinds.ts';
+
+/** The part of a status that differs from case to case. */
+export type Assessment = Pick<StatusFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
+  Partial<Omit<StatusFields, 'group' | 'lag' | 'lagMs' | 'records' | 'missed' | 'summary' | 'hasHistory'>> &
+  (OptionalSuggestion | { readonly command?: never; readonly commandPurpose?: never });
+
+export interface MemberEvidence {
+  readonly memberId: string;
+  readonly clientId: string;
+  readonly host: string;
+  readonly isStatic: boolean;
+  readonly topics: readonly string[];
+}
+
+/** A partition of a topic that the group reads, or has read. */
+export interface PartitionEvidence extends TopicPartition {
+  readonly memberId: string | null;
+  readonly committed: number | null;
+  /** Null when its leader has not responded. */
+  readonly log: { readonly startOffset: number; readonly endOffset: number } | null;
+  /**
+   * The group's position: its committed offset, or else the offset at which its consumer began; null when neither is
+   * known.
+   */
+  readonly next: number | null;
+  /** The records from `next` on; null without `next` or `log`. */
+  readonly lag: number | null;
+  readonly isLagEstimate?: true;
+  /** The group's consumption of the partition; undefined without `log`. */
+  readonly account?: PartitionConsumption;
+  /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
+  readonly nextRecordMs: number | null;
+  /** The recent changes of the committed offset, oldest first. */
+  readonly moves: readonly OffsetSample[];
+  /** True when that commit history is truncated. */
+  readonly isCut: boolean;
+  /** Samples of the end offset, oldest first. */
+  readonly ends: readonly OffsetSample[];
+  /** The fetch histories of all clients that may consume for the group. */
+  readonly readings: readonly FetchHistoryView[];
+  /** The oldest open transaction. */
+  readonly transaction: OpenTransaction | null;
+}
+
+export interface GroupEvidence {
+  readonly nowMs: number;
+  readonly groupId: string;
+  readonly groupType: string;
+  readonly state: string;
+  readonly assignor: string;
+  /** False when its coordinator has not reported its members and offsets. */
+  readonly isDescribed: boolean;
+  readonly members: readonly MemberEvidence[];
+  readonly partitions: readonly PartitionEvidence[];
+  /** The open transactions that may hold offsets of the group, the oldest first. */
+  readonly pendingOffsets: readonly OpenTransaction[];
+  /** The coordinator's history of the group; null on an external cluster. */
+  readonly account: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
+  /** Without that history: the time of the first observation. Nothing is known about earlier commits. */
+  readonly watchedSinceMs: number | null;
+  /** True when a share group has finished records in the last seconds. */
+  readonly hasShareMoved: boolean;
+  /** The rejections that may concern the group; missing when there are none. */
+  readonly refusals?: readonly RejectionSummary[];
+}

@@ -1,0 +1,29 @@
+import { isInternalTopic } from '../../common/base/internal-topics.ts';
+
+export function isPattern(text: string): boolean {
+  return text.includes('*');
+}
+
+/** Compares texts with a pattern in which `*` stands for any text. Takes time in proportion to both lengths at most. */
+export function wildcard(pattern: string): (text: string) => boolean {
+  const [first = '', ...rest] = pattern.split('*');
+  const last = rest.pop();
+  if (last === undefined) return (text) => text === first;
+  return (text) => {
+    if (!text.startsWith(first) || !text.endsWith(last) || text.length < first.length + last.length) return false;
+    let at = first.length;
+    const end = text.length - last.length;
+    for (const part of rest) {
+      const found = text.indexOf(part, at);
+      if (found < 0 || found + part.length > end) return false;
+      at = found + part.length;
+    }
+    return true;
+  };
+}
+
+/** Compares the names of topics with a pattern. Internal topics match only a pattern that begins with `_`. */
+export function topicPattern(pattern: string): (topic: string) => boolean {
+  const matches = wildcard(pattern);
+  return (topic) => matches(topic) && (pattern.startsWith('_') || !isInternalTopic(topic));
+}

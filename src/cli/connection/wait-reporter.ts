@@ -1,0 +1,85 @@
+/** Tells the user why one of ottla's own commands waits. */
+
+import type { Reason } from '../../admin/inspect/problems/reasons.ts';
+import type { ClientEnvironment, KafkaClient } from '../../client/index.ts';
+import type { Wait } from '../../client/waits.ts';
+import type { CommandContext } from '../framework/context.ts';
+
+/** Longer than a normal election or leader change. */
+const REPORT_AFTER_MS = 2500;
+const CHECK_INTERVAL_MS = 500;
+/** The interval between two diagnoses of the cluster doubles up to this. */
+const MAX_BACKOFF_MS = 8000;
+/** A reason that has not been observed for this long is reported again. */
+const REASON_EXPIRY_MS = 30_000;
+
+/** Monitors the pending calls of a command's clients, and prints each new reason for a delay once. */
+export class WaitReporter {
+  /** Prints a line. A command with a prompt replaces it. */
+  print: (text: string) => void;
+  /** The reason that was found last; undefined when no wait was long. */
+  lastReason: string | undefined;
+  readonly #io: CommandContext;
+  /** The monotonic time at which each reason was last observed. */
+  readonly #lastSeenMs = new Map<string, number>();
+
+  readonly #reportedElsewhere: Reason['kind'];
+
+  /** @param reportedElsewhere a kind of reason that the command reports itself */
+  constructor(io: CommandContext, reportedElsewhere?: Reason['kind']) {
+    this.#reportedElsewhere = reportedElsewhere;
+    this.#io = io;
+    this.print = (text) => {
+      io.progress.current?.clearLine();
+      io.stderr.write(`${io.name}: ${text}\n`);
+    };
+  }
+
+  /** The environment of the command's clients, without a logger. */
+  get environment(): Omit<ClientEnvironment, 'logger'> {
+    const { clock, random, env, isWatching } = this.#io;
+    return {
+      clock,
+      random,
+      guard: this.#io.target.resolved?.guard,
+      // A line would damage the screen of `--watch`, which shows the failure of each run.
+      onClient: isWatching ? undefined : (client) => this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS),
+      localControllers: async (id) => (await import('../instances/offline-nodes.ts')).localControllers(id, env),
+    };
+  }
+
+  #scheduleCheck(client: KafkaClient, delayMs: number, backoffMs: number): void {
+    this.#io.clock.schedule(delayMs, () => void this.#check(client, backoffMs), true);
+  }
+
+  async #check(client: KafkaClient, backoffMs: number): Promise<void> {
+    if (client.isClosed) return;
+    const wait = this.#longWait(client);
+    if (wait === undefined) return this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS);
+    const { problemOf } = await import('../../admin/inspect/cause.ts');
+    const reason = await problemOf(client, wait);
+    const stillWaiting = this.#longWait(client);
+    const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);
+    // A logger that gets connection events has reported the lost ones.
+    const reportsDisconnects = client.environment.logger.onConnectionEvent !== undefined;
+    const isElection = reason === undefined && stillWaiting?.brokerError?.errorName === 'LEADER_NOT_AVAILABLE';
+    const kind = isElection ? 'no leader' : reason?.kind;
+    const isReported =
+      kind === 'no broker' ? reportsDisconnects : kind !== undefined && kind === this.#reportedElsewhere;
+    if (stillWaiting !== undefined && text !== undefined) this.#report(text, isReported);
+    this.#scheduleCheck(client, backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
+  }
+
+  #longWait({ waits, isClosed }: KafkaClient): Wait | undefined {
+    const wait = isClosed ? undefined : waits.longest;
+    return wait !== undefined && this.#io.clock.nowMs() - wait.sinceMs >= REPORT_AFTER_MS ? wait : undefined;
+  }
+
+  #report(reason: string, isReported: boolean): void {
+    const nowMs = this.#io.clock.monotonicMs();
+    const isNew = nowMs - (this.#lastSeenMs.get(reason) ?? Number.NEGATIVE_INFINITY) > REASON_EXPIRY_MS;
+    this.#lastSeenMs.set(reason, nowMs);
+    this.lastReason = reason;
+    if (isNew && !isReported) this.print(`waiting, because ${reason}`);
+  }
+}

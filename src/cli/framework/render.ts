@@ -1,0 +1,107 @@
+/** Prints the results and errors of commands for a terminal, a pipe or JSON. */
+import { safeColouredText, safeLine, safeText } from '../../common/base/text/escape.ts';
+import type { CommandContext } from './context.ts';
+import type { CommandError } from './error.ts';
+import { printDeferredHints } from './warnings.ts';
+
+/** The result of an action. The command reference documents the JSON fields from the type `Json` and its comments. */
+export interface CommandResult<Json = unknown> {
+  readonly json?: Json;
+  /** The JSON text in chunks, for a document that is too large for memory. */
+  readonly jsonChunks?: AsyncIterable<string>;
+  /** The lines for stdout without `--output json`. */
+  readonly text?: string | readonly string[] | undefined;
+  /** Formats a table, or other text with colours and line ends. It follows `text`. */
+  readonly view?: () => string | Promise<string>;
+  /** Formats notes, with line ends. They follow the text on a terminal, and go to stderr when stdout is piped. */
+  readonly notes?: () => string | Promise<string>;
+  /** The items that have failed. They go to stderr, because `json` has them too. */
+  readonly errors?: readonly CommandError[];
+  /** By default 0, or 1 with `errors`. */
+  readonly exitCode?: number;
+}
+
+/**
+ * Prints a line that may contain untrusted text. Control characters are escaped at a terminal; a pipe gets it verbatim,
+ * as from Kafka's tool.
+ */
+export function printLine(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+  io[stream].write(`${io.terminal[stream] ? safeLine(line) : line}\n`);
+}
+
+/** Like {@link printLine}, after an empty line. */
+export function printParagraph(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+  io[stream].write('\n');
+  printLine(io, line, stream);
+}
+
+function jsonText({ jsonStyle }: CommandContext, value: unknown): string {
+  return `${JSON.stringify(value, null, jsonStyle === 'document' ? 2 : undefined)}\n`;
+}
+
+async function printChunks({ stdout }: CommandContext, chunks: AsyncIterable<string>): Promise<void> {
+  try {
+    for await (const chunk of chunks) {
+      stdout.write(chunk);
+      await stdout.drained();
+      if (stdout.closed) return;
+    }
+  } finally {
+    stdout.write('\n');
+  }
+}
+
+/** Prints a result, or one event of a long-running command. Returns the exit code. */
+export async function printResult(io: CommandContext, result: CommandResult): Promise<number> {
+  const { json, jsonChunks, text = [], view, notes, errors = [], exitCode = Math.min(errors.length, 1) } = result;
+  if (io.output === 'text') {
+    for (const line of [text].flat()) io.stdout.write(`${safeLine(line)}\n`);
+    if (view !== undefined) io.stdout.write(Buffer.from(safeColouredText(await view())));
+    if (notes !== undefined) io[io.terminal.stdout ? 'stdout' : 'stderr'].write(await notes());
+  } else if (jsonChunks !== undefined) await printChunks(io, jsonChunks);
+  else if (json !== undefined) io.stdout.write(jsonText(io, json));
+  for (const error of errors) io.stderr.write(`${errorText(io, error, io.terminal.stderr)}\n`);
+  return exitCode;
+}
+
+export function messageWithHint({ message, details: { hint } }: CommandError, separator = ' '): string {
+  return safeText(
+    hint === undefined ? message : `${message}${'.?'.includes(message.at(-1) ?? '') ? '' : '.'}${separator}${hint}`,
+  );
+}
+
+/** A terminal gets the hint on a line of its own. */
+function errorText({ name }: CommandContext, error: CommandError, isTerminal: boolean): string {
+  return `${name}: ${messageWithHint(error, isTerminal ? '\n' : ' ')}`;
+}
+
+export function errorJson(io: CommandContext, error: CommandError) {
+  const { code, message, details } = error;
+  const { stdout, stderr, reason = stdout ?? stderr } = details.kafka ?? {};
+  const text = reason?.trim().split('\n')[0]?.trim() ?? errorText(io, error, false);
+  return { error: text, code, message, hint: details.hint, outcome: io.writes ? details.outcome : undefined };
+}
+
+/** Adds the reason why the target's guard blocked a write or an address, which a timeout alone does not show. */
+function withTargetHint({ target }: CommandContext, error: CommandError): CommandError {
+  const { code, details } = error;
+  const rejection = target.resolved?.guard.lastRejection?.message;
+  const reason = code === 'READ_ONLY' ? target.readOnlyHint : rejection && `The address ${rejection}.`;
+  if (!reason || code === 'INVALID_TARGET' || code === 'CANCELLED') return error;
+  return error.with({ hint: details.hint === undefined ? reason : `${reason} ${details.hint}` });
+}
+
+/** Prints the error that ends a command. Returns the exit code. */
+export function printError(io: CommandContext, thrown: CommandError): number {
+  const error = withTargetHint(io, thrown);
+  const { message, details } = error;
+  const { kafka } = details;
+  const isJson = io.output === 'json';
+  const isRecordStream = isJson && io.jsonStyle === 'records';
+  if (kafka?.stdout !== undefined && !(io.terminal.stdout && io.terminal.stderr)) io.stdout.write(kafka.stdout);
+  if (kafka !== undefined && !io.terminal.stderr) io.stderr.write(kafka.stderr ?? '');
+  else if (message !== '' && !isRecordStream) io.stderr.write(`${errorText(io, error, io.terminal.stderr)}\n`);
+  printDeferredHints(io);
+  if (isJson) io[isRecordStream ? 'stderr' : 'stdout'].write(jsonText(io, errorJson(io, error)));
+  return details.exitCode ?? 1;
+}

@@ -1,0 +1,29 @@
+import { safeText } from '../../common/base/text/escape.ts';
+import type { LifecycleContext } from '../../instances/context.ts';
+import type { CommandContext } from '../framework/context.ts';
+import { deferHint, warn } from '../framework/warnings.ts';
+/** Formats a node's log message. Continuation lines are indented, so that none looks like a new entry. */
+export function messageLine(message: string, prefix = 'ottla:'): string {
+  return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
+}
+
+/** Adapts a command's context for the code that starts and stops instances. */
+export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): LifecycleContext {
+  const { env, cwd, clock, random } = io;
+  const report = (message: string): void => io.stderr.write(`${messageLine(message, `${prefix}:`)}\n`);
+  return {
+    env,
+    cwd,
+    clock,
+    random,
+    report,
+    warn: (message) => warn(io, message),
+    reportWithError(messages) {
+      // At a terminal they follow the error, because a person reads that first.
+      for (const message of messages) io.terminal.stderr ? deferHint(io, messageLine(message)) : report(message);
+    },
+    readValues: async (flags, directory) =>
+      (await import('../ottla/start-options/start-values.ts')).readStartValues(flags, io, directory),
+    onInterrupt: (run, waitsFor) => io.onInterrupt(run, waitsFor),
+  };
+}

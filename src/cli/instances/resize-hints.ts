@@ -1,0 +1,161 @@
+/**
+ * Hints for changing the number of local brokers. Each has a command that can be pasted, and says what happens to the
+ * existing topics.
+ */
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { attempt } from '../../common/base/errors.ts';
+import { realDirectory } from '../../common/base/system/files/real-directory.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
+import { listDirectory } from '../../instances/instance-records.ts';
+import { localInstances } from '../../instances/instances.ts';
+import { profileNames, selectionOrigin } from '../../instances/profile-directory.ts';
+import { syncInstances } from '../../instances/registry.ts';
+import { isBroker } from '../../local/cluster/layout.ts';
+import type { CommandContext } from '../framework/context.ts';
+import { CommandError } from '../framework/error.ts';
+import { sharesAddress } from '../targeting/local-default.ts';
+import { otherSelectedInstance, selectedInstance } from './choose-instance.ts';
+
+const DEFAULT_ADDRESS = 'localhost:9092';
+
+const brokerCountOf = (instance: LocalInstance): number => instance.nodes.filter(({ address }) => address).length;
+
+function unusedName(requested: string, all: readonly LocalInstance[], env: NodeJS.ProcessEnv): string {
+  const taken = [...all.map(({ name }) => name), ...profileNames(env)].map((name) => name.toLowerCase());
+  let name = requested;
+  for (let i = 2; taken.includes(name); i++) name = `${requested}-${i}`;
+  return name;
+}
+
+/** The instance that can take the place of `from`, with the command that starts it. It gets port 9092 only if that is free then. */
+function replacementFor(from: LocalInstance, brokers: number, all: readonly LocalInstance[], env: NodeJS.ProcessEnv) {
+  const others = all.filter(({ name }) => name !== from.name);
+  const isInUse = (addresses: string, instances: readonly LocalInstance[]): boolean =>
+    instances.some(
+      ({ isRunning, bootstrapServers }) => isRunning && bootstrapServers && sharesAddress(addresses, bootstrapServers),
+    );
+  const defaultName = brokers === 1 ? DEFAULT_BROKER : DEFAULT_CLUSTER;
+  const sizedName = brokers === 1 ? 'single' : `${DEFAULT_CLUSTER}-${brokers}`;
+  const existing = others.find(
+    (other) =>
+      [defaultName, sizedName].includes(other.name) &&
+      brokerCountOf(other) === brokers &&
+      (other.isRunning || !isInUse(other.bootstrapServers ?? '', others)),
+  );
+  if (existing !== undefined) return { name: existing.name, line: existing.startCommand };
+  const usesDefaults =
+    sharesAddress(DEFAULT_ADDRESS, from.bootstrapServers ?? '') && all.every(({ name }) => name !== defaultName);
+  const name = usesDefaults ? defaultName : unusedName(sizedName, all, env);
+  if (brokers === 1) return { name, line: usesDefaults ? 'ottla start' : `ottla serve -d --name ${name}` };
+  return { name, line: `ottla cluster up -d --brokers ${brokers}${usesDefaults ? '' : ` --name ${name}`}` };
+}
+
+/**
+ * The hint to stop an instance and start one with another number of brokers, so that later commands use the new one.
+ */
+export function replacementHint(from: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
+  const all = localInstances(env);
+  const { name, line } = replacementFor(from, brokers, all, env);
+  const isAnotherRunning = all.some((other) => other.isRunning && other.name !== from.name && other.name !== name);
+  const needsSelection = isAnotherRunning || selectedInstance(all, env) !== undefined;
+  const steps = [`ottla stop ${from.name}`, line, ...(needsSelection ? [`ottla profile use ${name}`] : [])];
+  const topics = isEphemeral(from)
+    ? `The topics of ${instanceLabel(from)} are deleted when it stops, because it is ephemeral.`
+    : `The topics of ${instanceLabel(from)} stay there, and are back after "${from.startCommand}".`;
+  return `${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: ${steps.join(' && ')}`;
+}
+
+/**
+ * The hint to resize an instance of any kind. A cluster is resized in place, with its topics, where its controllers
+ * allow that.
+ */
+function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
+  const { kind, name, nodes, startCommand } = instance;
+  if (kind === 'compose') return 'For more brokers, add services to the compose file, and run: ottla compose up -d';
+  const spec = nodes[0]?.cluster?.spec;
+  if (spec === undefined && kind === 'cluster')
+    return 'For another broker, copy a properties file with a new broker.id, port and log.dirs, and give it to kafka-server-start.';
+  const current = spec?.nodes.filter(isBroker) ?? [];
+  const removable = current.filter(({ roles }) => !roles.includes('controller')).toReversed();
+  const surplus = current.length - brokers;
+  if (spec === undefined || surplus > removable.length || (surplus > 0 && brokers < spec.replicationFactor))
+    return replacementHint(instance, brokers, env);
+  const changes =
+    surplus > 0
+      ? removable.slice(0, surplus).map(({ id }) => `remove-broker ${id}`)
+      : Array<string>(-surplus).fill('add-broker');
+  const steps = [
+    ...(nodes.every(isAlive) ? [] : [startCommand]),
+    ...changes.map((subcommand) => `ottla cluster ${subcommand} --name ${name}`),
+  ];
+  return `To have ${brokers} with the same topics, run: ${steps.join(' && ')}`;
+}
+
+/** Throws CommandError with a resize hint when the existing cluster has another number of brokers. */
+export function checkBrokerCount(directory: string, requested: number | undefined, env: NodeJS.ProcessEnv): void {
+  if (requested === undefined || !existsSync(directory)) return;
+  const instance = syncInstances(env, [directory]).find((each) => each.directory === realDirectory(directory));
+  if (!instance?.nodes[0]?.cluster?.spec || instance.isMissing || brokerCountOf(instance) === requested) return;
+  const message = `the cluster has --brokers ${brokerCountOf(instance)}; a start does not change that`;
+  throw new CommandError('INSTANCE_ERROR', message, { hint: resizeHint(instance, requested, env) });
+}
+
+/** The hint for a replication factor that a cluster is too small for; undefined unless the cluster is a local one. */
+export function moreBrokersHint(clusterId: string | null, factor: number, env: NodeJS.ProcessEnv): string | undefined {
+  const matching = localInstances(env).filter((instance) => instance.isRunning && instance.clusterId === clusterId);
+  const [instance] = matching;
+  if (instance === undefined || matching.length > 1 || factor > 100) return undefined;
+  if (brokerCountOf(instance) >= factor) return `To start the stopped brokers, run: ${instance.startCommand}`;
+  return resizeHint(instance, factor, env);
+}
+
+/** True when an instance has a partition of a topic that is not internal. */
+function hasTopics({ nodes }: LocalInstance): boolean {
+  const entries = nodes.flatMap(({ dataDirs }) => dataDirs.flatMap(listDirectory));
+  return entries.some((path) => /^(?!__|_schemas-).+-\d+$/.test(basename(path)));
+}
+
+/**
+ * A hint about a stopped instance with topics that used the same address as the running one; undefined when there is
+ * none.
+ */
+export function previousTopicsHint(
+  isCurrent: (instance: LocalInstance) => boolean,
+  env: NodeJS.ProcessEnv,
+  all = localInstances(env),
+): string | undefined {
+  const current = all.find((instance) => instance.isRunning && isCurrent(instance));
+  if (current?.bootstrapServers === undefined) return undefined;
+  const addresses = current.bootstrapServers;
+  const former = all.find(
+    (other) =>
+      !other.isRunning &&
+      other.bootstrapServers &&
+      sharesAddress(addresses, other.bootstrapServers) &&
+      hasTopics(other),
+  );
+  if (former === undefined) return undefined;
+  const selection = attempt(() => otherSelectedInstance(former, all, env))
+    ? ` && ottla profile use ${former.name}`
+    : '';
+  const switchBackCommand = `ottla stop ${current.name} && ${former.startCommand}${selection}`;
+  return `The earlier topics at this address are in the stopped ${instanceLabel(former)}. To go back: ${switchBackCommand}`;
+}
+
+/**
+ * After a start, prints hints if a stopped instance at the same address has topics, or if another instance is selected.
+ */
+export function printStartHints(name: string, isFresh: boolean, io: CommandContext): void {
+  const all = localInstances(io.env);
+  const started = all.find((instance) => instance.name === name);
+  if (started === undefined) return;
+  const former =
+    isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
+  const selected = attempt(() => otherSelectedInstance(started, all, io.env));
+  const hint =
+    selectionOrigin(io.env) === 'OTTLA_PROFILE' ? `set OTTLA_PROFILE=${name}` : `run: ottla profile use ${name}`;
+  const selectionHint = selected && `Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
+  for (const line of [former, selectionHint]) if (line !== undefined) io.stderr.write(`${line}\n`);
+}

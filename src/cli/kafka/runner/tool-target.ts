@@ -1,0 +1,227 @@
+/** Resolves the target cluster of a Kafka tool from its parsed command line. */
+
+import { TextError } from '../../../common/base/text/decode.ts';
+import { parseKeyValues } from '../../../common/configs/properties.ts';
+import { describeSetting, mergeLayers } from '../../../common/security/client-settings/merging.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { usageError } from '../../framework/error.ts';
+import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-args.ts';
+import { printLine } from '../../framework/render.ts';
+import { warn } from '../../framework/warnings.ts';
+import { LOCAL_BROKER } from '../../instances/local-broker.ts';
+import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
+import { runningAddresses } from '../../targeting/identity.ts';
+import { settingsOf, type Target } from '../../targeting/target.ts';
+import { mergedOptions, TargetError, type TargetOptions } from '../../targeting/target-options.ts';
+import { translateOptions, zooKeeperOption } from '../legacy-options/translate.ts';
+import { mergeTargetOptions } from '../parsers/added-options.ts';
+import type { OptionToken } from '../parsers/jopt-tokens.ts';
+import { ParsedOptions } from '../parsers/options.ts';
+import type { ConnectionSpec, Tool, ToolCommandLine, ToolRun } from './tool.ts';
+
+/** The target in the tool's own options. An address without its value is empty. */
+function targetFromToolOptions(
+  { address = 'bootstrap-server', deprecatedConfigOption, deprecatedPropertyOption }: ConnectionSpec,
+  options: readonly OptionToken[],
+): TargetOptions {
+  const optionsNamed = (...names: (string | undefined)[]) => options.filter(({ name }) => names.includes(name));
+  const server = optionsNamed(address, 'bootstrap-controller').at(-1);
+  const properties = optionsNamed('command-property', deprecatedPropertyOption);
+  const settings = parseKeyValues(properties.flatMap(({ value }) => value ?? []));
+  // The console consumers compare this group id with the config file's, so the two must not be merged.
+  settings.delete('group.id');
+  return {
+    bootstrapServer: server && (server.value ?? ''),
+    commandConfig: optionsNamed('command-config', deprecatedConfigOption).at(-1)?.value,
+    commandProperty: Object.fromEntries(settings),
+    propertyOptions: new Map(properties.map(({ name, value = '' }) => [value.replace(/=.*/s, ''), `--${name}`])),
+  };
+}
+
+/**
+ * Rejects a stray argument before a tool acts on a default broker. With an explicit one, it only warns at a terminal.
+ */
+function checkStrayArgs(
+  line: ToolCommandLine,
+  options: readonly OptionToken[],
+  usesDefault: boolean,
+  io: CommandContext,
+): void {
+  const absentOptions = [...line.knownOptions, 'profile'].filter(
+    (known) => !options.some(({ name }) => name === known),
+  );
+  const strayArgProblem = findStrayArg({
+    args: line.args,
+    unconsumed: line.isInvalid ? [] : line.unconsumed,
+    absentOptions,
+  });
+  if (strayArgProblem !== undefined && usesDefault) throw usageError(strayArgMessage(strayArgProblem));
+  const warning = io.terminal.stderr ? (strayArgProblem ?? findPastedArg(line.args)) : undefined;
+  if (warning !== undefined) printLine(io, `ottla: ${warning}`, 'stderr');
+}
+
+function warnAboutOverriddenSettings(target: Target, effective: ReadonlyMap<string, string>, io: CommandContext): void {
+  const { settings } = mergeLayers(target.layers);
+  for (const [name, value] of settingsOf(target, io.cwd)) {
+    if (name === 'bootstrap.servers' || effective.get(name)?.trim() === value.trim()) continue;
+    const setting = settings.get(name);
+    warn(
+      io,
+      `${setting === undefined ? name : describeSetting(setting)} has no effect, because ${io.calledAs} sets it itself or from an option`,
+    );
+  }
+}
+
+const READ_ONLY_ACTIONS = ['list', 'describe'];
+
+/**
+ * Adds the local cluster that `--zookeeper` refers to, unless brokers are specified. An added address is a
+ * controller's. Throws TargetError.
+ */
+async function withZooKeeper(
+  targetOptions: TargetOptions,
+  connect: string | undefined,
+  options: readonly OptionToken[],
+  run: ToolRun,
+  io: CommandContext,
+): Promise<TargetOptions> {
+  if (connect === undefined || (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined)
+    return targetOptions;
+  const { checkDeletion, chooseOwner, controllerOf, localOwners, withoutUnknownChroot } = await import(
+    './zookeeper-option.ts'
+  );
+  const { destroys = [], prefersController } = run.connects ?? {};
+  const names = options.map(({ name }) => name);
+  const owners = localOwners(io);
+  run.checkPromptedOption = (promptedOption) => {
+    const all = [...names, promptedOption];
+    // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
+    const mayPurge = all.includes('alter') && (all.includes('config') || all.includes('delete-config'));
+    if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect, owners);
+  };
+  run.checkPromptedOption('');
+  const maySetRetention = options.some(
+    ({ name, value = '' }) => name === 'add-config-file' || (name === 'add-config' && value.includes('retention.')),
+  );
+  const effectiveConnect = maySetRetention ? connect : withoutUnknownChroot(connect, owners);
+  const bootstrapServer = prefersController?.(options)
+    ? controllerOf(effectiveConnect, owners)?.controllerAddress
+    : undefined;
+  return bootstrapServer === undefined
+    ? { ...targetOptions, profile: chooseOwner(effectiveConnect, owners) }
+    : { ...targetOptions, bootstrapServer };
+}
+
+/**
+ * Puts the target's settings into `run`, and returns the options to add to the line. A script that uses only Kafka's syntax and none
+ * of ottla's variables gets no default address, as in Kafka.
+ */
+export async function resolveTarget(
+  tool: Tool,
+  line: ToolCommandLine,
+  run: ToolRun,
+  io: CommandContext,
+): Promise<OptionToken[]> {
+  const renamed = translateOptions(tool, line, run.legacyUsages);
+  const zooKeeper = zooKeeperOption(line);
+  const options = [...line.options, ...renamed];
+  const has = (...names: readonly string[]): boolean => options.some(({ name }) => names.includes(name));
+  const added = mergeTargetOptions(line, io.target.options);
+  io.target.options = added;
+  const { connects } = tool;
+  const isEmpty =
+    line.args.length + renamed.length === 0 &&
+    (added ?? zooKeeper) === undefined &&
+    tool.promptsWithoutArguments?.(io) !== true;
+  if (connects === undefined || isEmpty || line.isHelpOrVersion || has(...(connects.offline ?? []))) {
+    checkStrayArgs(line, options, false, io);
+    return renamed;
+  }
+  const { address = 'bootstrap-server', clientKinds = ['admin'], deprecatedConfigOption = 'command-config' } = connects;
+  const toolTarget = targetFromToolOptions(connects, options);
+  for (const [field, label] of [
+    ['bootstrapServer', 'addresses'],
+    ['commandConfig', 'properties files'],
+  ] as const)
+    if (toolTarget[field] !== undefined && (added?.[field] ?? toolTarget[field]) !== toolTarget[field])
+      throw new TargetError(`the line has two ${label}`, 'Leave one out.');
+  const hasAction = (names: true | readonly string[] = []): boolean => names === true || has(...names);
+  const destroys = hasAction(connects.destroys);
+  const explicitTarget = mergedOptions(added, toolTarget);
+  const targetOptions = await withZooKeeper(
+    explicitTarget,
+    line.isInvalid ? undefined : zooKeeper?.value,
+    options,
+    run,
+    io,
+  );
+  const isController = targetOptions.bootstrapServer !== explicitTarget.bootstrapServer;
+  const isFromZooKeeper = isController || targetOptions.profile !== added?.profile;
+  const usesOttlaSyntax = run.hasOttlaSyntax || added !== undefined;
+  const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
+  // `--zookeeper` means the brokers of the controller that it names, or else localhost:9092.
+  const hasZookeeper =
+    (added === undefined || isFromZooKeeper) && zooKeeper !== undefined && toolTarget.bootstrapServer === undefined;
+  const injectsAddress =
+    toolTarget.bootstrapServer === undefined && !hasZookeeper && (usesOttlaSyntax || io.terminal.stderr || hasVariable);
+  const hasExplicitTarget = (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined;
+  checkStrayArgs(
+    line,
+    options,
+    !hasExplicitTarget && (injectsAddress || hasZookeeper || connects.hasDefaultAddress === true),
+    io,
+  );
+  const withAddress = (value: string): OptionToken[] => {
+    const name = isController ? 'bootstrap-controller' : address;
+    if (hasZookeeper) run.legacyUsages.set(`--${zooKeeper.name}`, `using --${name} ${value}`);
+    return injectsAddress || hasZookeeper ? [{ name, value }, ...renamed] : renamed;
+  };
+  if (line.isInvalid) return withAddress(LOCAL_BROKER);
+  if (hasZookeeper && !isFromZooKeeper) await (await import('./zookeeper-option.ts')).checkLocalBroker();
+  try {
+    const configuredAddress =
+      injectsAddress || added !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
+    const bootstrapServer =
+      configuredAddress || (injectsAddress || hasExplicitTarget ? targetOptions.bootstrapServer : LOCAL_BROKER);
+    const purpose = {
+      uses: clientKinds,
+      readsSchemas: connects.readsSchemas === true,
+      changesData: usesOttlaSyntax && hasAction(connects.writes),
+      // At a terminal, the action may still be chosen in a prompt.
+      mayChangeData:
+        hasAction(connects.writes) ||
+        (connects.writes !== undefined && io.terminal.stdin && !has(...READ_ONLY_ACTIONS)),
+      destroys,
+      isDefaultAddress:
+        !configuredAddress &&
+        !injectsAddress &&
+        !hasExplicitTarget &&
+        (hasZookeeper || connects.hasDefaultAddress === true),
+      usesControllers: isController || has('bootstrap-controller'),
+      isKafkaTool: !usesOttlaSyntax,
+    };
+    const isUnused = !configuredAddress && !injectsAddress && !hasExplicitTarget && !purpose.isDefaultAddress;
+    const target = await resolveAndAnnounceTarget(
+      { ...targetOptions, bootstrapServer },
+      { ...purpose, mayChangeData: purpose.mayChangeData && !isUnused },
+      io,
+    );
+    if (purpose.usesControllers) io.target.addressOption = '--bootstrap-controller';
+    run.settings = () => {
+      // jopt-simple rejects a repeated option only when its value is read.
+      for (const name of ['command-config', deprecatedConfigOption])
+        if (tool.options !== undefined) new ParsedOptions(tool.options, line).valueOf(name);
+      return settingsOf(target, io.cwd);
+    };
+    if (usesOttlaSyntax || io.terminal.stderr)
+      run.checkSettings = (effective) => warnAboutOverriddenSettings(target, effective, io);
+    return withAddress(isFromZooKeeper ? runningAddresses(target, io.env) : target.bootstrapServers);
+  } catch (error) {
+    if (!(error instanceof TextError)) throw error;
+    // Each tool reports an unreadable file in its own way, and then connects to nothing.
+    run.settings = () => {
+      throw error;
+    };
+    return withAddress(LOCAL_BROKER);
+  }
+}

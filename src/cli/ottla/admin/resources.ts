@@ -1,0 +1,46 @@
+/** The parts that `ottla acls`, `users`, `configs` and `brokers` share. */
+import type { Command } from 'commander';
+import {
+  type ItemReport,
+  type ItemResult,
+  itemReport,
+  resultWithPermissionHint,
+} from '../../../admin/operations/outcome.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { unknownCommand } from '../../framework/suggestions.ts';
+import { type AdminOptions, exposeSubcommands } from './options.ts';
+
+/** For a command that lists without a subcommand. Its action passes its arguments to {@link rejectSubcommand}. */
+export function takeUnknownSubcommand(command: Command): void {
+  exposeSubcommands(command.allowExcessArguments());
+}
+
+export function rejectSubcommand(
+  arg: string | undefined,
+  options: AdminOptions,
+  io: CommandContext,
+  hint?: string,
+): void {
+  if (arg !== undefined) throw unknownCommand(arg, io.name, options.subcommands ?? [], hint);
+}
+
+/** The texts for reporting the outcome of a change. */
+export interface ChangeLabels {
+  /** Completes "the user was ...", such as `deleted`. */
+  readonly participle: string;
+  /** The permission that the change needs. */
+  readonly permission: string;
+  /** The command that shows whether the change is made. */
+  readonly showCommand: string;
+}
+
+/** @param item such as `user bob` */
+export function createItemReport(labels: ChangeLabels, name: string, item: string, result: ItemResult): ItemReport {
+  return itemReport(
+    name,
+    item,
+    labels.participle,
+    resultWithPermissionHint(result, labels.permission),
+    () => labels.showCommand,
+  );
+}

@@ -1,0 +1,70 @@
+/** The admin client and parsed arguments of an admin subcommand, such as those of `ottla topics` and `ottla groups`. */
+
+import { type InitialMetadata, readInitialMetadata } from '../../../admin/inspect/unresponsive-brokers.ts';
+import { beginSnapshot } from '../../../client/admin/snapshot.ts';
+import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
+import { withTargetAdmin } from '../../connection/ottla-session.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { similarWord } from '../../framework/suggestions.ts';
+import { isRemote } from '../../instances/local-http-endpoints.ts';
+import type { Target } from '../../targeting/target.ts';
+import type { AdminOptions } from './options.ts';
+
+export interface AdminSession<Options = AdminOptions> {
+  readonly admin: KafkaClient;
+  readonly target: Target;
+  readonly io: CommandContext;
+  readonly initialMetadata: InitialMetadata;
+  /** The topics or groups on the command line, deduplicated. */
+  readonly names: readonly string[];
+  readonly options: Options;
+  /** True when the user has set default.api.timeout.ms. */
+  readonly hasUserTimeout?: boolean;
+}
+
+/**
+ * Connects and runs `work`. An error's outcome defaults to `refused` (nothing changed), because only `applyChange`
+ * modifies the cluster.
+ */
+export async function withSession<Options extends AdminOptions, T>(
+  args: readonly string[],
+  options: Options,
+  io: CommandContext,
+  work: (session: AdminSession<Options>) => Promise<T>,
+): Promise<T> {
+  if (options.unsupported !== undefined) throw options.unsupported;
+  const names = [...new Set([...args, ...(options.names ?? [])])];
+  try {
+    return await withTargetAdmin(io, async (admin, connection) => {
+      if (!io.writes) beginSnapshot(admin, connection.settings);
+      const initialMetadata = await readInitialMetadata(admin);
+      // Prefetch what every view needs while the other brokers are being connected. A failure surfaces when the view
+      // awaits the result.
+      if (!io.writes) void Promise.allSettled([getAuthorizedOperations(admin), isRemote(connection.target, admin, io)]);
+      const hasUserTimeout = connection.settings.has('default.api.timeout.ms');
+      return work({ admin, target: connection.target, io, options, names, initialMetadata, hasUserTimeout });
+    });
+  } catch (thrown) {
+    const error = await (await import('../../framework/classify-error.ts')).classifyError(thrown);
+    const { outcome = 'refused', hint = '' } = error.details;
+    // An error about one of several items does not say whether the others were changed, except for these two.
+    const isExplicit = ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.code);
+    const hasOthers = names.filter((arg) => !arg.includes('=')).length > 1;
+    const isUnclear = io.writes && outcome === 'refused' && hasOthers && !isExplicit;
+    throw error.with(isUnclear ? { outcome, hint: `Nothing was changed. ${hint}`.trim() } : { outcome });
+  }
+}
+
+/** Rejects a change through a read-only profile before any prompt. */
+export function requireWritable({ admin }: AdminSession, change: string): void {
+  const profile = readOnlyProfile(admin.config);
+  if (profile !== undefined) throw readOnlyError(profile, change);
+}
+
+/** The hint for a first argument that looks like a misspelt subcommand. */
+export function subcommandHint({ io, names: [first = ''], options }: AdminSession): string | undefined {
+  const similar = options.subcommand === undefined ? similarWord(first, options.subcommands ?? []) : undefined;
+  return similar && `Did you mean ${io.name} ${similar}?`;
+}

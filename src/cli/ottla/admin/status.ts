@@ -1,0 +1,102 @@
+/** Observes the status of consumer groups, and formats the notes below the tables of topics and groups. */
+
+import type { ConsumptionTotals } from '../../../admin/inspect/consumption/totals.ts';
+import { formatList, nameText } from '../../../admin/inspect/format.ts';
+import { isMetadataOnly, setMetadataOnly } from '../../../admin/inspect/metadata-only.ts';
+import { GroupObserver } from '../../../admin/inspect/status/observer.ts';
+import type { GroupStatus } from '../../../admin/inspect/status/types.ts';
+import type { Unavailable } from '../../../admin/inspect/unavailable.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { plural, pluralize } from '../../../common/base/text/counts.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { isRemote } from '../../instances/local-http-endpoints.ts';
+import { commandPrefixFor } from '../../targeting/suggested-command.ts';
+import { wrappedLines } from '../../terminal/table-width.ts';
+import type { AdminSession } from './session.ts';
+
+const MAX_STATUS_NOTES = 5;
+
+/** Under `--watch` the observer continues from the previous run, so that only new records are counted. */
+export async function observerFor({ admin, target, io, options }: AdminSession): Promise<GroupObserver> {
+  if (options.exact !== true && (await isRemote(target, admin, io))) setMetadataOnly(admin);
+  const { clusterId } = admin.metadata;
+  const last = io.target.observation;
+  const diagnosticsSource = localDiagnostics(admin, io);
+  const previous = last?.clusterId === clusterId ? last?.observer : undefined;
+  const observer = new GroupObserver(diagnosticsSource, commandPrefixFor(target, io), { previous });
+  io.target.observation = { clusterId, observer, missingHistory: diagnosticsSource.unavailableReason };
+  return observer;
+}
+
+/** The width for a table; a pipe has no limit. */
+export const widthOf = (io: CommandContext): number | undefined => (io.terminal.stdout ? io.columns : undefined);
+
+/** Formats a message with a trailing newline. On a terminal it is wrapped, because `--watch` truncates long lines. */
+export function paragraph(text: string, io: CommandContext): string {
+  const line = safeLine(text);
+  return `${io.terminal.stdout ? wrappedLines(line, io.columns).join('\n') : line}\n`;
+}
+
+/** Describes the groups that have a problem, the worst first; empty when there is none. */
+export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext): string {
+  // On a terminal, the table already shows that a group is stopped.
+  const relevant = [...new Set(statuses)].filter(({ kind }) => !(io.terminal.stdout && kind === 'stopped'));
+  const problems = ['problem', 'warning'].flatMap((level) => relevant.filter(({ severity }) => severity === level));
+  const lines = problems.slice(0, MAX_STATUS_NOTES).map(({ sentence }) => paragraph(sentence, io));
+  const omittedCount = problems.length - lines.length;
+  if (omittedCount > 0)
+    lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
+  if (lines.length > 0) lines.push('Run "ottla doctor" for details and fixes.\n');
+  return lines.join('') + historyNote(io);
+}
+
+/**
+ * Warns that the last observation lacks the broker-side group history or responses that timed out; empty when it is
+ * complete.
+ */
+export function historyNote(io: CommandContext): string {
+  const { missingHistory, observer } = io.target.observation ?? {};
+  const reason = missingHistory?.();
+  const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
+  const late =
+    'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms, or the quota of this client.';
+  return (reason === undefined ? '' : paragraph(history, io)) + (observer?.hasTimedOut ? paragraph(late, io) : '');
+}
+
+/** Reports which fields of topics or groups could not be read, one line per reason. */
+export function unavailableNotes<Field extends string>(
+  items: readonly (readonly [name: string, unavailable: Unavailable<Field> | undefined])[],
+  fieldLabels: Partial<Record<Field, string>>,
+  io: CommandContext,
+): string {
+  const lines = (Object.keys(fieldLabels) as Field[]).flatMap((field) => {
+    const byReason = new Map<string, string[]>();
+    for (const [name, unavailable] of items) {
+      const reason = unavailable?.[field];
+      if (reason !== undefined) getOrInsert(byReason, reason, () => []).push(name);
+    }
+    return Array.from(
+      byReason,
+      ([reason, names]) => `Could not read ${fieldLabels[field]} of ${formatList(names, nameText)}: ${reason}.`,
+    );
+  });
+  return lines.map((line) => paragraph(line, io)).join('');
+}
+
+/** A number in a table. An estimate has `~` before it. */
+export function countCell(count: number | null, isEstimate: boolean | undefined): string {
+  return count === null ? '-' : `${isEstimate ? '~' : ''}${count}`;
+}
+
+export function lagText({ lag, isLagPartial, isLagEstimate }: ConsumptionTotals): string {
+  return isLagPartial && lag !== null ? `${lag} or more` : countCell(lag, isLagEstimate);
+}
+
+/** Explains the `~` on a terminal, for a cluster whose records were not fetched. */
+export function estimatesNote({ admin, io }: AdminSession): string {
+  const text =
+    '~ marks a count of offsets, which may include compacted or aborted records. --exact fetches the records to count them.';
+  return isMetadataOnly(admin) && io.terminal.stdout ? paragraph(text, io) : '';
+}

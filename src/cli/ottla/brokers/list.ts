@@ -1,0 +1,115 @@
+import { withPermissionHint } from '../../../admin/operations/outcome.ts';
+import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
+import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
+import { defineCommand } from '../../framework/declaration.ts';
+import { warn } from '../../framework/warnings.ts';
+import { type Cell, terminalTable } from '../../terminal/terminal.ts';
+import { type AdminOptions, formatOption } from '../admin/options.ts';
+import { type AdminSession, withSession } from '../admin/session.ts';
+import { paragraph, widthOf } from '../admin/status.ts';
+
+interface Broker {
+  readonly id: number;
+  /** The advertised HOST:PORT. Before Kafka 4.0, it is null for an offline broker. */
+  readonly address: string | null;
+  readonly rack: string | null;
+  /** `unreachable`: the cluster considers the broker online, but it did not respond to this command. */
+  readonly status: 'online' | 'offline' | 'unreachable';
+  /** Null when the active controller is unknown. */
+  readonly isController: boolean | null;
+  /** The active controller, which need not be a broker; null when it is unknown. */
+  readonly controllerId: number | null;
+  /** The number of partitions that the broker leads; null when ACLs may hide all topics. */
+  readonly leads: number | null;
+  /** The number of its follower replicas. */
+  readonly follows: number | null;
+  /** True when ACLs may hide topics, whose partitions are then not counted. */
+  readonly isPartial: boolean;
+}
+
+/**
+ * The id of the active controller, or the reason why it is unknown. In KRaft, Metadata returns a random broker as the
+ * controller (KIP-590), so that field is used only if the cluster does not support DescribeQuorum.
+ */
+async function activeController({ admin, initialMetadata }: AdminSession): Promise<number | string> {
+  const quorum = await resultOf(describeMetadataQuorum(admin, { timeoutMs: initialMetadata.timeoutMs }));
+  if (quorum instanceof KafkaError && quorum.errorName !== 'UNSUPPORTED_VERSION')
+    return withPermissionHint(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
+  const id = quorum instanceof KafkaError ? admin.metadata.controllerId : quorum.leaderId;
+  return id < 0 ? 'none is elected' : id;
+}
+
+function rowOf({ id, address, rack, status, isController, leads, follows }: Broker): Cell[] {
+  return [
+    String(id),
+    address ?? 'unknown',
+    rack ?? (address === null ? 'unknown' : '-'),
+    status === 'online' ? status : { text: status, colour: 'red' },
+    isController === null ? 'unknown' : isController ? 'yes' : 'no',
+    String(leads ?? 'unknown'),
+    String(follows ?? 'unknown'),
+  ];
+}
+
+async function listBrokers(session: AdminSession) {
+  const { admin, io, initialMetadata } = session;
+  const online = admin.metadata.brokers;
+  const [controller, registered, isPartial, unresponsive] = await Promise.all([
+    activeController(session),
+    ignoreKafkaError(describeCluster(admin, { includeFencedBrokers: true, timeoutMs: initialMetadata.timeoutMs })),
+    aclsMayHideTopics(admin),
+    initialMetadata.unresponsive,
+  ]);
+  const nodes = new Map([...(registered?.nodes ?? []).map((node) => [node.id, node] as const), ...online]);
+  const partitions = [...initialMetadata.topics.values()].flatMap((topic) => topic.partitions);
+  const ids = [...new Set([...nodes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])].sort((a, b) => a - b);
+  const controllerId = typeof controller === 'number' ? controller : null;
+  const isHidden = isPartial && partitions.length === 0;
+  const json = ids.map((id): Broker => {
+    const node = nodes.get(id);
+    const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
+    const leads = hosted.filter(({ leader }) => leader === id).length;
+    return {
+      id,
+      address: node === undefined ? null : `${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`,
+      rack: node?.rack ?? null,
+      status: !online.has(id) ? 'offline' : unresponsive.has(id) ? 'unreachable' : 'online',
+      isController: controllerId === null ? null : id === controllerId,
+      controllerId,
+      leads: isHidden ? null : leads,
+      follows: isHidden ? null : hosted.length - leads,
+      isPartial,
+    };
+  });
+  if (controllerId === null) warn(io, safeLine(`the active controller is unknown: ${controller}.`));
+  const notes = [
+    ...(controllerId === null || ids.includes(controllerId)
+      ? []
+      : [`The active controller is node ${controllerId}, which is not a broker.`]),
+    ...(isPartial ? ['Only the partitions of the topics on which you have the permission Describe are counted.'] : []),
+  ];
+  const head = ['ID', 'Address', 'Rack', 'Status', 'Controller', 'Leads', 'Follows'];
+  return {
+    json,
+    view: () => terminalTable(head, json.map(rowOf), widthOf(io)),
+    notes: () => notes.map((note) => paragraph(note, io)).join(''),
+  };
+}
+
+export const list = defineCommand({
+  name: 'list',
+  aliases: ['ls', 'describe', 'info', 'status'],
+  summary: 'List brokers with the partitions that they lead and follow',
+  options: () => [formatOption()],
+  examples: {
+    'ottla brokers list': 'List all brokers',
+    "ottla brokers list --json | jq -r '.[].address'": 'Print only the addresses',
+  },
+  watch: true,
+  json: 'document',
+  run: (_args, options: AdminOptions, io) => withSession([], options, io, listBrokers),
+});

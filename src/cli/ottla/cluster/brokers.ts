@@ -1,0 +1,60 @@
+import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
+import { CONTAINER_HOST } from '../../../common/configs/container-listener.ts';
+import { instanceLabel } from '../../../instances/instance.ts';
+import { localInstances } from '../../../instances/instances.ts';
+import { Cluster } from '../../../local/cluster/cluster.ts';
+import { DEFAULT_BROKERS } from '../../../local/cluster/spec/plan.ts';
+import { CommandError } from '../../framework/error.ts';
+import { option } from '../../framework/options/option.ts';
+import { integerInRange } from '../../framework/options/values.ts';
+import { replacementHint } from '../../instances/resize-hints.ts';
+import { interruptible } from './interruption.ts';
+import { eventResult } from './print.ts';
+import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
+
+export const addBroker = defineSubcommand({
+  name: 'add-broker',
+  summary: 'Add a broker and start it',
+  options: () => [
+    option('--port <port>', 'Its port, or 0 for a free one (default: the next)', integerInRange(0, 65_535)),
+  ],
+  examples: { 'ottla cluster add-broker': 'Add a broker on the next port' },
+  async run({ io, directory, environment, open }, _args, { port }: { readonly port?: number }) {
+    const [broker, ...others] = localInstances(io.env).filter(({ isRunning }) => isRunning);
+    if (
+      broker?.kind === 'broker' &&
+      others.length === 0 &&
+      !Cluster.find(directory, environment)?.runningIds().length
+    ) {
+      const hint = replacementHint(broker, DEFAULT_BROKERS, io.env);
+      throw new CommandError('NOT_FOUND', `no cluster is running, and ${instanceLabel(broker)} cannot become one`, {
+        hint,
+      });
+    }
+    const node = await open().addBroker(port);
+    const containerSuffix =
+      node.containerPort === undefined ? '' : `, for containers on ${CONTAINER_HOST}:${node.containerPort}`;
+    const event = `node ${node.id} added on ${node.host}:${node.port}${containerSuffix}`;
+    return { text: event, json: { event, node } };
+  },
+});
+
+export const removeBroker = defineSubcommand({
+  name: 'remove-broker',
+  summary: 'Reassign the replicas of a broker, and remove it',
+  arguments: NODE_ARGUMENT,
+  examples: { 'ottla cluster remove-broker 4': 'Decommission broker 4' },
+  writes: true,
+  allowsExecCluster: false,
+  async run({ io, directory, open }, [node]) {
+    const instance = localInstances(io.env).find((known) => known.directory === realDirectory(directory));
+    if (instance?.kind === 'cluster' && open().node(parseNodeId(node)).roles.includes('controller')) {
+      const hint = open().nodes.length > 1 ? replacementHint(instance, 1, io.env) : undefined;
+      throw new CommandError('INSTANCE_ERROR', `node ${parseNodeId(node)} is a controller and cannot be removed`, {
+        hint,
+      });
+    }
+    await interruptible(io, undefined, ({ isRequested }) => open().removeBroker(parseNodeId(node), isRequested));
+    return eventResult(`node ${parseNodeId(node)} removed`);
+  },
+});

@@ -1,0 +1,197 @@
+import { diskProblemText, majorityOf, quorumText } from '../../../admin/inspect/problems/cluster-health.ts';
+import { pluralize } from '../../../common/base/text/counts.ts';
+import { safeLine, safeText } from '../../../common/base/text/escape.ts';
+import type { ClientAccess } from '../../../instances/client-access.ts';
+import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
+import { clusterCommand } from '../../../instances/cluster-command.ts';
+import type { Cluster } from '../../../local/cluster/cluster.ts';
+import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
+import { countControllers } from '../../../local/cluster/faults/unavailable-nodes.ts';
+import { isBroker, type NodeSpec, webUiUrlOf } from '../../../local/cluster/layout.ts';
+import { userAccess } from '../../../local/cluster/security/access.ts';
+import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../local/cluster/status.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { containersText } from '../../instances/container-access.ts';
+import { plainTable, shortenTo, type TableColumn, wrapText } from '../../terminal/table-width.ts';
+import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';
+
+export interface EventJson {
+  /** A message such as `node 2 stopped`. */
+  readonly event: string;
+}
+
+export function eventResult(event: string): CommandResult<EventJson> {
+  return { text: event, json: { event } };
+}
+
+/** Prints notes on stderr, each escaped to one line because it may contain names from a compose file. */
+export function printNotes(io: CommandContext, ...notes: readonly (string | undefined)[]): void {
+  for (const note of notes) if (note !== undefined) io.stderr.write(`${io.name}: ${safeLine(note)}\n`);
+}
+
+/** A table that fits a terminal, or plain columns with titles in capitals for a pipe. */
+export async function tableText(
+  columns: readonly (string | TableColumn)[],
+  rows: readonly (readonly Cell[])[],
+  io: CommandContext,
+): Promise<string> {
+  if (io.terminal.stdout) return terminalTable(columns, rows, io.columns);
+  const titles = columns.map((column) => (typeof column === 'string' ? column : column.title).toUpperCase());
+  const texts = rows.map((row) => row.map((cell) => safeLine(typeof cell === 'string' ? cell : cell.text)));
+  return plainTable([titles, ...texts]);
+}
+
+/** Undefined unless the cluster is secured with `--user` or `--tls`. */
+function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
+  const access = userAccess(cluster);
+  if (access.users.length === 0 && !access.tls) return undefined;
+  const { layout, bootstrapServers, spec } = cluster;
+  return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };
+}
+
+/** Client configuration snippets for a secured cluster. */
+export function clientsText(cluster: Cluster): string {
+  const clientAccess = clientAccessOf(cluster);
+  return clientAccess === undefined
+    ? ''
+    : `\nFor ottla's tools:\n  ${exportLine(clientAccess)}\n\n${otherClientsText(clientAccess)}\n`;
+}
+
+export type ReadyJson = ReturnType<typeof readyJson>;
+
+/** Everything that an application needs to connect to the cluster. */
+export function readyJson(cluster: Cluster, containers = containerAddressesOf(cluster.spec)) {
+  const { spec, bootstrapServers, controllerBootstrapServers } = cluster;
+  const nodes = cluster.nodes.map(({ id, roles, host, port = null, controllerPort = null, rack = null }) => {
+    const pid = cluster.process(id).identity()?.pid ?? null;
+    return { id, roles, host, port, controllerPort, pid, dataDir: cluster.layout.dataDir(id), rack };
+  });
+  const clientAccess = clientAccessOf(cluster);
+  const security = clientAccess && securityJson(clientAccess);
+  const { clusterId } = spec;
+  return {
+    event: 'ready' as const,
+    clusterId,
+    bootstrapServers,
+    controllerBootstrapServers,
+    nodes,
+    security,
+    containers,
+  };
+}
+
+export function readyText(cluster: Cluster, wasRunning: boolean): string {
+  const count = cluster.nodes.filter((node) => node.port !== undefined).length;
+  const state = wasRunning ? 'is running already' : 'ready';
+  const details = `${state} on ${cluster.bootstrapServers} (data in ${safeLine(cluster.layout.directory)})`;
+  const clientAccess = clientAccessOf(cluster);
+  const securitySummary = clientAccess === undefined ? '' : `${securityText(clientAccess)}\n`;
+  return `ottla: cluster of ${pluralize(count, 'broker', String)} ${details}\n${securitySummary}${webUiText(cluster)}${containersText(containerAddressesOf(cluster.spec))}`;
+}
+
+export function webUiText({ nodes, spec }: Cluster, candidateNodes = nodes): string {
+  const url = webUiUrlOf(spec, candidateNodes);
+  return url === undefined ? '' : `web UI on ${url}\n`;
+}
+
+/** Says why no broker knows an active controller; undefined when one does. */
+function problemOf({ nodes, problem }: ClusterStatus): string | undefined {
+  const { all, present } = countControllers(nodes.map(({ node: { roles }, state }) => ({ roles, state })));
+  const hasBroker = nodes.some(({ node, state }) => isBroker(node) && state === 'running');
+  // A controller that has just lost its quorum still considers itself the leader for a few seconds.
+  return hasBroker && (present < majorityOf(all) || problem === NO_RESPONSE) ? quorumText(all, present) : problem;
+}
+
+export interface StatusJson extends Omit<ClusterStatus, 'problem' | 'nodes'> {
+  /** Why no broker knows an active controller; null when one does. */
+  readonly problem: string | null;
+  readonly nodes: readonly (NodeSpec & Omit<NodeStatus, 'node'>)[];
+}
+
+export function statusJson(status: ClusterStatus): StatusJson {
+  const nodes = status.nodes.map(({ node, ...rest }) => ({ ...node, ...rest }));
+  return { ...status, problem: problemOf(status) ?? null, nodes };
+}
+
+function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): Cell {
+  const isolationText = cutOffFrom.length > 0 ? `, cut off from ${cutOffFrom.join(',')}` : '';
+  if (state !== 'running') return { text: `${state}${isolationText}`, colour: state === 'stopped' ? 'red' : 'yellow' };
+  const text = `${isFenced ? 'fenced' : 'running'}${diskTrouble ? `, disk ${diskTrouble}` : ''}${isolationText}`;
+  return { text, colour: isFenced || diskTrouble ? 'yellow' : 'green' };
+}
+
+function row(status: NodeStatus): Cell[] {
+  const { node, pid = '-', metadataLag = '-', isActiveController } = status;
+  const roles = node.roles.map((role) => (role === 'controller' && isActiveController ? 'active controller' : role));
+  const address = `${node.host}:${node.port ?? node.controllerPort}`;
+  const partitions = [status.partitionsLed, status.partitionsFollowed, status.partitionsOutOfSync];
+  const counts = [...partitions.map((count) => (isBroker(node) ? count : '-')), metadataLag].map(String);
+  return [String(node.id), roles.join(', '), address, node.rack ?? '-', String(pid), stateOf(status), ...counts];
+}
+
+/** A line for each running broker whose disk cannot store records. */
+function diskLines({ nodes }: ClusterStatus): string {
+  const problems = nodes.flatMap(({ node: { id }, state, diskTrouble }) =>
+    state === 'running' && diskTrouble !== undefined ? diskProblemText(id, diskTrouble) : [],
+  );
+  return problems.map((text) => `${text}; for details, run ottla doctor\n`).join('');
+}
+
+function summary(status: ClusterStatus): string {
+  const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
+  const problem = problemOf(status);
+  if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;
+  return (
+    `${pluralize(status.topics, 'topic', String)}, ${pluralize(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
+    `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
+  );
+}
+
+const COLUMNS: readonly (string | TableColumn)[] = [
+  'Node',
+  { title: 'Roles', dropOrder: 5 },
+  'Address',
+  { title: 'Rack', dropOrder: 1 },
+  { title: 'PID', dropOrder: 2 },
+  'State',
+  { title: 'Leads', dropOrder: 6 },
+  { title: 'Follows', dropOrder: 4 },
+  'Out of sync',
+  { title: 'Metadata lag', dropOrder: 3 },
+];
+
+export async function statusTable(status: ClusterStatus, io: CommandContext): Promise<string> {
+  const table = await tableText(COLUMNS, status.nodes.map(row), io);
+  const footer = summary(status) + diskLines(status);
+  if (!io.terminal.stdout) return table + footer;
+  const counts = status.unaware.length + status.underReplicated + status.withoutLeader;
+  const isHealthy = problemOf(status) === undefined && diskLines(status) === '' && counts === 0;
+  const wrappedFooter = wrapText(safeText(footer), io.columns);
+  return `${table}\n${isHealthy ? wrappedFooter : (await loadChalk()).yellow(wrappedFooter)}`;
+}
+
+/** The present state for a live view at a terminal: the table, the web UI of a running broker, and suggested commands. */
+export async function liveText(status: ClusterStatus, cluster: Cluster, io: CommandContext): Promise<string> {
+  const command = (...args: (string | number)[]): string =>
+    clusterCommand(cluster.layout.directory, args.map(String), io.env);
+  const problems = status.nodes.flatMap(({ node: { id }, state }) => {
+    if (state === 'running') return [];
+    if (state === 'paused') return `node ${id} is paused; to resume it: ${command('resume', id)}`;
+    const [exitReason = ''] = safeText(cluster.process(id).exitReason()).split('\n');
+    return `${shortenTo(`node ${id} ended: ${exitReason}`, io.columns, 'end')}\n  to start it again: ${command('start', id)}`;
+  });
+  if (status.nodes.some(({ cutOffFrom }) => cutOffFrom.length > 0))
+    problems.push(`to end the network partition: ${command('heal')}`);
+  const running = status.nodes.filter(({ state }) => state === 'running').map(({ node }) => node);
+  const [, victim] = running.filter(isBroker);
+  const suggestion = victim === undefined ? [] : [`to see a failover, try: ${command('kill', victim.id)}`];
+  const lines = (problems.length > 0 ? problems : suggestion).map((line) => `${line}\n`);
+  return `${await statusTable(status, io)}${webUiText(cluster, running)}${lines.join('')}`;
+}
+
+/** The message for a node that ended unexpectedly, with the last lines of its log. */
+export function exitNotice(cluster: Cluster, id: number): string {
+  const lastLines = cluster.process(id).lastLines().replaceAll('\n', '\n  ');
+  return `node ${id} ended; its last output (${cluster.layout.logPath(id)}):\n  ${lastLines}\n`;
+}

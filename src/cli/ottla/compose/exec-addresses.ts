@@ -1,0 +1,75 @@
+/** Translates container-network addresses in the arguments of `ottla compose exec` to host addresses. */
+import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
+import { hostPathOf } from '../../../local/compose/document/mounts.ts';
+import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
+import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
+import { type ProjectCluster, toHostAddress } from './project.ts';
+
+/** Options of Kafka's tools that take the addresses of brokers. */
+const ADDRESS_OPTION = /^--?(?:b|bootstrap-servers?|broker-list|bootstrap-controller|brokers)$/;
+const ADDRESS_PROPERTY = /(?<=^(?:--[\w.-]+=)?bootstrap\.servers=).*/;
+const REGISTRY_PROPERTY = /(?<=^(?:--[\w.-]+=)?schema\.registry\.url=).*/;
+const SCHEMA_FILE_PROPERTY = /(?<=^(?:--[\w.-]+=)?(?:key|value)\.schema\.file=).*/;
+
+/** Splits `--option=value` into two arguments, for the options that get rewritten. */
+export function splitOptions(args: readonly string[]): string[] {
+  return args.flatMap((arg) => {
+    const [, option = '', value = ''] = /^(--?[\w.-]+)=(.*)$/s.exec(arg) ?? [];
+    return ADDRESS_OPTION.test(option) || CONFIG_OPTION.test(option) ? [option, value] : [arg];
+  });
+}
+
+export function firstBrokerIn(args: readonly string[]): string | undefined {
+  const lists = args.map((arg, i) => (ADDRESS_OPTION.test(args[i - 1] ?? '') ? arg : ADDRESS_PROPERTY.exec(arg)?.[0]));
+  // The --broker-list of kafka-reassign-partitions has ids.
+  return lists
+    .find((list) => list && !/^[\d,\s]+$/.test(list))
+    ?.trim()
+    .split(/[,\s]/)[0];
+}
+
+export function usesZooKeeper(tool: string, args: readonly string[]): boolean {
+  return tool === 'zookeeper-shell' || args.some((arg) => /^--?(?:zookeeper|authorizer-properties)(?:=|$)/.test(arg));
+}
+
+/** The address at which the container of a service reaches a broker. */
+export function addressInContainer(clusters: readonly ProjectCluster[], service: string): string {
+  const brokers = clusters
+    .flatMap(({ metadata }) => Object.entries(metadata.addresses ?? {}))
+    .filter(([, { ports }]) => ports['0']);
+  const [name = 'localhost', broker] = brokers.find(([serviceName]) => serviceName === service) ?? brokers[0] ?? [];
+  return broker?.inFile.find((address) => toHostAddress(address, clusters, service)) ?? `${name}:9092`;
+}
+
+/** Replaces the addresses of the project's brokers and schema registries, and mounted schema files, by those on this machine. */
+export function rewriteArgsForHost(
+  { args, usesOwnConfig }: Credentials,
+  { project, file }: ComposeContext,
+  service: string,
+): string[] {
+  const clusters = project.clusters();
+  const container = file?.services.find(({ name }) => name === service);
+  const toHostBrokers = (list: string): string =>
+    normalizeAddresses(list)
+      .split(',')
+      .map(
+        (address) =>
+          toHostAddress(address.trim(), clusters, service)?.[usesOwnConfig ? 'address' : 'internal'] ?? address,
+      )
+      .join();
+  const toHostRegistryUrl = (url: string): string => {
+    const [, credentials = '', host = '', path = ''] = /^(?:https?:\/\/)?(.*@)?([^:/]*)(?::\d+)?(.*)$/.exec(url) ?? [];
+    const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host);
+    const name = isLocal ? service : (file?.services.find(({ hostNames }) => hostNames.includes(host))?.name ?? host);
+    const [registry] = registriesOf(allNodes(clusters), [name]);
+    return registry === undefined ? url : registryUrl(registry).replace('//', () => `//${credentials}`) + path;
+  };
+  return args.map((arg, i) =>
+    ADDRESS_OPTION.test(args[i - 1] ?? '')
+      ? toHostBrokers(arg)
+      : arg
+          .replace(ADDRESS_PROPERTY, toHostBrokers)
+          .replace(SCHEMA_FILE_PROPERTY, (path) => (container && hostPathOf(container, path)) ?? path)
+          .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(toHostRegistryUrl).join()),
+  );
+}

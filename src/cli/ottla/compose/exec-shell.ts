@@ -1,0 +1,155 @@
+/** The shell of `ottla compose exec SERVICE sh`. It runs on this machine, in a temporary directory with the layout of Kafka's images. */
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, posix } from 'node:path';
+import { attempt } from '../../../common/base/errors.ts';
+import { startCommand } from '../../../common/base/system/processes/user-command.ts';
+import { readTextFile } from '../../../common/base/text/decode.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
+import { COMMANDS, isScriptName } from '../../commands.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { CommandError } from '../../framework/error.ts';
+import type { ComposeOptions } from './context.ts';
+
+export interface ShellOptions extends ComposeOptions {
+  readonly workdir?: string;
+}
+
+interface Shell {
+  readonly service: string;
+  readonly options: ShellOptions;
+  /** A command for the banner. */
+  readonly example: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+const KAFKA_HOMES = ['opt/kafka', 'opt/bitnami/kafka'];
+const STARTUP_FILE = '.shrc';
+
+/** Quotes for any POSIX shell. */
+const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+
+function projectArguments({
+  file,
+  projectName,
+  projectDirectory,
+  profile,
+  envFile,
+  dataDir,
+}: ComposeOptions): string[] {
+  const options = {
+    file,
+    profile,
+    'project-name': projectName,
+    'project-directory': projectDirectory,
+    'env-file': envFile,
+    'data-dir': dataDir,
+  };
+  return Object.entries(options).flatMap(([name, values = []]) =>
+    [values].flat().flatMap((value) => [`--${name}`, value]),
+  );
+}
+
+function toolScript(name: string, { service, options }: Shell, cwd: string): string {
+  // Outside a container, these would stop every node of the user, or start one beside the project.
+  if (/-server-(?:start|stop)\b/.test(name))
+    return `#!/bin/sh\necho '${name}: this shell is no container. Leave it, and use ottla compose start or stop.' >&2\nexit 1\n`;
+  const { program, args } = ottlaCommand();
+  const exec = [program, ...args, 'compose', ...projectArguments(options), 'exec'].map(shellQuote).join(' ');
+  return `#!/bin/sh\ncd ${shellQuote(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${shellQuote(service)} ${name} "$@"\n`;
+}
+
+/** Absolute container paths are emulated only for `cd` and for the tools themselves. */
+function startupScript(tools: readonly string[], { service, options }: Shell): string {
+  const paths = [...KAFKA_HOMES.map((home) => `/${home}/bin`), '/usr/bin', '/bin'].flatMap((bin) =>
+    tools.map((name) => `${bin}/${name}`),
+  );
+  return `ottla_root=$PWD
+export KAFKA_HOME="$ottla_root/opt/kafka" PATH="$ottla_root/opt/kafka/bin:$PATH"
+unset ENV HISTFILE PROMPT_COMMAND
+PS1='[your machine, as ${service.replaceAll(/[^\w.-]/g, '?')}] \${PWD##*/} $ '
+cd() {
+  case $1 in
+    /opt | /opt/*) [ -d "$ottla_root$1" ] && set -- "$ottla_root$1" ;;
+  esac
+  command cd "$@"
+}
+for tool in ${paths.join(' ')}; do
+  if [ -n "$BASH" ]; then eval "$tool() { \${tool##*/} \\"\\$@\\"; }"; else alias "$tool=\${tool##*/}"; fi
+done 2>/dev/null
+command cd ${shellQuote(`.${posix.resolve('/', options.workdir ?? '')}`)}
+`;
+}
+
+/** The contents by relative path. */
+function filesOf(shell: Shell, cwd: string): Map<string, string> {
+  const tools = [...COMMANDS.keys()].filter(isScriptName).flatMap((name) => [name, `${name}.sh`]);
+  const configs = (attempt(() => readdirSync(packagePath('config'))) ?? []).filter((name) =>
+    /^(?:producer|consumer)\./.test(name),
+  );
+  const files = new Map([[STARTUP_FILE, startupScript(tools, shell)]]);
+  for (const home of KAFKA_HOMES) {
+    for (const name of tools) files.set(`${home}/bin/${name}`, toolScript(name, shell, cwd));
+    for (const name of configs) files.set(`${home}/config/${name}`, readTextFile(packagePath('config', name)));
+  }
+  return files;
+}
+
+/** Keeps files that the user has created or modified. */
+function removeUnchanged(root: string, files: ReadonlyMap<string, string>): void {
+  for (const [name, text] of files) {
+    const path = join(root, name);
+    attempt(() => readTextFile(path) === text && rmSync(path));
+    for (let parent = dirname(path); parent.length >= root.length; parent = dirname(parent))
+      attempt(() => rmdirSync(parent));
+  }
+}
+
+/** Prefers bash, also for `sh`, because it has line editing and completion. */
+async function runShell(root: string, env: NodeJS.ProcessEnv, io: CommandContext): Promise<number> {
+  const startup = `./${STARTUP_FILE}`;
+  for (const [program = '', ...args] of [['bash', '--rcfile', startup], ['sh']]) {
+    const shell = startCommand(program, [...args, '-i'], {
+      cwd: root,
+      env: { ...env, ENV: startup, BASH_SILENCE_DEPRECATION_WARNING: '1' },
+    });
+    // An interactive shell ignores SIGTERM.
+    const release = io.onInterrupt(
+      (signal) => shell.forward(signal === 'SIGINT' ? signal : 'SIGHUP', true),
+      'the shell to end',
+    );
+    try {
+      return await shell.exitCode.finally(release);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+  }
+  throw new CommandError('NOT_FOUND', 'neither bash nor sh is installed', {
+    hint: 'Name a Kafka tool in place of the shell.',
+  });
+}
+
+/** Resolves to the shell's exit code. */
+export async function openShell(shell: Shell, io: CommandContext): Promise<number> {
+  const root = mkdtempSync(join(tmpdir(), 'ottla-shell-'));
+  const files = filesOf(shell, io.cwd);
+  try {
+    for (const [name, text] of files) {
+      mkdirSync(dirname(join(root, name)), { recursive: true });
+      writeFileSync(join(root, name), text, { mode: name.includes('/bin/') ? 0o700 : 0o600 });
+    }
+    io.stderr.write(`This is your own machine, not a container: commands can change your files.
+You are in the temporary directory ${safeLine(root)}.
+The Kafka tools are in opt/kafka/bin and on the PATH. They take the addresses
+that the service ${safeLine(shell.service)} would use:
+  ${shell.example}
+Type exit to leave.
+`);
+    await io.stderr.drained();
+    return await runShell(root, shell.env, io);
+  } finally {
+    removeUnchanged(root, files);
+    if (existsSync(root)) io.stderr.write(`Your files stay in ${safeLine(root)}\n`);
+  }
+}

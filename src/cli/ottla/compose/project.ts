@@ -1,0 +1,266 @@
+import { createHash } from 'node:crypto';
+import { basename, dirname, join, resolve } from 'node:path';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
+import { remainingFilesMessage } from '../../../common/base/system/files/safe-removal.ts';
+import type { LifecycleContext } from '../../../instances/context.ts';
+import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
+import { stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { instanceIn } from '../../../instances/registry.ts';
+import { Cluster, type ClusterEnvironment } from '../../../local/cluster/cluster.ts';
+import { ClusterError, ClusterLayout, requireDefaultDirectory } from '../../../local/cluster/layout.ts';
+import { launcherServers } from '../../../local/cluster/security/access.ts';
+import type { ExistingCluster, PlannedCluster, ServiceAddress } from '../../../local/compose/planning/plan.ts';
+import type { ComposeFile } from '../../../local/compose/project/file.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-projects.ts';
+
+/** Compose metadata of a cluster, stored in compose.json in its directory. */
+export interface ComposeMetadata {
+  /** This field must come first: the start of the file identifies it as ottla's. */
+  readonly keepsData: boolean | 'always';
+  /** The name of each service, by node ID. */
+  readonly serviceNames: Readonly<Record<string, string>>;
+  /** The project's name and directory (`folder`). Version 0.1.0 stored `services` instead. */
+  readonly project?: string;
+  readonly folder?: string;
+  readonly services?: unknown;
+  readonly quorum?: readonly string[];
+  /** The `--zookeeper` addresses that refer to this cluster. Not written up to version 0.6.0. */
+  readonly zooKeeper?: readonly string[];
+  readonly addresses?: Readonly<Record<string, ServiceAddress>>;
+  /** The SCRAM users that `up` has stored. */
+  readonly users?: readonly ComposeUser[];
+  /** True when the node IDs and roles in a mounted server.properties apply. Not written up to version 0.2.0. */
+  readonly hasMountedQuorum?: boolean;
+}
+
+/** The name of a user, with the compose file and the service that create it. */
+interface ComposeUser {
+  readonly name: string;
+  readonly path: string;
+  readonly service: string;
+}
+
+export function writeComposeMetadata({ layout }: Cluster, metadata: ComposeMetadata): void {
+  nodeFileSystem.writeFileAtomically(layout.composeStatePath, JSON.stringify(metadata));
+}
+
+export interface ProjectCluster extends ExistingCluster {
+  readonly directory: string;
+  readonly cluster: Cluster;
+  readonly metadata: ComposeMetadata;
+}
+
+/** The directory with the data of all projects. */
+export function projectsDirectory(dataDir: string | undefined, io: CommandContext): string {
+  return dataDir === undefined ? requireDefaultDirectory('compose', io.env) : resolve(io.cwd, dataDir);
+}
+
+/** Finds the clusters in a directory. `matches` filters by the name of the cluster's directory. */
+export function findClusters(
+  parentDir: string,
+  environment: ClusterEnvironment,
+  matches: (name: string) => boolean = () => true,
+): ProjectCluster[] {
+  const names = nodeFileSystem.isDirectory(parentDir) ? nodeFileSystem.list(parentDir) : [];
+  return names.filter(matches).flatMap((name): ProjectCluster[] => {
+    const directory = join(parentDir, name);
+    const layout = new ClusterLayout(directory, nodeFileSystem);
+    if (!layout.exists() || !layout.hasComposeState()) return [];
+    const metadata = JSON.parse(nodeFileSystem.readFile(layout.composeStatePath).toString()) as ComposeMetadata;
+    const cluster = Cluster.open(directory, environment);
+    const serviceNames = new Map(Object.entries(metadata.serviceNames).map(([id, service]) => [Number(id), service]));
+    const joinableQuorumKeys = cluster.runningIds().length > 0 ? (metadata.quorum ?? []) : [];
+    const { keepsData, hasMountedQuorum = false } = metadata;
+    const existing = {
+      spec: cluster.spec,
+      serviceNames,
+      keepsData,
+      joinableQuorumKeys,
+      ignoresMountedQuorum: !hasMountedQuorum,
+    };
+    return [{ directory, cluster, metadata, ...existing }];
+  });
+}
+
+/**
+ * The clusters of a compose project on this machine. Their directories are named after the project and its directory, so that two
+ * projects with the same name stay separate. A project name that the user chose means the same project in every directory.
+ */
+export class ComposeProject {
+  readonly name: string;
+  readonly #file: ComposeFile | undefined;
+  /** The directory of the first cluster. Each further cluster adds the name of a service to this path. */
+  readonly #base: string;
+  readonly #environment: ClusterEnvironment;
+
+  /** `file` is the parsed compose file, or only the name of the project when the user gave one and there is no file. */
+  constructor(file: ComposeFile | string, projects: string, environment: ClusterEnvironment) {
+    const named = typeof file === 'string' ? { project: file, isNamedByUser: true } : file;
+    this.name = named.project;
+    this.#file = typeof file === 'string' ? undefined : file;
+    const dirHash = createHash('sha256')
+      .update(this.#file?.directory ?? '')
+      .digest('hex')
+      .slice(0, 8);
+    const legacyDir = this.#file?.legacyProjectName && join(projects, `${this.#file.legacyProjectName}-${dirHash}`);
+    const currentDir = join(projects, named.isNamedByUser ? this.name : `${this.name}-${dirHash}`);
+    this.#base =
+      legacyDir && nodeFileSystem.exists(legacyDir) && !nodeFileSystem.exists(currentDir) ? legacyDir : currentDir;
+    this.#environment = environment;
+  }
+
+  /** The directory of the first cluster. Commands that start clusters also use it as the lock of the project. */
+  get directory(): string {
+    return this.#base;
+  }
+
+  clusters(): ProjectCluster[] {
+    const base = basename(this.#base);
+    const currentClusters = findClusters(
+      dirname(this.#base),
+      this.#environment,
+      (name) => name === base || name.startsWith(`${base}.`),
+    );
+    return [...this.#legacyClusters().filter((found) => this.#owns(found, currentClusters)), ...currentClusters];
+  }
+
+  /**
+   * Unused clusters that may belong to this project: stored under another project name, or without a project directory.
+   */
+  unclaimed(): ProjectCluster[] {
+    const used = this.clusters().map(({ directory }) => directory);
+    const dirHash = basename(this.#base).slice(-9);
+    // The project was renamed, or its name is now derived differently.
+    const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(dirHash);
+    return [
+      ...this.#legacyClusters().filter(({ metadata }) => !metadata.project),
+      ...findClusters(dirname(this.#base), this.#environment, isRenamed),
+    ].filter(({ directory }) => !used.includes(directory));
+  }
+
+  /** The clusters whose directory name has no hash suffix, which is how version 0.1.0 stored every project. */
+  #legacyClusters(): ProjectCluster[] {
+    const names = [this.name, this.#file && legacyProjectName(this.#file)];
+    const matches = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
+    return findClusters(dirname(this.#base), this.#environment, matches);
+  }
+
+  #owns({ metadata, serviceNames }: ProjectCluster, currentClusters: readonly ProjectCluster[]): boolean {
+    const file = this.#file;
+    if (file === undefined || file.isNamedByUser) return false;
+    if (metadata.project !== undefined) return metadata.project === this.name && metadata.folder === file.directory;
+    if (areSameServices(metadata.services, file.services)) return true;
+    // A project that has started again without this data keeps its newer data.
+    return currentClusters.length === 0 && hasSameBroker(metadata.services, [...serviceNames.values()], file.services);
+  }
+
+  /** Saves a new or changed cluster. Throws ClusterError when the directory contains other files. */
+  write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
+    const { spec, serviceNames, keepsData } = planned;
+    const directory = planned.existing?.directory ?? this.#freeDirectory(planned);
+    const layout = new ClusterLayout(directory, nodeFileSystem);
+    if (nodeFileSystem.exists(layout.composeStatePath) && !layout.hasComposeState()) {
+      throw new ClusterError(`${layout.composeStatePath} is not ottla's; use another --data-dir`);
+    }
+    const cluster = Cluster.fromSpec(directory, spec, this.#environment);
+    const previous = planned.existing?.metadata;
+    const metadata: ComposeMetadata = {
+      keepsData,
+      project: this.name,
+      ...(this.#file === undefined ? {} : { folder: this.#file.directory }),
+      serviceNames: Object.fromEntries(serviceNames),
+      quorum: [...new Set([...(previous?.quorum ?? []), ...planned.quorum])],
+      // A file that only adds brokers has no ZooKeeper service.
+      zooKeeper: planned.zooKeeper.length > 0 ? planned.zooKeeper : (previous?.zooKeeper ?? []),
+      addresses: { ...previous?.addresses, ...planned.addresses },
+      users: previous?.users ?? [],
+      hasMountedQuorum: previous === undefined || previous.hasMountedQuorum === true,
+    };
+    writeComposeMetadata(cluster, metadata);
+    return { directory, cluster, metadata, spec, serviceNames, keepsData, joinableQuorumKeys: [] };
+  }
+
+  #freeDirectory({ serviceNames }: PlannedCluster): string {
+    if (!new ClusterLayout(this.#base, nodeFileSystem).exists()) return this.#base;
+    return `${this.#base}.${[...serviceNames.values()][0]}`;
+  }
+}
+
+/** Stops clusters and removes the data that is not in a volume. Returns a summary message. */
+export async function removeClusters(
+  clusters: readonly ProjectCluster[],
+  removesVolumes: boolean,
+  context: LifecycleContext,
+  retainedDataLabel = 'data of volumes',
+): Promise<string> {
+  const retainedDirs: string[] = [];
+  const retainedFileNotes: (string | undefined)[] = [];
+  for (const { metadata, directory } of clusters) {
+    await stopInstance(instanceIn(directory, context.env), context);
+    if (metadata.keepsData === 'always' || (metadata.keepsData && !removesVolumes)) retainedDirs.push(directory);
+    else
+      retainedFileNotes.push(
+        remainingFilesMessage(
+          directory,
+          [...(await purgeInstance(instanceIn(directory, context.env), context)).values()].flat(),
+        ),
+      );
+  }
+  // Docker never deletes bind mounts and external volumes, not even with `down -v`.
+  const reason =
+    ', because the file keeps it outside of its own volumes; to delete it: ottla cluster purge --data-dir DIR';
+  const retainedText =
+    retainedDirs.length > 0 &&
+    `${retainedDataLabel} stays in ${retainedDirs.join(', ')}${removesVolumes ? reason : ''}`;
+  return [
+    retainedDirs.length === clusters.length ? 'stopped' : 'stopped, data removed',
+    retainedText,
+    ...retainedFileNotes,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+/** The address of a broker on this machine. */
+export interface HostAddress {
+  readonly address: string;
+  /** False when the compose file's listener is not exposed on the host; `address` is then that of another listener. */
+  readonly isExposed: boolean;
+  /** The same broker's internal listener, used by the launcher. */
+  readonly internal: string;
+  readonly cluster: Cluster;
+}
+
+/**
+ * Converts an address that the services of the project use, such as `kafka:29092`, to an address on this machine. Undefined when
+ * it is not the address of a broker. `localhost` means the container of `service`.
+ */
+export function toHostAddress(
+  address: string,
+  clusters: readonly ProjectCluster[],
+  service?: string,
+): HostAddress | undefined {
+  const { host, port } = parseHostPort(address) ?? { host: address, port: 0 };
+  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|::1|)$/.test(host);
+  for (const { metadata, cluster } of clusters) {
+    for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(metadata.addresses ?? {})) {
+      if (isLocal ? name !== service : !hostNames.includes(host)) continue;
+      const main = ports['0'] ?? 0;
+      // A node that is only a controller has no port for clients.
+      if (main === 0)
+        return {
+          address: cluster.bootstrapServers,
+          isExposed: false,
+          internal: launcherServers(cluster.spec),
+          cluster,
+        };
+      const mapped = `localhost:${ports[port] ?? main}`;
+      const { internalPort } = cluster.nodes.find(({ id }) => id === nodeId) ?? {};
+      const internal = internalPort === undefined ? mapped : `localhost:${internalPort}`;
+      return { address: mapped, isExposed: servedPorts?.includes(port) ?? true, internal, cluster };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,334 @@
+/** Starts the brokers of a compose project. */
+import { lookup } from 'node:dns/promises';
+import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
+import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
+import { checkNodes } from '../../../instances/lifecycle/cluster-nodes.ts';
+import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
+import { launchNodes, NODES_TO_STOP } from '../../../instances/lifecycle/start-cluster.ts';
+import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
+import { syncInstances } from '../../../instances/registry.ts';
+import { ClusterError, type ClusterSpec } from '../../../local/cluster/layout.ts';
+import { withLauncherLock } from '../../../local/cluster/processes/launcher-lock.ts';
+import { waitForMetadata } from '../../../local/cluster/readiness.ts';
+import { withFlags } from '../../../local/cluster/spec/plan.ts';
+import {
+  type ComposePlan,
+  type PlannedCluster,
+  planCompose,
+  quorumSettings,
+} from '../../../local/compose/planning/plan.ts';
+import { type ComposeFile, normalizeProjectName } from '../../../local/compose/project/file.ts';
+import { selectServices } from '../../../local/compose/project/selection.ts';
+import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
+import type { StartFlags } from '../../../node/options/table.ts';
+import { CommandError } from '../../framework/error.ts';
+import { printResult } from '../../framework/render.ts';
+import { interruptible } from '../cluster/interruption.ts';
+import { printNotes, readyJson } from '../cluster/print.ts';
+import { setCompatibilityLevels } from './compatibility-levels.ts';
+import { composeContainers } from './containers.ts';
+import type { ComposeContext, ServiceNode } from './context.ts';
+import {
+  allNodes,
+  instanceOfProject,
+  isRunning,
+  nodesOf,
+  orphansOf,
+  portsInUse,
+  registriesOf,
+  requireFile,
+  warnAll,
+} from './context.ts';
+import { createGrants, existingUserChanges } from './grants.ts';
+import { logsOf, startedLines } from './print.ts';
+import { type ProjectCluster, removeClusters } from './project.ts';
+import { createMissingTopics } from './topics.ts';
+
+export interface UpOptions extends StartFlags {
+  readonly detach?: boolean;
+  readonly wait?: boolean;
+  readonly start?: boolean;
+  readonly forceRecreate?: boolean;
+  readonly removeOrphans?: boolean;
+  /** Fail if ottla cannot run one of the named services. */
+  readonly mustRun?: boolean;
+}
+
+/** A cluster that `up` has started. */
+interface StartedCluster {
+  readonly projectCluster: ProjectCluster;
+  readonly isNew: boolean;
+  readonly wasRunning: boolean;
+}
+
+/**
+ * Starts the brokers of the compose file, or only those of the named services. If the file has changed for a cluster, its changed
+ * nodes are restarted and keep their data. Other clusters of the project are not changed.
+ */
+export async function up(context: ComposeContext, services: readonly string[], options: UpOptions): Promise<undefined> {
+  const { io, project } = context;
+  // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
+  // running.
+  await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
+    const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isRequested);
+    const clusters = await withLauncherLock(project.directory, io.clock, isRequested, start);
+    if (isRequested()) {
+      for (const { cluster } of clusters) await cluster.stop();
+      throw new CommandError('CANCELLED', 'interrupted; the brokers are stopped again', { exitCode: 130 });
+    }
+    if (!options.detach && !options.wait && options.start !== false && clusters.length > 0)
+      await superviseInForeground(context, clusters);
+  });
+}
+
+/** Prints the output of the brokers until none is running or until Ctrl-C, which stops them. */
+async function superviseInForeground({ io }: ComposeContext, clusters: readonly ProjectCluster[]): Promise<void> {
+  const nodes = allNodes(clusters);
+  const logs = logsOf(nodes, true);
+  for (const log of logs) log.read();
+  if (io.terminal.stdout) await printResult(io, { text: 'Ctrl-C stops them; up -d leaves them running' });
+  await interruptible(io, NODES_TO_STOP, async ({ isRequested, pause }) => {
+    for (let running = nodes.filter(isRunning); !isRequested(); await pause()) {
+      const before = running;
+      running = nodes.filter(isRunning);
+      if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
+      for (const { service } of before.filter((node) => !running.includes(node)))
+        printNotes(io, `${service} has ended; ottla compose start ${shellWord(service)} starts it again`);
+      if (running.length === 0) throw new CommandError('INSTANCE_ERROR', 'all brokers have stopped');
+    }
+  });
+  printNotes(io, 'stopping ... (Ctrl-C again kills them)');
+  const stopped = Promise.all(clusters.map(({ cluster }) => cluster.stop()));
+  if (await interruptible(io, undefined, ({ requested }) => Promise.race([stopped, requested]))) return;
+  await Promise.allSettled(
+    nodes.filter(isRunning).map(({ id, projectCluster }) => projectCluster.cluster.process(id).kill()),
+  );
+  throw new CommandError('CANCELLED', 'killed the brokers', { exitCode: 130 });
+}
+
+async function planFor(
+  context: ComposeContext,
+  fullFile: ComposeFile,
+  services: readonly string[],
+  orphans: readonly ProjectCluster[],
+  onFileWarning: (text: string) => void,
+  hasContainers?: boolean,
+): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
+  const registryServices = registriesOf(nodesOf(context, [])).map(({ service }) => service);
+  const existing = context.project
+    .clusters()
+    .filter(({ directory }) => orphans.every((orphan) => orphan.directory !== directory));
+  const file = selectServices(
+    fullFile,
+    services,
+    registryServices,
+    quorumSettings({ existing, fileSystem: nodeFileSystem }),
+  );
+  const plan = await planCompose(file, {
+    random: context.environment.random,
+    existing,
+    heldPorts: new Set([...nodesOf(context, []), ...allNodes(orphans)].flatMap(portsInUse)),
+    fileSystem: nodeFileSystem,
+    resolvesToLoopback,
+    onFileWarning,
+    hasContainers,
+  });
+  return { file, plan };
+}
+
+/**
+ * Warns about unapplied changes: a restarted container would reread its mounted files, but an ottla broker does not.
+ */
+export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
+  const { io } = context;
+  if (context.file === undefined) return;
+  const isChanged = await planFor(context, context.file, services, [], () => {}).then(
+    ({ plan }) =>
+      plan.clusters.some(
+        ({ existing, spec }) =>
+          existing !== undefined && !isDeepStrictEqual(settingsOf(existing.spec), settingsOf(spec)),
+      ),
+    (error: unknown) => error instanceof ClusterError || Promise.reject(error),
+  );
+  const warning =
+    'the compose file or a mounted file has changed, and the brokers still have their previous settings and users';
+  if (isChanged) warnAll(io, [`${warning}; up applies the change`]);
+}
+
+const settingsOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
+  overrides,
+  ...nodes.map((node) => node.overrides ?? {}),
+];
+
+async function startAll(
+  context: ComposeContext,
+  services: readonly string[],
+  options: UpOptions,
+  isCancelled: () => boolean,
+): Promise<ProjectCluster[]> {
+  const { io, project } = context;
+  const fullFile = requireFile(context);
+  const instance = instanceOfProject(context);
+  await killLostNodes(instance, context.lifecycle);
+  reportFreshStart(instance, context.lifecycle);
+  const orphans = options.removeOrphans === true ? orphansOf(context) : [];
+  const warnOfFile = (text: string): void => warnAll(io, [text]);
+  const { file, plan } = await planFor(context, fullFile, services, orphans, warnOfFile, options.containers);
+  warnAll(io, plan.warnings);
+  const unsupportedService = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
+  if (unsupportedService !== undefined)
+    throw new ClusterError(
+      `${unsupportedService} cannot run: ottla runs only Kafka brokers and commands that create topics`,
+    );
+  const hasWork = [plan.clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
+  if (!hasWork && plan.notices.length > 0) {
+    const serviceLabels = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
+    throw new ClusterError(`no service of the file is a Kafka broker to start: ${serviceLabels.join(', ')}`);
+  }
+  printNotes(io, ...legacyDataNotes(context, plan.clusters));
+  await removeClusters(orphans, false, context.lifecycle);
+  const started: StartedCluster[] = [];
+  const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
+    existingUserChanges(projectCluster, plan, fullFile, project.clusters());
+  for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
+  const clusters = started.map(({ projectCluster }) => projectCluster);
+  const directories = clusters.map(({ directory }) => directory);
+  syncInstances(io.env, directories);
+  if (isCancelled()) return clusters;
+  const grants = options.start === false ? [] : await createGrants(plan, fullFile, project.clusters(), isCancelled);
+  const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
+  if (plan.grants.length + plan.configs.length > 0)
+    for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
+  const registries = options.start === false ? [] : registriesOf(allNodes(clusters));
+  const levelProblems = await setCompatibilityLevels(registries, file);
+  if (services.length > 0 || started.some(({ isNew }) => isNew)) {
+    printNotes(
+      io,
+      ...plan.notices,
+      allNodes(clusters)
+        .flatMap(warningsOfNode)
+        .find(({ subject }) => subject?.kind === 'missing-native')?.message,
+    );
+    warnAll(io, warningsOf(clusters));
+  }
+  printNotes(io, ...grants, ...topics.problems, ...levelProblems);
+  for (const { projectCluster, wasRunning } of started) {
+    const containers = composeContainers(projectCluster, file, plan.notRun);
+    const json = readyJson(projectCluster.cluster, containers?.addresses);
+    const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
+    const view = (): string => startedLines(projectCluster, wasRunning) + (containers?.text ?? '');
+    await printResult(io, options.start === false && !wasRunning ? { json, text } : { json, view });
+  }
+  if (topics.created.length > 0) await printResult(io, { text: `topics created: ${topics.created.join(', ')}` });
+  if (!hasWork) await printResult(io, { text: 'nothing to start: ZooKeeper needs no process here' });
+  return clusters;
+}
+
+/** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */
+function legacyDataNotes({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
+  const adopted = planned.flatMap(({ existing }) =>
+    existing && existing.metadata.project === undefined ? [existing] : [],
+  );
+  const unclaimed = planned.some(({ existing }) => existing === undefined) ? project.unclaimed() : [];
+  return [
+    ...adopted.map(({ directory }) => `the project continues with the data in ${directory}`),
+    ...unclaimed.map(({ directory, serviceNames }) => {
+      const data = `${directory} has data of ${[...serviceNames.values()].join(', ')}, which may be another project's`;
+      const name = basename(directory);
+      const hint =
+        name === normalizeProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
+      return `${data} and is not used; to open it, run down and then: ${hint}`;
+    }),
+  ];
+}
+
+// Nodes listen on localhost only, so another address of this machine does not count.
+function resolvesToLoopback(host: string): Promise<boolean> {
+  return lookup(host).then(
+    ({ address }) => address === '127.0.0.1' || address === '::1',
+    () => false,
+  );
+}
+
+async function startOne(
+  context: ComposeContext,
+  planned: PlannedCluster<ProjectCluster>,
+  options: UpOptions,
+  isCancelled: () => boolean,
+  usersOf: (projectCluster: ProjectCluster) => UserChanges | undefined,
+): Promise<StartedCluster> {
+  const { existing } = planned;
+  const spec = { ...planned.spec, nodeFlags: withFlags(existing?.spec.nodeFlags, nodeFlagsOf(options)) };
+  const textOf = (version: ClusterSpec): string =>
+    JSON.stringify({ ...version, nodeOrigins: undefined, variables: undefined });
+  const isNew = existing === undefined || textOf(existing.spec) !== textOf(spec);
+  const running = existing?.cluster.runningIds() ?? [];
+  const isChanged = (id: number): boolean => {
+    const [before, after] = [existing?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
+    return (
+      JSON.stringify([before, existing?.spec.security, existing?.spec.nodeFlags]) !==
+      JSON.stringify([after, spec.security, spec.nodeFlags])
+    );
+  };
+  const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
+  const paused = running.filter((id) => !restarting.includes(id) && existing?.cluster.process(id).state() === 'paused');
+  if (paused.length > 0) {
+    const names = paused.map((id) => shellWord(existing?.serviceNames.get(id) ?? '')).join(' ');
+    const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
+    throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
+  }
+  const weakeningFlags = [
+    ...(options.noUsers === true ? ['--no-users'] : []),
+    ...(options.acls === false ? ['--no-acls'] : []),
+  ];
+  if (existing !== undefined && restarting.length > 0) {
+    existing.cluster.securityDowngradeFlags = weakeningFlags;
+    await checkNodes(
+      existing.cluster,
+      spec,
+      spec.nodes.map(({ id }) => id).filter((id) => restarting.includes(id) || !running.includes(id)),
+      context.lifecycle,
+    );
+    const reason = options.forceRecreate === true ? '' : 'the settings have changed: ';
+    const names = restarting.map((id) => existing.serviceNames.get(id)).join(', ');
+    const action = restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their';
+    printNotes(context.io, `${reason}${names} ${action} data`);
+    if (restarting.length === existing.spec.nodes.length) await existing.cluster.stop();
+    else await Promise.all(restarting.map((id) => existing.cluster.stopNode(id)));
+  }
+  // Like the compose file, the environment variables are reread when all nodes start.
+  const variables = running.length > restarting.length ? existing?.spec.variables : undefined;
+  const projectCluster = context.project.write({ ...planned, spec: { ...spec, variables } });
+  const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
+  if (options.start === false) return { projectCluster, isNew, wasRunning };
+  projectCluster.cluster.allowsTestApi = options.allowControl === true;
+  projectCluster.cluster.securityDowngradeFlags = weakeningFlags;
+  await launchNodes(
+    projectCluster.cluster,
+    { isNew: !existing, users: usersOf(projectCluster), isCancelled },
+    context.lifecycle,
+  );
+  return { projectCluster, isNew, wasRunning };
+}
+
+const warningsOfNode = ({ id, projectCluster }: ServiceNode) =>
+  projectCluster.cluster.launches.get(id)?.eventsOf('message') ?? [];
+
+/**
+ * Surfaces the brokers' warnings about unknown properties, which would go unnoticed in their logs. Identical warnings
+ * share a line.
+ */
+function warningsOf(clusters: readonly ProjectCluster[]): string[] {
+  const unknownIn = (node: ServiceNode): string =>
+    warningsOfNode(node)
+      .flatMap(({ subject }) => (subject?.kind === 'unknown-property' ? subject.property : []))
+      .join(', ');
+  return [...groupBy(allNodes(clusters), unknownIn)].flatMap(([names, nodes]) =>
+    names ? `${nodes.map(({ service }) => service).join(', ')}: unknown to Kafka 4.4, and ignored: ${names}` : [],
+  );
+}

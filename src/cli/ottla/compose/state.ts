@@ -1,0 +1,57 @@
+/** The subcommands that change the state of existing services. */
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { restartInstance, startInstance } from '../../../instances/lifecycle/start.ts';
+import { killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { eventResult } from '../cluster/print.ts';
+import type { ComposeContext, ServiceNode } from './context.ts';
+import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
+import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
+
+type Change = (nodes: readonly ServiceNode[], context: ComposeContext, names: readonly string[]) => Promise<unknown>;
+
+function defineChange(name: string, summary: string, pastTense: string, change: Change, ignored?: string) {
+  return defineSubcommand({
+    name,
+    summary,
+    arguments: SERVICES_ARGUMENT,
+    isDisruptive: name !== 'start' && name !== 'unpause',
+    ...(ignored && { ignored }),
+    examples: { [`ottla compose ${name} kafka`]: 'Only the service kafka' },
+    async run(context, names) {
+      const instance = name === 'stop' && names.length === 0 ? instanceOfProject(context) : undefined;
+      await killLostNodes(instance, context.lifecycle);
+      if (instance?.isMissing && instance.isRunning) return eventResult(pastTense);
+      const nodes = startedNodes(context, names);
+      await change(nodes, context, names);
+      return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${pastTense}`);
+    },
+  });
+}
+
+function signal(method: 'kill' | 'pause' | 'resume'): Change {
+  return (nodes) => Promise.all(nodes.map(({ id, projectCluster }) => projectCluster.cluster.process(id)[method]()));
+}
+
+const stopNodes: Change = (nodes, context) => forEachCluster(nodes, context, stopInstance);
+
+const startNodes: Change = async (nodes, context, names) => {
+  await forEachCluster(nodes, context, (instance, lifecycle, ids) => startInstance(instance, lifecycle, { ids }));
+  await (await import('./start-project.ts')).warnOfChanges(context, names);
+};
+
+const restartNodes: Change = async (nodes, context, names) => {
+  await forEachCluster(nodes, context, restartInstance);
+  await (await import('./start-project.ts')).warnOfChanges(context, names);
+  const { rebalanceLeaders } = await import('../../../local/cluster/leaders.ts');
+  // Starting a whole cluster already rebalances the leaders.
+  for (const [{ cluster }, clusterNodes] of groupBy(nodes, ({ projectCluster }) => projectCluster))
+    if (clusterNodes.length < cluster.nodes.length) await rebalanceLeaders(cluster);
+};
+const TIMEOUT = '-t, --timeout <seconds>';
+
+export const kill = defineChange('kill', 'Crash services (kill -9)', 'killed', signal('kill'));
+export const pause = defineChange('pause', 'Freeze services', 'paused', signal('pause'));
+export const restart = defineChange('restart', 'Restart services', 'restarted', restartNodes, `${TIMEOUT} | --no-deps`);
+export const start = defineChange('start', 'Start stopped services', 'started', startNodes);
+export const stop = defineChange('stop', 'Stop services, and keep their data', 'stopped', stopNodes, TIMEOUT);
+export const unpause = defineChange('unpause', 'Resume paused services', 'unpaused', signal('resume'));

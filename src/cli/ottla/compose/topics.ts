@@ -1,0 +1,84 @@
+/** The topics that a compose file creates, and the configs that it sets for them. */
+
+import { readInitialMetadata } from '../../../admin/inspect/unresponsive-brokers.ts';
+import { setConfigs } from '../../../admin/operations/alter-steps.ts';
+import { planTopicCreation } from '../../../admin/operations/create-topics.ts';
+import { resourceReport } from '../../../admin/operations/outcome.ts';
+import { AlterConfigOpType } from '../../../client/admin/configs.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { Cluster } from '../../../local/cluster/cluster.ts';
+import { clusterAdminClient } from '../../../local/cluster/cluster-client.ts';
+import { waitForTopics } from '../../../local/cluster/readiness.ts';
+import type { DeclaredConfigs, DeclaredTopic } from '../../../local/compose/planning/topics.ts';
+import { type ProjectCluster, toHostAddress } from './project.ts';
+
+export interface TopicResults {
+  readonly created: string[];
+  readonly problems: string[];
+}
+
+/** Creates the topics that do not exist yet, then sets the configs. */
+export async function createMissingTopics(
+  topics: readonly DeclaredTopic[],
+  configs: readonly DeclaredConfigs[],
+  clusters: readonly ProjectCluster[],
+): Promise<TopicResults> {
+  const results: TopicResults = { created: [], problems: [] };
+  const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
+  const clusterOf = ({ bootstrapServer }: DeclaredTopic | DeclaredConfigs): Cluster | undefined =>
+    (toHostAddress(bootstrapServer, running) ?? running[0])?.cluster;
+  if (running.length === 0) {
+    results.problems.push(...topics.map(({ name }) => `topic ${name} was not created: no broker is running`));
+    return results;
+  }
+  for (const targetCluster of new Set([...topics, ...configs].map(clusterOf))) {
+    if (targetCluster === undefined) continue;
+    const client = await clusterAdminClient(targetCluster);
+    const isForCluster = (requested: DeclaredTopic | DeclaredConfigs): boolean =>
+      clusterOf(requested) === targetCluster;
+    try {
+      await waitForTopics(targetCluster, client, await create(client, topics.filter(isForCluster), results));
+      await configure(client, configs.filter(isForCluster), results);
+    } finally {
+      client.close();
+    }
+  }
+  return results;
+}
+
+/** Returns the names of the new topics. */
+async function create(client: KafkaClient, topics: readonly DeclaredTopic[], results: TopicResults): Promise<string[]> {
+  const all = topics.map(({ name, partitions, replicationFactor, configs }) => ({
+    name,
+    numPartitions: partitions,
+    replicationFactor,
+    configs: new Map(Object.entries(configs)),
+  }));
+  if (all.length === 0) return [];
+  const unique = [...new Map(all.map((topic) => [topic.name, topic])).values()];
+  const plan = await planTopicCreation({ client, initialMetadata: await readInitialMetadata(client) }, unique, {
+    ifNotExists: true,
+    skipValidation: true,
+  });
+  const reports = await plan.apply();
+  results.problems.push(...reports.flatMap(({ failure }) => failure?.message ?? []));
+  const created = reports.flatMap((report) => (report.created === undefined ? [] : report.name));
+  results.created.push(...created);
+  return created;
+}
+
+async function configure(
+  client: KafkaClient,
+  requested: readonly DeclaredConfigs[],
+  results: TopicResults,
+): Promise<void> {
+  // One request for each command, because a request may name a topic only once.
+  for (const { topic, configs } of requested) {
+    const ops = Object.entries(configs).map(([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
+    const context = { client, initialMetadata: await readInitialMetadata(client) };
+    for (const result of (await setConfigs(context, new Map([[topic, ops]]))).values())
+      results.problems.push(
+        ...[resourceReport(context, 'topic', topic, 'changed', result).failure?.message ?? []].flat(),
+      );
+  }
+}

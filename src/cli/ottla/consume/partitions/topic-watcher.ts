@@ -1,0 +1,153 @@
+import type { KafkaClient, TopicPartition } from '../../../../client/index.ts';
+import { InterruptibleSleep } from '../../../../client/timers.ts';
+import { type Uuid, ZERO_UUID } from '../../../../common/base/uuid.ts';
+import { errorOf } from '../../../../common/network/errors.ts';
+import type { TopicSelection } from './topic-selection.ts';
+
+const REFRESH_INTERVAL_MS = 1500;
+/** A broker's metadata may be stale, so a topic counts as deleted only if it is still missing after this delay. */
+const RECHECK_DELAY_MS = 200;
+/**
+ * How long a deleted topic ID is ignored, since a lagging broker may still list it. If it is listed for longer, it was
+ * not deleted.
+ */
+const DELETED_ID_TTL_MS = 10_000;
+
+/** A topic's ID and the partitions that are consumed. */
+export interface TopicLayout {
+  readonly topicId: Uuid;
+  readonly partitions: readonly number[];
+}
+export type TopicLayouts = ReadonlyMap<string, TopicLayout>;
+
+export type TopicChange =
+  | { readonly kind: 'created' | 'deleted' | 'replaced'; readonly topic: string }
+  | { readonly kind: 'grown'; readonly topic: string; readonly partitions: readonly number[] };
+
+export interface TopicWatcherListener {
+  onChange(change: TopicChange): void;
+  /** Called after each metadata refresh, once the consumer has the new metadata. */
+  onRefresh(): void;
+}
+
+/** Polls metadata to detect when the selected topics are created, deleted or get more partitions. */
+export class TopicWatcher {
+  readonly initialLayouts: TopicLayouts;
+  /** The present topics. Each change makes a new map. */
+  layouts: TopicLayouts;
+  readonly #consumer: KafkaClient;
+  readonly #selection: TopicSelection;
+  readonly #partitionFilter: readonly number[];
+  readonly #pause: InterruptibleSleep;
+  /** The ids of deleted topics, each with the time until which it is ignored. */
+  readonly #ignoredUntilMs = new Map<Uuid, number>();
+  #missing = new Set<string>();
+
+  /**
+   * @param consumer the client that fetches; it has the metadata of `topics`
+   * @param partitionFilter the partitions to read; none means all
+   */
+  constructor(
+    consumer: KafkaClient,
+    selection: TopicSelection,
+    topics: readonly string[],
+    partitionFilter: readonly number[],
+  ) {
+    this.#consumer = consumer;
+    this.#selection = selection;
+    this.#partitionFilter = partitionFilter;
+    this.#pause = new InterruptibleSleep(consumer.environment.clock);
+    this.initialLayouts = new Map(
+      topics.map((topic) => {
+        const { topicId = ZERO_UUID, partitions = [] } = consumer.metadata.topics.get(topic) ?? {};
+        return [topic, this.#layoutOf(topicId, partitions.length)];
+      }),
+    );
+    this.layouts = this.initialLayouts;
+  }
+
+  #layoutOf(topicId: Uuid, count: number): TopicLayout {
+    const all = Array.from({ length: count }, (_, partition) => partition);
+    return {
+      topicId,
+      partitions: this.#partitionFilter.length === 0 ? all : this.#partitionFilter.filter((it) => it < count),
+    };
+  }
+
+  /** The partitions that are read now. */
+  get partitions(): (TopicPartition & { readonly topicId: Uuid })[] {
+    return [...this.layouts].flatMap(([topic, { topicId, partitions }]) =>
+      partitions.map((partition) => ({ topic, partition, topicId })),
+    );
+  }
+
+  refreshNow(): void {
+    this.#pause.wake();
+  }
+
+  /**
+   * Refreshes periodically until the consumer is closed. After closing it, call {@link refreshNow} to end the loop at
+   * once.
+   */
+  async run(listener: TopicWatcherListener): Promise<void> {
+    while (!this.#consumer.isClosed) {
+      await this.#pause.wait(this.#missing.size > 0 ? RECHECK_DELAY_MS : REFRESH_INTERVAL_MS);
+      if (this.#consumer.isClosed) return;
+      try {
+        for (const change of await this.#refresh(this.#consumer.auxiliary)) listener.onChange(change);
+        listener.onRefresh();
+      } catch {
+        // The consumer itself reports an unresponsive cluster.
+      }
+    }
+  }
+
+  async #refresh(client: KafkaClient): Promise<TopicChange[]> {
+    const selection = this.#selection;
+    const deadlineMs = client.environment.clock.nowMs() + client.config.requestTimeoutMs;
+    const response = await client.fetchMetadata(selection.hasPatterns ? null : selection.names, deadlineMs);
+    const topics = response.topics.filter(({ name }) => name !== null && selection.includes(name));
+    if (response.brokers.length > 0) this.#consumer.updateMetadata({ ...response, topics });
+    const nowMs = client.environment.clock.monotonicMs();
+    for (const [topicId, untilMs] of this.#ignoredUntilMs) if (untilMs < nowMs) this.#ignoredUntilMs.delete(topicId);
+    const layouts = new Map(this.layouts);
+    const missing = new Set(layouts.keys());
+    const changes: TopicChange[] = [];
+    for (const { name: topic, topicId, errorCode, partitions } of topics) {
+      const error = errorOf(errorCode);
+      if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
+      missing.delete(topic);
+      if (error !== undefined || this.#ignoredUntilMs.has(topicId)) continue;
+      const layout = this.#layoutOf(topicId, partitions.length);
+      const change = changeOf(topic, layouts.get(topic), layout);
+      if (change === undefined) continue;
+      if (change.kind === 'replaced') this.#markDeleted(topic);
+      layouts.set(topic, layout);
+      changes.push(change);
+    }
+    for (const topic of missing) {
+      if (!this.#missing.has(topic)) continue;
+      this.#markDeleted(topic);
+      layouts.delete(topic);
+      missing.delete(topic);
+      changes.push({ kind: 'deleted', topic });
+    }
+    this.#missing = missing;
+    if (changes.length > 0) this.layouts = layouts;
+    return changes;
+  }
+
+  #markDeleted(topic: string): void {
+    const { topicId = ZERO_UUID } = this.layouts.get(topic) ?? {};
+    if (topicId !== ZERO_UUID)
+      this.#ignoredUntilMs.set(topicId, this.#consumer.environment.clock.monotonicMs() + DELETED_ID_TTL_MS);
+  }
+}
+
+function changeOf(topic: string, previous: TopicLayout | undefined, current: TopicLayout): TopicChange | undefined {
+  if (previous === undefined) return { kind: 'created', topic };
+  if (previous.topicId !== current.topicId) return { kind: 'replaced', topic };
+  if (current.partitions.length <= previous.partitions.length) return undefined;
+  const known = new Set(previous.partitions);
+  return { kind: 'grown', topic, partitions: current.partitions.filter((partition) => !known.has(partition)) };
+}

@@ -1,0 +1,37 @@
+import type { Fetcher } from '../../../client/consumer/fetcher.ts';
+import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import type { SchemaSources } from '../serde/schema-sources.ts';
+import type { ConsumeLoop } from './consume-loop.ts';
+import type { SchemaDecoder } from './decoding.ts';
+import type { RangeLookup } from './partitions/range-lookup.ts';
+import type { TopicSelection } from './partitions/topic-selection.ts';
+import type { TopicWatcher } from './partitions/topic-watcher.ts';
+import type { ConsumeConfig } from './settings.ts';
+import type { RecordSource } from './sources.ts';
+import type { WhereFilter } from './where.ts';
+
+/** The state of `ottla consume` before it connects. */
+export interface ConsumeContext extends ConsumeConfig {
+  readonly io: CommandContext;
+  readonly loop: ConsumeLoop;
+  readonly schemas: SchemaSources;
+  readonly topicSelection: TopicSelection;
+  readonly where: WhereFilter | undefined;
+  readonly warn: (text: string) => void;
+}
+
+/** The state of `ottla consume` once its partitions are known. */
+export interface ConsumeSession extends ConsumeContext {
+  readonly fetcher: Fetcher;
+  /** The options for further fetchers. */
+  readonly fetcherOptions: FetcherOptions;
+  /** The clients that fetch beside that of `fetcher`. */
+  readonly otherClients: KafkaClient[];
+  readonly watcher: TopicWatcher;
+  readonly lookup: RangeLookup;
+  readonly decoder: SchemaDecoder | undefined;
+  /** Limits a source to the offsets and times of the options, and decodes its records. */
+  readonly wrapSource: (source: RecordSource) => RecordSource;
+}

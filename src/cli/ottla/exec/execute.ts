@@ -1,0 +1,77 @@
+import { startCommand } from '../../../common/base/system/processes/user-command.ts';
+import type { StartFlags } from '../../../node/options/table.ts';
+import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
+import { CommandError } from '../../framework/error.ts';
+import { readStartValues } from '../start-options/start-values.ts';
+import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
+
+const NOT_FOUND = 127;
+const NOT_EXECUTABLE = 126;
+
+/** Runs a command to its end with this process's streams. Signals are passed on to the command. */
+async function runCommand(
+  [file = '', ...args]: readonly string[],
+  env: NodeJS.ProcessEnv,
+  io: CommandContext,
+): Promise<number> {
+  const command = startCommand(file, args, { cwd: io.cwd, env });
+  const unhook = io.onInterrupt((signal) => command.forward(signal, io.terminal.stdin), 'the command to end');
+  try {
+    return await command.exitCode;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code !== 'ENOENT') {
+      const reason = code === 'EACCES' ? 'it is not an executable file' : message;
+      throw new CommandError('FILE_ERROR', `${file} cannot be run: ${reason}`, { exitCode: NOT_EXECUTABLE });
+    }
+    const hint = /[\s=|&;]/.test(file) ? 'No shell reads the command, so pass each word as an argument.' : undefined;
+    throw new CommandError('FILE_ERROR', `${file}: command not found`, { hint, exitCode: NOT_FOUND });
+  } finally {
+    unhook();
+  }
+}
+
+/** Prints the variables as JSON for the parent process, and waits until it closes stdin or exits. */
+async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io: CommandContext): Promise<number> {
+  const { OTTLA_BOOTSTRAP_SERVERS: bootstrapServers, OTTLA_URL: url } = variables;
+  io.stdout.write(
+    `${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, containers, pid: process.pid })}\n`,
+  );
+  let unhook = (): void => {};
+  await new Promise<unknown>((resolve) => {
+    unhook = io.onInterrupt(resolve);
+    // A file as stdin only ends, and a broken pipe only closes.
+    io.stdin.once('end', resolve).once('close', resolve).resume();
+  });
+  unhook();
+  io.stdin.destroy();
+  return 0;
+}
+
+/** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
+export async function execute(command: readonly string[], options: StartFlags, io: CommandContext): Promise<number> {
+  let interrupted: ShutdownSignal | undefined;
+  // Handle signals for the whole lifetime of the brokers: an unhandled one would kill this process and orphan the
+  // command.
+  const unhook = io.onInterrupt((signal) => {
+    interrupted = signal;
+  }, 'the brokers to stop cleanly');
+  try {
+    const start = io.env['OTTLA_USE']
+      ? (await import('./external-cluster.ts')).useExternalCluster
+      : startPrivateCluster;
+    const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
+    try {
+      if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
+      if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);
+      return await runCommand(command, { ...io.env, OTTLA_PROFILE: undefined, ...cluster.variables }, io);
+    } finally {
+      await cluster.close();
+    }
+  } catch (error) {
+    if (interrupted !== undefined) return SIGNAL_EXIT_CODES[interrupted];
+    throw error;
+  } finally {
+    unhook();
+  }
+}

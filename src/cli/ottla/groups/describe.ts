@@ -1,0 +1,82 @@
+import { nameText } from '../../../admin/inspect/format.ts';
+import { type GroupOverview, groupOverviews } from '../../../admin/inspect/group-overview.ts';
+import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
+import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
+import { pluralize } from '../../../common/base/text/counts.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { defineCommand } from '../../framework/declaration.ts';
+import { option } from '../../framework/options/option.ts';
+import { terminalTable } from '../../terminal/terminal.ts';
+import { type AdminOptions, exactOption, groupOptions } from '../admin/options.ts';
+import { historyNote, lagText, observerFor, paragraph, widthOf } from '../admin/status.ts';
+import { groupUnavailableNotes, requireGroups, selectGroups, withGroups } from './session.ts';
+
+export const describe = defineCommand({
+  name: 'describe',
+  aliases: ['info', 'get', 'lag'],
+  summary: 'Show the offsets, lag and members of groups',
+  arguments: { '[group...]': 'Groups to describe' },
+  options: () => [exactOption(), option('-s, --print-summary'), groupOptions()],
+  examples: { 'ottla groups describe billing': 'Show the consumer and the lag of each partition' },
+  watch: true,
+  json: 'document',
+  run: (args, options: AdminOptions, io) =>
+    withGroups(args, options, io, async (session) => {
+      const listings = await requireGroups(session, await selectGroups(session, 'describe'));
+      const groups = await groupOverviews(session.admin, listings, session.initialMetadata, await observerFor(session));
+      if (io.output === 'json') io.stderr.write(historyNote(io));
+      const view = async () => (await Promise.all(groups.map((group) => groupText(group, io)))).join('\n');
+      return { json: groups, view, notes: () => groupUnavailableNotes(groups, io) + historyNote(io) };
+    }),
+});
+
+const PARTITION_COLUMNS = ['Topic', 'Partition', 'Committed', { title: 'End offset', dropOrder: 1 }, 'Lag'] as const;
+/** Each of these columns is shown only when it has records. */
+const MISSED_COLUMNS = [
+  { title: 'Skipped', field: 'skipped' },
+  { title: 'Deleted', field: 'deleted' },
+] as const;
+const CLIENT_COLUMN = { title: 'Client', shorten: 'middle' } as const;
+const MEMBER_COLUMNS = [
+  'Client',
+  { title: 'Host', dropOrder: 2 },
+  { title: 'Partitions', shorten: 'end' },
+  { title: 'Member id', dropOrder: 1, shorten: 'middle' },
+] as const;
+
+async function groupText(overview: GroupOverview, io: CommandContext): Promise<string> {
+  const { group, type, state, lag, verdict: status, partitions } = overview;
+  const members = overview.members ?? [];
+  const summary = [type, state, ...(overview.members ? [pluralize(members.length, 'member')] : ['members unknown'])];
+  if (lag !== null) summary.push(`lag ${lagText(overview)}`);
+  else if (overview.unavailable?.offsets ?? overview.unavailable?.lag) summary.push('lag unknown');
+  const headline = `Group ${nameText(group)}: ${summary.join(', ')}`;
+  const parts = [paragraph(headline, io) + (status === null ? '' : paragraph(status.sentence, io))];
+  // A command stays on one line, so that it can be copied. The one that has just run is left out.
+  if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))
+    parts[0] += suggestionLines(status)
+      .map((line) => `  ${safeLine(line)}\n`)
+      .join('');
+  const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
+  const missed = MISSED_COLUMNS.filter(({ field }) => overview.records[field] > 0);
+  const partitionRows = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>
+    [
+      topic,
+      partition,
+      committed,
+      endOffset,
+      lag,
+      ...missed.map(({ field }) => records?.[field]),
+      clients.get(memberId ?? ''),
+    ].map((cell) => String(cell ?? '-')),
+  );
+  const columns = [...PARTITION_COLUMNS, ...missed.map(({ title }) => title), CLIENT_COLUMN];
+  if (partitionRows.length > 0) parts.push(await terminalTable(columns, partitionRows, widthOf(io)));
+  const memberRows = members.map(({ clientId, host, memberId, partitions: assignment }) => {
+    const owned = partitionsByTopic(assignment).map(([topic, numbers]) => `${topic}:${numbers.join(',')}`);
+    return [clientId, host, owned.join(' ') || 'none', memberId];
+  });
+  if (memberRows.length > 0) parts.push(await terminalTable(MEMBER_COLUMNS, memberRows, widthOf(io)));
+  return parts.join('\n');
+}

@@ -1,0 +1,121 @@
+import { sep } from 'node:path';
+import { attempt } from '../../../common/base/errors.ts';
+import { packageVersion } from '../../../common/base/package-version.ts';
+import { DATA_DIR_FILES, diskUsageBytes } from '../../../common/base/system/files/safe-removal.ts';
+import { homeDirectory } from '../../../common/base/system/files/user-directories.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { sizeText } from '../../../common/base/text/sizes.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
+import { damagedRecordsText } from '../../../instances/instance-names.ts';
+import { statusOf } from '../../../instances/lifecycle/status.ts';
+import { selectedProfile } from '../../../instances/profile-directory.ts';
+import { syncInstances } from '../../../instances/registry.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { warn } from '../../framework/warnings.ts';
+import { plainTable, type TableColumn } from '../../terminal/table-width.ts';
+import { terminalTable } from '../../terminal/terminal.ts';
+
+/** Addresses must stay copyable, so a narrow terminal drops columns instead of truncating them. */
+const COLUMNS: readonly TableColumn[] = [
+  { title: 'NAME' },
+  { title: 'KIND', dropOrder: 3 },
+  { title: 'STATE' },
+  { title: 'ADDRESS' },
+  { title: 'UI', dropOrder: 2 },
+  { title: 'SIZE' },
+  { title: 'DATA', dropOrder: 1, shorten: 'middle' },
+];
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+
+const compareVersions = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
+
+function rowOf(instance: LocalInstance, selected: string | undefined) {
+  const { name, kind, state, nodes, clusterId, bootstrapServers, url, commandConfig, dataDirs, isMissing } =
+    statusOf(instance);
+  const alive = instance.nodes.filter(isAlive);
+  // The oldest version. It is empty for releases before 0.6.0, which recorded none.
+  const [version] = alive.flatMap(({ entry }) => (entry ? (entry.version ?? '') : [])).sort(compareVersions);
+  const usedDirs = instance.nodes.flatMap((node) => (node.isMissing || node.cluster ? [] : node.dataDirs));
+  return {
+    name,
+    kind,
+    state: isStaleInstance(instance) ? 'missing' : state,
+    nodes: nodes.length,
+    running: alive.length,
+    paused: nodes.filter((node) => node.state === 'paused').length,
+    pid: (kind === 'broker' && nodes[0]?.pid) || null,
+    clusterId,
+    bootstrapServers,
+    url,
+    commandConfig,
+    dataDir: dataDirs[0] ?? null,
+    dataDirs,
+    sizeBytes:
+      sum(usedDirs.map((directory) => diskUsageBytes(directory, DATA_DIR_FILES))) +
+      sum(clustersOf(instance).map(({ layout }) => layout.sizeBytes())),
+    startCommand: isEphemeral(instance) ? null : instance.startCommand,
+    isMissing,
+    isSelected: withNamedNodes([instance]).some((each) => each.name === selected),
+    version: version || null,
+    isOlderVersion: version !== undefined && compareVersions(version, packageVersion()) < 0,
+  };
+}
+
+type Row = ReturnType<typeof rowOf>;
+
+function cellsOf(row: Row): string[] {
+  const { name, kind, state, running, paused, nodes, bootstrapServers, url, sizeBytes, dataDirs } = row;
+  const count = paused || running;
+  const stateText = count > 0 && count < nodes ? `${count}/${nodes} ${paused ? 'paused' : 'running'}` : state;
+  const ui = (running > 0 && url) || '-';
+  return [name, kind, stateText, bootstrapServers ?? '-', ui, sizeText(sizeBytes), dataDirs.join(',') || '-'].map(
+    safeLine,
+  );
+}
+
+function tableAtTerminal(rows: readonly Row[], io: CommandContext): Promise<string> {
+  const home = `${homeDirectory(io.env)}${sep}`;
+  const cells = rows.map((row) => {
+    const [name = '', kind = '', state = '', addresses = '', ui = '', size = '', path = ''] = cellsOf(row);
+    const [first = '', ...others] = addresses.split(',');
+    const address = others.length === 0 ? first : `${first} +${others.length}`;
+    const data = path.startsWith(home) ? `~${sep}${path.slice(home.length)}` : path;
+    return [row.isSelected ? `${name} *` : name, kind, state, address, ui, size, data];
+  });
+  return terminalTable(COLUMNS, cells, io.columns);
+}
+
+/** The lines below the table about one instance. */
+function noticesOf(row: Row, io: CommandContext): string[] {
+  const { name, version, dataDir } = row;
+  const hint = row.startCommand === null ? 'Start it again to upgrade.' : `To upgrade: ottla restart ${name}`;
+  return [
+    row.isSelected && io.terminal.stdout ? '* Selected: commands without an address use it.' : [],
+    row.isMissing
+      ? [`The data of ${name} is missing from ${dataDir}`, `  Restore it, or run: ottla purge ${name}`]
+      : [],
+    row.isOlderVersion ? `${name} runs an older version of ottla (${version ?? 'before 0.6.0'}). ${hint}` : [],
+  ].flat();
+}
+
+export function list(io: CommandContext): CommandResult<Row[]> {
+  const instances = syncInstances(io.env);
+  // A list must also work when the file of `profile use` cannot be read.
+  const selected = attempt(() => selectedProfile(io.env));
+  const json = instances.map((instance) => rowOf(instance, selected));
+  for (const text of damagedRecordsText(io.env)) warn(io, text);
+  if (json.length === 0) return { json, text: 'No local instances. Start a broker with: ottla start' };
+  const head = COLUMNS.map(({ title }) => title);
+  return {
+    json,
+    view: () => (io.terminal.stdout ? tableAtTerminal(json, io) : plainTable([head, ...json.map(cellsOf)])),
+    notes: () =>
+      json
+        .flatMap((row) => noticesOf(row, io))
+        .map((line) => `${safeLine(line)}\n`)
+        .join(''),
+  };
+}

@@ -1,0 +1,156 @@
+import { basename, dirname } from 'node:path';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import type { ReadyEvent, StartupInfo } from '../../../instances/startup-info.ts';
+import { commandName } from '../../../local/cluster/processes/command-name.ts';
+import type { StartedNode } from '../../../node/start-node.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { sharesAddress } from '../../targeting/local-default.ts';
+import { findTarget } from '../../targeting/target.ts';
+
+/** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
+type SettingsFile = 'none' | 'written' | 'missing';
+
+/** Returns example commands that the user can paste. */
+async function exampleCommands(
+  { bootstrapServers, name, dataDir }: ReadyEvent,
+  settings: SettingsFile,
+  io: CommandContext,
+): Promise<string> {
+  const ottla = commandName(io.env, io.cwd);
+  // The tools find this broker without an address, unless a variable, a profile or another running broker takes
+  // precedence.
+  const found = await findTarget({}, { env: io.env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
+  const isFound = settings === 'written' || sharesAddress(bootstrapServers, found?.bootstrapServers ?? '');
+  const file = settings === 'missing' ? ' --command-config client.properties' : '';
+  // Always name a named broker, because another one may become the default later.
+  const isNamedBroker =
+    name !== undefined &&
+    settings !== 'written' &&
+    basename(dirname(dataDir)) === 'brokers' &&
+    basename(dataDir) === name;
+  const address = isNamedBroker ? ` --profile ${name}` : isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
+  const server = address + file;
+  return [
+    `${ottla} topics create${server} first-topic -p 3`,
+    `${ottla} produce${server} first-topic`,
+    `${ottla} consume${server} first-topic`,
+  ]
+    .map((line) => `  ${line}\n`)
+    .join('');
+}
+
+export const ZOOKEEPER_STAND_IN = "a KRaft controller in ZooKeeper's place is";
+export const ZOOKEEPER_EFFECT =
+  "New brokers whose zookeeper.connect names it join one cluster. ZooKeeper's own protocol is not served.";
+
+async function containersOf(started: StartedNode) {
+  const { containerAddressesOfNode } = await import('../../../node/containers.ts');
+  const { containersText } = await import('../../instances/container-access.ts');
+  const addresses = containerAddressesOfNode(started);
+  return { addresses, text: containersText(addresses, 'ottla: ') };
+}
+
+/**
+ * The doctor's message about an advertised address that does not lead to this broker. Startup probes only local
+ * addresses.
+ */
+async function wrongAddressText({ broker }: StartedNode, io: CommandContext): Promise<string | undefined> {
+  if (broker.firstListener.advertised === undefined) return undefined;
+  const { AddressCheck } = await import('../../../admin/doctor/addresses.ts');
+  return (await new AddressCheck(broker, io.clock).finding({ isLocalOnly: true }))?.sentence;
+}
+
+function httpText({ http }: StartedNode): string {
+  if (http === undefined) return '';
+  const registries = http.registryUrls.map((url) => `ottla: schema registry on ${url}\n`).join('');
+  if (http.url !== undefined) return `ottla: web UI on ${http.url}\n${registries}`;
+  if (http.localUrl === undefined || registries !== '') return registries;
+  return `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the web UI to all\n`;
+}
+
+export async function announcementOf(
+  started: StartedNode,
+  options: ServeOptions,
+  io: CommandContext,
+): Promise<StartupInfo> {
+  const { broker, http, access } = started;
+  const { nodeId, logDirs } = broker.node;
+  const { bootstrapServers, clusterId } = broker;
+  const acls = broker.node.authorizer !== undefined;
+  const users = access?.users.map(({ name }) => ({ name, password: '' })) ?? [];
+  const clientAccess = access && { ...access, users, directory: logDirs[0] ?? '', bootstrapServers, acls };
+  const containers = options.containers === true ? await containersOf(started) : undefined;
+  // Check the address only if a user will see the warning: on a terminal, or in a detached broker's log. A cluster
+  // chooses its addresses itself.
+  const hasHumanReader =
+    io.output === 'text' || io.terminal.stderr || (options.logTimes === true && options.clusterDir === undefined);
+  const { url, registryUrls: [registryUrl] = [] } = http ?? {};
+  const ready = { nodeId, clusterId, bootstrapServers, dataDir: logDirs.join(','), url, registryUrl, pid: process.pid };
+  const security = clientAccess && securityJson(clientAccess);
+  return {
+    ready: { event: 'ready', ...ready, name: options.name, security, containers: containers?.addresses },
+    clientAccess,
+    details: httpText(started) + (containers?.text ?? ''),
+    securityProtocol: broker.firstListener.securityProtocol,
+    hasTopics: [...broker.metadata.topics()].some(({ name }) => !name.startsWith('_')),
+    wrongAddress: hasHumanReader ? await wrongAddressText(started, io) : undefined,
+  };
+}
+
+/** The lines on stdout about a broker that runs. */
+export function readyText({ ready, clientAccess, details = '' }: StartupInfo, subject: string): string {
+  const securitySummary = clientAccess === undefined ? '' : `ottla: ${securityText(clientAccess)}\n`;
+  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${safeLine(ready.dataDir)})\n${securitySummary}${details}`;
+}
+
+/**
+ * Announces on stdout that the broker is ready. Example commands for the user go to stderr.
+ * @param lastLine tells how to stop the broker
+ */
+export async function announce(
+  announcement: StartupInfo,
+  { detach, isZooKeeper }: ServeOptions,
+  io: CommandContext,
+  lastLine = 'Ctrl-C stops the broker.',
+): Promise<void> {
+  const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = announcement;
+  if (io.output === 'json') {
+    if (wrongAddress !== undefined) {
+      io.stderr.write(`ottla: ${wrongAddress}\n`);
+      await io.stderr.drained();
+    }
+    io.stdout.write(`${JSON.stringify(ready)}\n`);
+    return;
+  }
+  if (isZooKeeper === true) {
+    io.stdout.write(readyText(announcement, `${ZOOKEEPER_STAND_IN} ready`));
+    await io.stdout.drained();
+    io.stderr.write(`${ZOOKEEPER_EFFECT}\n${lastLine.replace('the broker', 'the controller')}\n`);
+    return;
+  }
+  io.stdout.write(readyText(announcement, `broker ${ready.nodeId} ready`));
+  if (wrongAddress !== undefined) {
+    await io.stdout.drained();
+    io.stderr.write(`ottla: ${wrongAddress}\n\n${lastLine}\n`);
+    return;
+  }
+  const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
+  if (announcement.hasTopics === true && clientAccess === undefined) {
+    await io.stdout.drained();
+    io.stderr.write(`${lastLine}\n`);
+    return;
+  }
+  const commands = announcement.hasTopics === true ? '' : await exampleCommands(ready, settings, io);
+  const lines =
+    clientAccess === undefined
+      ? commands
+      : `  ${exportLine(clientAccess)}\n${commands}\n${otherClientsText(clientAccess)}`;
+  const settingsNote =
+    settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
+  // The ready lines must be out before stderr continues them.
+  await io.stdout.drained();
+  const heading = detach !== true ? 'In another terminal' : commands === '' ? 'To connect' : 'To try it';
+  io.stderr.write(`\n${heading}${settingsNote}:\n${lines}\n${lastLine}\n`);
+}

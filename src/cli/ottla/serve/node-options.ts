@@ -1,0 +1,97 @@
+import { dirname } from 'node:path';
+import type { Logger } from '../../../common/base/logger.ts';
+import { warnOfMissingNatives } from '../../../common/base/system/native-packages.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { isBrokerProperty } from '../../../common/configs/config-tables.ts';
+import { userChangesIn } from '../../../common/security/setup/user-changes.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import { brokerProperties, DEFAULT_HOST } from '../../../instances/options/broker-options.ts';
+import {
+  hasOptionalZooKeeper,
+  isClassicBroker,
+  OPTIONAL_ZOOKEEPER,
+  ZOOKEEPER_ERA_PROPERTY,
+} from '../../../instances/options/zookeeper-files.ts';
+import { commandName } from '../../../local/cluster/processes/command-name.ts';
+import type { WarningSubject } from '../../../local/cluster/processes/launch.ts';
+import { INTERNAL_LISTENER } from '../../../local/cluster/spec/server-properties.ts';
+import { nodeOptionsOf, otherHostsOf } from '../../../node/options/node-options.ts';
+import type { StartOptions } from '../../../node/options/table.ts';
+import type { NodeOptions } from '../../../node/start-node.ts';
+import type { CommandContext } from '../../framework/context.ts';
+
+/** A logger that also forwards warnings and password resets to the cluster launcher. */
+export interface StartLogger extends Logger {
+  warn(message: string, subject?: WarningSubject): void;
+  onPasswordReset(user: string): void;
+}
+
+function warnOfUnknownProperty(name: string, origin: string | undefined, logger: StartLogger): void {
+  const from = origin === undefined ? '' : ` (from ${origin})`;
+  const message = `the property ${name} is not known to Kafka 4.4 and has no effect${from}`;
+  logger.warn(message, { kind: 'unknown-property', property: safeLine(name + from) });
+}
+
+/**
+ * Translates the options of `ottla serve`.
+ * @param logsChanges true to log the changes of topics and groups, also without `--verbose`
+ */
+export function nodeOptions(
+  options: StartOptions & Pick<ServeOptions, 'repeatedUsers'>,
+  logger: StartLogger,
+  io: CommandContext,
+  logsChanges: boolean,
+): NodeOptions {
+  const { properties, hasListeners, warnings, origins } = brokerProperties(options, io);
+  for (const warning of warnings) logger.warn(warning);
+  const isTranslated = (name: string) =>
+    name === OPTIONAL_ZOOKEEPER ||
+    (ZOOKEEPER_ERA_PROPERTY.test(name) && (hasOptionalZooKeeper(properties) || isClassicBroker(properties, options)));
+  const unknown = [...properties.keys()].filter((name) => !isBrokerProperty(name) && !isTranslated(name));
+  const sources = unknown.length > 0 ? origins() : undefined;
+  for (const name of unknown) warnOfUnknownProperty(name, sources?.get(name), logger);
+  if (options.page === false && options.registryPorts !== undefined)
+    logger.warn('--schema-registry has no effect, because --no-page turns the registry off');
+  warnOfMissingNatives({ warn: (message) => logger.warn(message, { kind: 'missing-native' }) });
+  // The launcher writes a cluster node's properties file, so its listeners were not chosen by the user.
+  const hasUserListeners = options.controllersAt === undefined && hasListeners;
+  const userChanges = userChangesIn(io.env);
+  return nodeOptionsOf(options, {
+    properties,
+    dataDirectory: options.ephemeral === true ? { isEphemeral: true } : undefined,
+    isForTests: options.ephemeral === true,
+    security: {
+      hasExplicitListeners: hasUserListeners,
+      optionStyle: 'command',
+      ownListener: INTERNAL_LISTENER,
+      repeatedUsers: options.repeatedUsers,
+    },
+    userChanges: userChanges && { ...userChanges, onPasswordReset: logger.onPasswordReset },
+    javaOptions: io.env['KAFKA_OPTS'],
+    http: options.page === false ? undefined : httpOptions(options, io),
+    environment: {
+      logger: { ...logger, debug: logger.info },
+      infoComponents: logsChanges && options.verbose !== true ? ['topics', 'groups'] : [],
+      logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
+      origins,
+      clock: io.clock,
+      random: io.random,
+    },
+  });
+}
+
+function httpOptions(options: StartOptions, io: CommandContext): NodeOptions['http'] {
+  const { registryPorts = [], openRegistryPorts = [], clusterDir, cutsFile } = options;
+  const host = options.registryHost ?? options.host ?? DEFAULT_HOST;
+  return {
+    allowsRemote: options.page === true,
+    allowedHosts: otherHostsOf(options),
+    command: () => commandName(io.env, io.cwd),
+    // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.
+    clusterDirectory: clusterDir ?? (cutsFile && dirname(dirname(cutsFile))),
+    registryPorts: [
+      ...registryPorts.map((port) => ({ host, port, isOpen: false })),
+      ...openRegistryPorts.map((port) => ({ host, port, isOpen: true })),
+    ],
+  };
+}

@@ -1,0 +1,138 @@
+import { resolve } from 'node:path';
+import { groupBy } from '../../../client/admin/by-topic.ts';
+import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
+import { suggestedCommand } from '../../../common/base/text/suggested-command.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import {
+  DEFAULT_BROKER,
+  DEFAULT_CLUSTER,
+  instanceLabel,
+  isAlive,
+  withNamedNodes,
+} from '../../../instances/instance.ts';
+import { damagedRecordsText, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
+import { INSTANCE_NAME } from '../../../instances/instance-records.ts';
+import { startInstance } from '../../../instances/lifecycle/start.ts';
+import { hasLostData } from '../../../instances/lifecycle/stop.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import { profileNames } from '../../../instances/profile-directory.ts';
+import { syncInstances } from '../../../instances/registry.ts';
+import type { StartEntryPoint } from '../../../node/options/table.ts';
+import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { usageError } from '../../framework/error.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { forEachInstance, getInstanceByName } from '../../instances/choose-instance.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
+import type { StartedEvent } from '../../instances/started-result.ts';
+import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+
+function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): CommandResult<StartedEvent> {
+  printStartHints(name, !wasRunning, io);
+  return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io);
+}
+
+/** The first given option that a command does not take. */
+function firstUnsupportedFlag(command: StartEntryPoint | undefined, flags: ServeOptions): string | undefined {
+  const [, option] =
+    START_OPTIONS.find(
+      ([name, { acceptedBy }]) => flags[name] !== undefined && !acceptedBy.some((each) => each === command),
+    ) ?? [];
+  return option && flagOf(option);
+}
+
+async function startOne(
+  instance: LocalInstance,
+  flags: ServeOptions,
+  io: CommandContext,
+): Promise<CommandResult<StartedEvent>> {
+  const { kind, name, nodes, isMissing } = instance;
+  const flag = firstUnsupportedFlag(undefined, flags);
+  if (flag !== undefined && isManagedCluster(instance)) return startWithOptions(name, flags, io);
+  if (flag !== undefined && kind !== 'broker') {
+    const hint =
+      kind === 'compose'
+        ? 'Edit its compose file, and run: ottla compose up -d'
+        : 'Edit the properties files of its nodes.';
+    throw usageError(`${flag} is for a single broker, and not for ${instanceLabel(instance)}`, hint);
+  }
+  const wasRunning = !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node));
+  await startInstance(instance, createLifecycleContext(io), { flags });
+  return resultOfStart(currentInstanceName(instance, io), wasRunning, io);
+}
+
+/** Starts a cluster, and creates it if needed. */
+async function startWithOptions(
+  name: string | undefined,
+  flags: ServeOptions,
+  io: CommandContext,
+): Promise<CommandResult<StartedEvent>> {
+  const { dataDir, ...others } = flags;
+  const flag = firstUnsupportedFlag('cluster', others);
+  if (flag !== undefined)
+    throw usageError(`${flag} is for a single broker, and not for a cluster`, 'See ottla cluster up --help');
+  const context = createLifecycleContext(io);
+  const directory =
+    name === undefined && dataDir
+      ? resolve(io.cwd, dataDir)
+      : directoryOfCluster(name ?? DEFAULT_CLUSTER, dataDir, context);
+  checkBrokerCount(directory, flags.brokers, io.env);
+  const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
+  const { instance, runningBefore } = await startCluster(
+    { directory, name, extendsLastOptions: true },
+    await context.readValues(flags, () => directory),
+    context,
+  );
+  return resultOfStart(instance.name, runningBefore === instance.nodes.length, io);
+}
+
+/** The hint for a name that no instance has. */
+function creationHint(name: string, { env }: CommandContext): string | undefined {
+  const [damaged] = damagedRecordsText(env);
+  if (damaged !== undefined) return damaged;
+  if (name === DEFAULT_CLUSTER) return 'To create it, run: ottla cluster up -d';
+  if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
+  if (/\.properties$/.test(name))
+    return `For a properties file, run: ${suggestedCommand('ottla serve -d --config', [name])}`;
+  if (/\.ya?ml$/.test(name))
+    return `For a compose file, run: ${suggestedCommand('ottla compose -f', [name, 'up', '-d'])}`;
+  return INSTANCE_NAME.test(name) ? `To create a broker with this name, run: ottla serve -d --name ${name}` : undefined;
+}
+
+export async function start(
+  args: readonly string[],
+  { name: nameOption, detach: _, ...flags }: ServeOptions,
+  io: CommandContext,
+): Promise<CommandResult<StartedEvent>> {
+  const all = syncInstances(io.env);
+  const names = [...new Set([...args, ...(nameOption === undefined ? [] : [nameOption])])];
+  const clusterFlag = firstUnsupportedFlag('serve', flags);
+  if (clusterFlag !== undefined && names.length > 1)
+    throw usageError(`${clusterFlag} is for one cluster`, 'Give one name, or none.');
+  if (clusterFlag !== undefined) return startWithOptions(names[0], flags, io);
+  const directory = names.length === 0 && flags.dataDir ? realDirectory(resolve(io.cwd, flags.dataDir)) : undefined;
+  const inDirectory = withNamedNodes(all).findLast(
+    (instance) => instance.directory === directory && !instance.isMissing,
+  );
+  if (inDirectory !== undefined) names.push(inDirectory.name);
+  // These options may choose another directory than that of the default broker.
+  const hasCustomDirectory = names.length === 0 && (flags.dataDir ?? flags.ephemeral ?? flags.configFile) !== undefined;
+  if (names.length === 0) names.push(DEFAULT_BROKER);
+  const isNew = names.join() === DEFAULT_BROKER && all.every(({ name }) => name !== DEFAULT_BROKER);
+  if (flags.port === 0 && io.terminal.stderr)
+    io.stderr.write('A broker keeps its port until a start has another --port.\n');
+  if (hasCustomDirectory || isNew) {
+    const { startQuietly } = await import('../../../instances/lifecycle/start-broker.ts');
+    const { name, announcement } = await startQuietly(flags, createLifecycleContext(io));
+    return resultOfStart(name, announcement.ready.wasRunning === true, io);
+  }
+  const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, io)));
+  let exitCode = 0;
+  // The voters of one KRaft cluster wait for each other, so they start together.
+  for (const peers of groupBy(chosen, ({ clusterId, name }) => clusterId ?? name).values()) {
+    const results = peers.map((peer) => forEachInstance([peer], io, (one) => startOne(one, flags, io)));
+    exitCode = (await Promise.all(results)).find((result) => result.exitCode)?.exitCode ?? exitCode;
+  }
+  return { exitCode };
+}

@@ -1,0 +1,55 @@
+import { safeLine } from '../../../common/base/text/escape.ts';
+import { localInstances } from '../../../instances/instances.ts';
+import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
+import { statusOf } from '../../../instances/lifecycle/status.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
+import { plainTable } from '../../terminal/table-width.ts';
+import { terminalTable } from '../../terminal/terminal.ts';
+
+/** The exit code of `systemctl status` and of init scripts for a service that does not run. */
+const STOPPED_EXIT_CODE = 3;
+
+function summaryLines(status: InstanceStatus): string[] {
+  const { state, nodes, dataDirs, isMissing } = status;
+  const running = nodes.filter((node) => node.state === 'running').length;
+  const count = state === 'running' && running < nodes.length ? ` (${running} of ${nodes.length} nodes)` : '';
+  const fields = {
+    Name: status.name,
+    Kind: status.kind,
+    State: state + count,
+    Address: status.bootstrapServers,
+    'Web UI': state === 'stopped' ? null : status.url,
+    'Cluster ID': status.clusterId,
+    Credentials: status.commandConfig,
+    Data: dataDirs.join(', ') + (isMissing ? ' (missing)' : ''),
+  };
+  return Object.entries(fields).flatMap(([label, value]) => (value ? `${`${label}:`.padEnd(13)}${value}` : []));
+}
+
+async function nodeTable({ kind, nodes }: InstanceStatus, io: CommandContext): Promise<string> {
+  if (nodes.length === 0) return '';
+  const hasNames = kind !== 'broker' && nodes.some(({ name }) => name !== null);
+  const head = ['NODE', ...(hasNames ? ['NAME'] : []), 'ROLES', 'STATE', 'ADDRESS', 'PID'];
+  const rows = nodes.map(({ id, name, roles, state, address, pid }) =>
+    [id, ...(hasNames ? [name] : []), roles.join(','), state, address, pid].map((cell) =>
+      safeLine(String(cell ?? '-')),
+    ),
+  );
+  return `\n${io.terminal.stdout ? await terminalTable(head, rows, io.columns) : plainTable([head, ...rows])}`;
+}
+
+export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
+  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
+  const json = statusOf(instance);
+  const hasStopped = json.state === 'stopped' || json.nodes.some(({ state }) => state === 'stopped');
+  const subject = json.state === 'stopped' ? 'it' : 'the stopped nodes';
+  return {
+    json,
+    text: summaryLines(json),
+    view: () => nodeTable(json, io),
+    notes: () => (hasStopped ? `\nTo start ${subject}: ${instance.startCommand}\n` : ''),
+    exitCode: json.state === 'stopped' ? STOPPED_EXIT_CODE : 0,
+  };
+}

@@ -1,0 +1,46 @@
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { instanceLabel, isEphemeral } from '../../../instances/instance.ts';
+import { stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { syncInstances } from '../../../instances/registry.ts';
+import { ClusterError } from '../../../local/cluster/layout.ts';
+import { STOP_TIMEOUT_MS } from '../../../local/cluster/processes/termination.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { usageError } from '../../framework/error.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import { chooseInstances, forEachInstance } from '../../instances/choose-instance.ts';
+import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+
+export interface StoppedEvent {
+  readonly event: 'stopped';
+  /** Null when nothing was running and no name was given. */
+  readonly name: string | null;
+  readonly kind: LocalInstance['kind'] | null;
+  readonly wasRunning: boolean;
+}
+
+async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
+  const { name, kind, isRunning, nodes, startCommand } = instance;
+  const title = instanceLabel(instance);
+  if (!(await stopInstance(instance, createLifecycleContext(io))))
+    throw new ClusterError(`${title} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
+  const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
+  const restartHint = hasOptions ? `: ${startCommand}` : ', repeat its command line.';
+  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : `To start it again${restartHint}`;
+  const text = isRunning ? `Stopped ${title}. ${next}` : `Already stopped: ${title}.`;
+  return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text };
+}
+
+export async function stop(
+  names: readonly string[],
+  isAll: boolean,
+  io: CommandContext,
+): Promise<CommandResult<StoppedEvent>> {
+  if (isAll && names.length > 0) throw usageError('--all cannot be used with a name');
+  const all = syncInstances(io.env);
+  const candidates = all.filter(({ isRunning }) => isRunning);
+  const chosen = isAll
+    ? candidates
+    : await chooseInstances({ names, all, candidates, question: 'Select an instance to stop' }, io);
+  if (chosen.length > 0) return forEachInstance(chosen, io, stopOne);
+  return { json: { event: 'stopped', name: null, kind: null, wasRunning: false }, text: 'No instance is running.' };
+}

@@ -1,0 +1,53 @@
+import { formatList } from '../../../admin/inspect/format.ts';
+import { isMetadataOnly } from '../../../admin/inspect/metadata-only.ts';
+import { type TopicOverview, topicOverviews } from '../../../admin/inspect/topic-overview.ts';
+import { unavailablePartitions, unresponsiveText } from '../../../admin/inspect/unresponsive-brokers.ts';
+import { noTopicsMessage } from '../../connection/security/hidden-topics.ts';
+import type { CommandResult } from '../../framework/render.ts';
+import type { AdminSession } from '../admin/session.ts';
+import { estimatesNote, observerFor, paragraph, statusNotes, unavailableNotes, widthOf } from '../admin/status.ts';
+import { expandPatterns, requireTopics } from './names.ts';
+import { overviewTable, transactionsNote } from './table.ts';
+
+/** The notes on the numbers and the consumer groups of topics. */
+export async function topicNotes(session: AdminSession, topics: readonly TopicOverview[]): Promise<string> {
+  const { admin, io, initialMetadata } = session;
+  const unresponsive = await initialMetadata.unresponsive;
+  const topicInfos = topics.flatMap(({ topic }) => initialMetadata.topics.get(topic) ?? []);
+  const offline = unavailablePartitions(topicInfos, unresponsive);
+  const outage =
+    unresponsiveText(unresponsive) ?? (offline.length > 0 ? `No broker leads ${formatList(offline)}` : undefined);
+  // A group that is only stopped is no problem of its topics.
+  const statuses = topics
+    .flatMap(({ readBy }) => readBy.flatMap(({ verdict }) => verdict ?? []))
+    .filter(({ kind }) => kind !== 'stopped');
+  const outageNote = outage === undefined ? '' : paragraph(`${outage}, so numbers and groups may be missing.`, io);
+  const hasEstimates = topics.some((it) => it.isEstimate || it.readBy.some((group) => group.isLagEstimate));
+  const estimates = hasEstimates ? estimatesNote(session) : '';
+  // The outage note already explains missing numbers and groups.
+  const fieldLabels = outageNote === '' ? { records: 'the offsets', size: 'the size', groups: 'all groups' } : {};
+  const reasons = topics.map(({ topic, unavailable }) => [topic, unavailable] as const);
+  const unavailable = unavailableNotes(reasons, { configs: 'the configs', ...fieldLabels }, io);
+  return (
+    outageNote + unavailable + estimates + transactionsNote(topics, !isMetadataOnly(admin)) + statusNotes(statuses, io)
+  );
+}
+
+/** Lists all topics, or the named ones, in one table. */
+export async function listTopics(session: AdminSession): Promise<CommandResult<TopicOverview[]>> {
+  const { admin, io, initialMetadata, options } = session;
+  const names = expandPatterns(session);
+  if (names.length === 0 && session.names.length > 0) return { json: [] };
+  await requireTopics(session, names);
+  const topics = await topicOverviews(
+    admin,
+    names,
+    options.internal === true,
+    await observerFor(session),
+    initialMetadata,
+  );
+  if (io.output === 'json') return { json: topics };
+  const notes = await topicNotes(session, topics);
+  if (topics.length === 0) io.stderr.write(`${await noTopicsMessage(admin, io.name, io.env)}\n`);
+  return { view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io))), notes: () => notes };
+}

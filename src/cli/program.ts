@@ -1,0 +1,121 @@
+/** The root program. Commander reads the options before a command's name, and then only the named command is loaded and parsed. */
+import { CommanderError } from 'commander';
+import { attempt } from '../common/base/errors.ts';
+import { packageVersion } from '../common/base/package-version.ts';
+import { COMMANDS, resolveCommandName, shortName } from './commands.ts';
+import { checkCommandLine, checkLeadingOptions } from './framework/command-line-checks.ts';
+import { type CommandContext, ioWith } from './framework/context.ts';
+import type { CommandDeclaration } from './framework/declaration.ts';
+import { CommandError } from './framework/error.ts';
+import { findPastedArg } from './framework/options/stray-args.ts';
+import { CommandParser } from './framework/parser.ts';
+import { contextFor, reportError, runAction } from './framework/run-command.ts';
+import { hintFor, unknownCommand, unknownOption } from './framework/suggestions.ts';
+import { KAFKA_VERSION } from './kafka/java/kafka-version.ts';
+import { listOfCommands, ROOT, SHORT_HELP } from './root.ts';
+
+const HELP = /^(?:help|--help|-h)$/;
+
+/**
+ * The Kafka tool that handles these arguments instead of ottla's command, if any. Kafka's parser accepts one dash or
+ * two.
+ */
+function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly string[]): string | undefined {
+  const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
+  const names = options.flatMap((arg) => /^--?([^=]+)/.exec(arg)?.[1] ?? []);
+  return Object.keys(kafkaTools).find((tool) => kafkaTools[tool]?.some((action) => names.includes(action)));
+}
+
+function unknownArgumentError(root: CommandParser, arg: string): CommandError {
+  // The value of an option may be a password.
+  const [name = ''] = arg.split('=');
+  const hint = hintFor(ROOT.hints, name);
+  if (name.startsWith('-'))
+    return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
+  const names = [...COMMANDS.keys()].flatMap((key) => [shortName(key), key]);
+  return unknownCommand(name, 'ottla', [...names, 'help', 'version'], hint);
+}
+
+async function runDeclared(parser: CommandParser, argv: readonly string[], io: CommandContext): Promise<number> {
+  let activeParser = parser;
+  for (const command of [parser, ...parser.commands]) if (command.declaration?.run) command.action(() => {});
+  parser.hook('preSubcommand', (_, subcommand) => {
+    activeParser = subcommand as CommandParser;
+  });
+  try {
+    await parser.parseAsync(argv, { from: 'user' }).catch((error: unknown) => {
+      const pasted = findPastedArg(argv);
+      throw error instanceof CommandError && pasted !== undefined
+        ? error.with({ hint: `Note that ${pasted}.` })
+        : error;
+    });
+    checkCommandLine(activeParser, argv, io);
+    return await runAction(activeParser, io);
+  } catch (error) {
+    // Commander has printed help.
+    return error instanceof CommanderError ? error.exitCode : reportError(contextFor(activeParser, io), error);
+  }
+}
+
+/** Drops all arguments but the subcommand, so that `ottla help exec -- rm x` runs nothing. */
+async function runHelp(
+  root: CommandParser,
+  [topic = 'help', next = '']: readonly string[],
+  io: CommandContext,
+): Promise<number> {
+  const isAll = /^(?:--all|-a|all)$/.test(topic);
+  const subcommand = topic !== 'exec' && /^[a-z][a-z-]*$/.test(next) ? [next] : [];
+  if (!isAll && !HELP.test(topic)) return dispatch(root, [topic, ...subcommand, '--help'], io);
+  io.stdout.write(isAll ? await listOfCommands(io.columns) : SHORT_HELP);
+  return 0;
+}
+
+async function dispatch(
+  root: CommandParser,
+  [arg = '', ...argv]: readonly string[],
+  outer: CommandContext,
+): Promise<number> {
+  if (HELP.test(arg)) return runHelp(root, argv, outer);
+  // rpk has these two commands below `topic`.
+  if (arg === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
+  const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}` });
+  const runNamed = async (name = ''): Promise<number> => {
+    const module = await COMMANDS.get(name)?.();
+    if (module === undefined) {
+      // The remaining arguments may request JSON output.
+      attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
+      throw unknownArgumentError(root, arg);
+    }
+    if ('tool' in module)
+      return (await import('./kafka/runner/run-tool.ts')).runKafkaTool(
+        module.tool,
+        root.outputFormat === 'json' ? [...argv, '--json'] : argv,
+        io,
+        !arg.startsWith('kafka-'),
+      );
+    const tool = kafkaToolFor(module.command, argv);
+    const commandArgs = tool === undefined ? argv : module.command.translateKafkaArgs?.(argv);
+    return commandArgs === undefined
+      ? runNamed(tool)
+      : runDeclared(await root.addSubcommand(module.command, io), commandArgs, io);
+  };
+  return runNamed(await resolveCommandName(arg));
+}
+
+/** Runs the CLI with the arguments after `ottla`, and resolves to the exit code. */
+export async function runProgram(argv: readonly string[], io: CommandContext): Promise<number> {
+  const root = await new CommandParser('ottla').apply(ROOT, io);
+  try {
+    root.parse(argv, { from: 'user' });
+    checkLeadingOptions(root, argv.slice(0, argv.length - root.args.length), io);
+    if (root.args[0] === 'version' || root.opts()['version'] === true) {
+      io.stdout.write(`ottla ${packageVersion()}, as Apache Kafka ${KAFKA_VERSION}\n`);
+      return 0;
+    }
+    if (root.args.length > 0) return await dispatch(root, root.args, io);
+    io.stderr.write(SHORT_HELP);
+    return 1;
+  } catch (error) {
+    return reportError(contextFor(root, io), error);
+  }
+}

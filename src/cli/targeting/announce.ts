@@ -1,0 +1,140 @@
+/** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
+import { safeLine } from '../../common/base/text/escape.ts';
+import { isClassicClusterId } from '../../instances/classic-clusters.ts';
+import { localInstances } from '../../instances/instances.ts';
+import { runningNodes } from '../../instances/running-nodes.ts';
+import type { CommandContext } from '../framework/context.ts';
+import { printOnce } from '../framework/warnings.ts';
+import { instancesOf } from './identity.ts';
+import { addressesOf, isOnlyLocalCluster, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
+import type { ClientUse } from './settings/warnings.ts';
+import { findTarget, type Origin, PROPERTY_ADDRESS_LABEL, type Target, type TargetRequest } from './target.ts';
+
+/** How a command uses its target cluster. */
+export interface TargetUsage {
+  /** The kinds of clients that get the settings; by default an admin client. */
+  readonly uses?: readonly ClientUse[];
+  /** By default, whether the command is declared to write. */
+  readonly changesData?: boolean;
+  /** By default, whether the command is declared to destroy data. */
+  readonly destroys?: boolean;
+  /** True when a change is possible, although the command does not announce one. */
+  readonly mayChangeData?: boolean;
+  /** True when the requested address is a default, not one that the user gave. */
+  readonly isDefaultAddress?: boolean;
+  /** True when the address is that of controllers. */
+  readonly usesControllers?: boolean;
+  /** True when the command uses the settings for a schema registry. */
+  readonly readsSchemas?: boolean;
+  /** True when the command's own output has the address. */
+  readonly printsAddress?: boolean;
+  /** True for a Kafka tool. In a pipe it prints what Kafka's prints, unless the user has added options of ottla's. */
+  readonly isKafkaTool?: boolean;
+}
+
+/** Origins that are not visible in a script's text. */
+const IMPLICIT_ORIGINS: readonly Origin[] = ['one of several local brokers', 'ottla profile use'];
+
+function shouldAnnounce(
+  { origin, bootstrapServers, commandConfig }: Target,
+  changesData: boolean,
+  io: CommandContext,
+): boolean {
+  // No need to echo an explicit or unambiguous address.
+  if (origin === '--bootstrap-server' || origin === 'the only local broker') return false;
+  if (!isInteractive(io)) return changesData && IMPLICIT_ORIGINS.includes(origin);
+  // An exported variable may be stale. The file that ottla wrote for a local broker is safe, since it points only to
+  // that broker.
+  const isGeneratedFile = (): boolean => runningNodes(io.env).some((node) => node.commandConfig === commandConfig);
+  if (origin === 'OTTLA_COMMAND_CONFIG' && !isGeneratedFile()) return true;
+  return !isOnlyLocalCluster(bootstrapServers, io.env);
+}
+
+function isInteractive({ terminal, isWatching }: CommandContext): boolean {
+  return terminal.stderr || isWatching;
+}
+
+/** The name in `ottla ps` of a running cluster. */
+function nameOf([node]: LocalCluster, { env }: CommandContext): string | undefined {
+  return node?.name !== undefined && !isClassicClusterId(node.clusterId)
+    ? node.name
+    : instancesOf(node?.clusterId ?? '', env)[0]?.name;
+}
+
+/** The running local cluster at the address that ottla has chosen. */
+function localClusterOf({ bootstrapServers }: Target, { env }: CommandContext): LocalCluster | undefined {
+  return localClusters(env).find((cluster) => sharesAddress(bootstrapServers, addressesOf(cluster)));
+}
+
+/** True when the user has another instance than the target. A stopped one may be the one that was meant. */
+function hasOtherInstance(target: Target, io: CommandContext): boolean {
+  const targetClusterId = localClusterOf(target, io)?.[0]?.clusterId;
+  const isOther = ({ clusterId }: { readonly clusterId?: string | undefined }) =>
+    !targetClusterId || clusterId !== targetClusterId;
+  return [...localInstances(io.env), ...runningNodes(io.env)].some(isOther);
+}
+
+function usingLine(target: Target, isDefaultAddress: boolean, io: CommandContext): string {
+  const { bootstrapServers, source, profile, isExplicit } = target;
+  const local = isExplicit && !isDefaultAddress ? undefined : localClusterOf(target, io);
+  const name = profile?.name ?? (local && nameOf(local, io));
+  if (name === undefined) return `Using ${bootstrapServers} (${isDefaultAddress ? 'default' : source})`;
+  return `Using "${name}" (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
+}
+
+async function promptForCluster(io: CommandContext): Promise<LocalCluster | undefined> {
+  const { promptChoice } = await import('../terminal/terminal.ts');
+  const clusters = localClusters(io.env);
+  const choices = clusters.map((cluster) => safeLine(`${nameOf(cluster, io) ?? 'unnamed'} (${addressesOf(cluster)})`));
+  return clusters[choices.indexOf(await promptChoice('Several instances are running. Select one:', choices))];
+}
+
+/** Finds the target of a command that is about to connect. Throws like {@link findTarget}. */
+export async function resolveAndAnnounceTarget(
+  request: TargetRequest,
+  usage: TargetUsage,
+  io: CommandContext,
+): Promise<Target> {
+  const { changesData = io.writes, destroys = io.isDestructive === true, mayChangeData = changesData } = usage;
+  let target = await findTarget(request, io);
+  if (destroys && target.origin === 'one of several local brokers' && io.terminal.stdin && io.terminal.stdout)
+    target = await findTarget({ ...request, localCluster: await promptForCluster(io) }, io);
+  if (mayChangeData && target.selectedReadOnly !== undefined) {
+    const { withReadOnlyCluster } = await import('./read-only-cluster.ts');
+    const setting = usage.usesControllers === true ? 'bootstrap.controllers' : 'bootstrap.servers';
+    target = await withReadOnlyCluster(target, target.selectedReadOnly, setting, io);
+  }
+  await announce(target, { ...usage, changesData, destroys }, io);
+  return target;
+}
+
+/** Prints each line once, however often a command asks for its target. */
+async function announce(target: Target, usage: TargetUsage, io: CommandContext): Promise<void> {
+  const { uses = ['admin'], changesData = false, destroys, isDefaultAddress = false, isKafkaTool = false } = usage;
+  const isAmbiguous = destroys === true && (isDefaultAddress || !target.isExplicit) && hasOtherInstance(target, io);
+  io.target.resolved = target;
+  const isQuiet = isKafkaTool && !isInteractive(io);
+  // A read-only script is warned only about its command line, not about environment variables.
+  const warnings = isQuiet
+    ? []
+    : target.overrideWarnings.filter(
+        (text) => isInteractive(io) || changesData || text.startsWith(PROPERTY_ADDRESS_LABEL),
+      );
+  // A command that fills a pipe with the settings may have failed.
+  const empty = target.layers.find(
+    ({ origin, properties }) => origin === target.commandConfig && properties.size === 0,
+  );
+  if (empty !== undefined && !isQuiet && target.origin !== '--bootstrap-server')
+    warnings.push(`${empty.origin} has no settings, so the command uses ${target.bootstrapServers}`);
+  if (target.layers.length > 0 && !isQuiet)
+    warnings.push(...(await import('./settings/warnings.ts')).settingWarnings(target.layers, uses, usage.readsSchemas));
+  const lines = [
+    ...(usage.printsAddress !== true && (isAmbiguous || shouldAnnounce(target, changesData, io))
+      ? [usingLine(target, isDefaultAddress, io)]
+      : []),
+    ...warnings.map((text) => `WARNING: ${text}`),
+  ];
+  for (const line of lines) printOnce(io, safeLine(line));
+  // The lines must be out before a prompt or the first output on stdout.
+  if (lines.length > 0) await io.stderr.drained();
+}

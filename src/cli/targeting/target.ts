@@ -1,0 +1,387 @@
+/** Resolves the target of a command: the cluster that it connects to, and its client settings. */
+
+import type { GroupObserver } from '../../admin/inspect/status/observer.ts';
+import { normalizeAddresses } from '../../client/connections/bootstrap.ts';
+import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
+import { parseReadOnlySetting, READ_ONLY_SETTING } from '../../client/read-only.ts';
+import { attempt } from '../../common/base/errors.ts';
+import { quotedAddress } from '../../common/base/text/secret-names.ts';
+import type { Properties } from '../../common/configs/properties.ts';
+import { reportInvalidSettings } from '../../common/network/errors.ts';
+import {
+  CONNECT_TO_SETTING,
+  parseTunnels,
+  type Tunnel,
+  tunnelsIn,
+  tunnelText,
+  tunnelTo,
+} from '../../common/network/tunnels.ts';
+import {
+  bootstrapServersIn,
+  findMisspelledBootstrapProperty,
+  findSuspectedBootstrapProperty,
+} from '../../common/security/client-settings/addresses.ts';
+import { kafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
+import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
+import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
+import type { CommandContext } from '../framework/context.ts';
+import { LOCAL_BROKER } from '../instances/local-broker.ts';
+import { commandConfigPath, fileLayer } from './command-config.ts';
+import { guardOf } from './identity.ts';
+import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
+import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster.ts';
+import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';
+import { mergedOptions, TargetError, type TargetOptions } from './target-options.ts';
+
+/** The sources of a target's address, in order of precedence. */
+export type Origin =
+  | '--bootstrap-server'
+  | '-X'
+  | '--profile'
+  | '--command-config'
+  | 'OTTLA_URL'
+  | 'OTTLA_COMMAND_CONFIG'
+  | 'OTTLA_BOOTSTRAP_SERVERS'
+  | 'OTTLA_PROFILE'
+  | 'ottla profile use'
+  | 'one of several local brokers'
+  | 'the only local broker'
+  | 'the usual address';
+
+interface Address {
+  readonly bootstrapServers: string;
+  readonly origin: Origin;
+  /** The origin for display, such as `from OTTLA_BOOTSTRAP_SERVERS`. */
+  readonly source: string;
+  readonly profile?: NamedCluster;
+  /** The name of the auto-discovered local instance. */
+  readonly instanceName?: string | undefined;
+  /** The cluster of that instance. */
+  readonly clusterId?: string | undefined;
+  /** The value of OTTLA_URL, when the address is from there. */
+  readonly url?: URL;
+}
+
+export interface Target extends Address {
+  /** False when the address was auto-discovered on this machine, or is the default. */
+  readonly isExplicit: boolean;
+  /** The client settings as the user wrote them. Later layers win. */
+  readonly layers: readonly SettingsLayer[];
+  /** The tunnels of `--connect-to` and of the layers. */
+  readonly tunnels: readonly Tunnel[];
+  /** The value of `--connect-to`, for suggested commands. */
+  readonly connectTo: string | undefined;
+  /** The file among the layers. */
+  readonly commandConfig: string | undefined;
+  /** Warnings about address sources that are set but overridden. */
+  readonly overrideWarnings: readonly string[];
+  /** Pins all clients of the command to one cluster. */
+  readonly guard: ClusterGuard;
+  /** The name of the read-only profile to whose cluster the address belongs. */
+  readonly readOnlyProfile?: string | undefined;
+  /** The selected read-only profile, when only the cluster id can tell whether the address belongs to it. */
+  readonly selectedReadOnly?: ReadOnlyProfile | undefined;
+}
+
+/** The target of a running command. */
+export interface TargetState {
+  /** The options on the command line; undefined when it has none. */
+  options?: TargetOptions | undefined;
+  /** An option that was given twice with different values. */
+  repeatedOption?: string | undefined;
+  resolved?: Target;
+  /** The explanation for a rejected change, when the command line has not named the read-only profile. */
+  readOnlyHint?: string | undefined;
+  /** The settings that came from pipes, which can be read only once. */
+  pipedLayers?: ReadonlyMap<string, SettingsLayer>;
+  /** The option that repeats the address in a suggested command; by default `--bootstrap-server`. */
+  addressOption?: string;
+  /** The origins of the settings that come from elsewhere than the target's layers, such as an option of the tool. */
+  readonly origins: Map<string, string>;
+  /** The last observation of consumer groups, from which the next run of `--watch` continues. */
+  observation?: { readonly clusterId: unknown; readonly observer: GroupObserver; missingHistory(): string | undefined };
+}
+
+export type TargetContext = Pick<CommandContext, 'env' | 'cwd' | 'clock'> &
+  Partial<Pick<CommandContext, 'stderr' | 'warnings' | 'target' | 'resolveHost'>>;
+
+export interface TargetRequest extends TargetOptions {
+  /** True for the test API commands, which use OTTLA_URL. */
+  readonly takesUrl?: boolean;
+  /** The local cluster to take in place of the likeliest one. */
+  readonly localCluster?: LocalCluster | undefined;
+}
+
+export const PROPERTY_ADDRESS_LABEL = 'the address in -X';
+const DISCOVERED_ORIGINS: readonly Origin[] = [
+  'one of several local brokers',
+  'the only local broker',
+  'the usual address',
+];
+
+async function profileAddress(name: string, origin: Origin, io: TargetContext): Promise<Address> {
+  const profile = namedCluster(name, origin, io);
+  const originText = origin === '--profile' ? '' : `, from ${origin}`;
+  const source = `${profile.description}${profile.isReadOnly ? ' (read-only)' : ''}${originText}`;
+  return { bootstrapServers: profile.bootstrapServers, origin, source, profile };
+}
+
+function urlAddress(text: string): Address {
+  if (!/^https?:\/\//.test(text) || !URL.canParse(text))
+    throw new TargetError(`OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${quotedAddress(text)}`);
+  const url = new URL(text);
+  const bootstrapServers = `${url.hostname}:${url.port || (url.protocol === 'https:' ? 443 : 80)}`;
+  return { bootstrapServers, origin: 'OTTLA_URL', source: 'from OTTLA_URL', url };
+}
+
+function localAddress(env: TargetContext['env'], chosen: LocalCluster | undefined): Address {
+  const [likeliest, ...others] = localClusters(env);
+  const cluster = chosen ?? likeliest;
+  if (cluster === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
+  const found = {
+    bootstrapServers: addressesOf(cluster),
+    clusterId: cluster[0]?.clusterId,
+    instanceName: cluster[0]?.name,
+  };
+  if (others.length === 0) return { ...found, origin: 'the only local broker', source: 'local' };
+  const source = `one of ${others.length + 1} local instances`;
+  return { ...found, origin: 'one of several local brokers', source };
+}
+
+/** The address in a layer of settings. Throws TargetError when a setting of a layer without one may be meant as an address. */
+function addressOfLayer(
+  layer: SettingsLayer | undefined,
+  origin: Origin,
+  isExplicit: boolean,
+  suspectIn = findSuspectedBootstrapProperty,
+): Address | undefined {
+  if (layer === undefined) return undefined;
+  const bootstrapServers = bootstrapServersIn(layer.properties);
+  if (bootstrapServers) return { bootstrapServers, origin, source: `from ${layer.origin}` };
+  const name = suspectIn(layer.properties);
+  if (isExplicit || (name === undefined && bootstrapServers === undefined)) return undefined;
+  const message =
+    name === undefined
+      ? `the address in ${layer.origin} is empty`
+      : `${JSON.stringify(name)} in ${layer.origin} may be meant as an address, but that setting is named bootstrap.servers`;
+  throw new TargetError(message, 'Nothing was done, because the command might have acted on the wrong broker or data.');
+}
+
+/**
+ * The address of `--profile`. Other options may select a subset of its brokers, but its credentials are never sent
+ * elsewhere.
+ */
+async function addressOfProfileOption(name: string, others: readonly (Address | undefined)[], io: TargetContext) {
+  const fromProfile = await profileAddress(name, '--profile', io);
+  const explicit = others.filter((other) => other !== undefined);
+  const conflicting = explicit.find(
+    ({ bootstrapServers }) => !isAddressSubset(bootstrapServers, fromProfile.bootstrapServers),
+  );
+  if (conflicting === undefined)
+    return { ...fromProfile, bootstrapServers: (explicit[0] ?? fromProfile).bootstrapServers };
+  const conflictText = `--profile names ${fromProfile.bootstrapServers}, and ${conflicting.origin} names ${conflicting.bootstrapServers}`;
+  throw new TargetError(conflictText, 'Leave one out: the credentials of a profile are only for its own address.');
+}
+
+/** The settings from `-X` and from the config file. OTTLA_COMMAND_CONFIG is not read with `--profile`. */
+interface Layers {
+  readonly commandLine: SettingsLayer | undefined;
+  readonly file: SettingsLayer | undefined;
+}
+
+async function chooseAddress(
+  request: TargetRequest,
+  { commandLine, file }: Layers,
+  io: TargetContext,
+): Promise<Address> {
+  const { bootstrapServer, profile, commandConfig, takesUrl } = request;
+  const { env } = io;
+  const isExplicit = (bootstrapServer ?? profile) !== undefined;
+  const option: Address | undefined =
+    bootstrapServer === undefined
+      ? undefined
+      : { bootstrapServers: bootstrapServer, origin: '--bootstrap-server', source: 'from --bootstrap-server' };
+  const setting = addressOfLayer(commandLine, '-X', isExplicit);
+  if (profile !== undefined)
+    return addressOfProfileOption(profile, [option, setting, addressOfLayer(file, '--command-config', true)], io);
+  const explicitAddress = option ?? setting;
+  if (explicitAddress !== undefined) return explicitAddress;
+  if (takesUrl === true && commandConfig === undefined && env['OTTLA_URL']) return urlAddress(env['OTTLA_URL']);
+  const servers = env['OTTLA_BOOTSTRAP_SERVERS'];
+  // An application's file has keys such as `server.port`. They are suspect only when ottla would have to guess the broker.
+  const suspectIn = (properties: SettingsLayer['properties']) =>
+    servers || selectedProfile(env)
+      ? findMisspelledBootstrapProperty(properties)
+      : findSuspectedBootstrapProperty(properties);
+  const inFile =
+    commandConfig === undefined
+      ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']), suspectIn)
+      : addressOfLayer(file, '--command-config', false, suspectIn);
+  if (inFile !== undefined) return inFile;
+  // Test brokers and `ottla exec` set this variable, so it comes before the profiles.
+  if (servers)
+    return { bootstrapServers: servers, origin: 'OTTLA_BOOTSTRAP_SERVERS', source: 'from OTTLA_BOOTSTRAP_SERVERS' };
+  if (env['OTTLA_PROFILE']) return profileAddress(env['OTTLA_PROFILE'], 'OTTLA_PROFILE', io);
+  const savedName = savedProfile(env);
+  return savedName === undefined
+    ? localAddress(env, request.localCluster)
+    : profileAddress(savedName, 'ottla profile use', io);
+}
+
+/**
+ * Warnings about sources that point to another cluster and are overridden unexpectedly. An option overriding a variable
+ * is expected.
+ */
+function overrideWarningsFor(
+  { origin, bootstrapServers }: Address,
+  { commandLine }: Layers,
+  env: TargetContext['env'],
+): string[] {
+  const differs = (other: string | undefined): boolean =>
+    Boolean(other) && !sharesAddress(other ?? '', bootstrapServers);
+  const isVariable = ['OTTLA_COMMAND_CONFIG', 'OTTLA_BOOTSTRAP_SERVERS'].includes(origin);
+  const overridden = [
+    ...(origin === '--bootstrap-server' && differs(commandLine && bootstrapServersIn(commandLine.properties))
+      ? [PROPERTY_ADDRESS_LABEL]
+      : []),
+    ...(origin === 'OTTLA_COMMAND_CONFIG' && differs(env['OTTLA_BOOTSTRAP_SERVERS'])
+      ? ['OTTLA_BOOTSTRAP_SERVERS']
+      : []),
+    ...(isVariable && env['OTTLA_PROFILE'] ? ['OTTLA_PROFILE'] : []),
+    ...(origin === 'OTTLA_COMMAND_CONFIG' && !env['OTTLA_BOOTSTRAP_SERVERS'] && savedProfile(env)
+      ? ['ottla profile use']
+      : []),
+  ];
+  return overridden.map((source) => `${source} has no effect, because ${origin} names ${bootstrapServers}`);
+}
+
+/**
+ * The selected profile also applies when its address is given another way, except with OTTLA_BOOTSTRAP_SERVERS: test
+ * brokers set that, and have their own credentials.
+ */
+async function chosenProfileAt(
+  address: Address,
+  wantsCredentials: boolean,
+  io: TargetContext,
+): Promise<NamedCluster | undefined> {
+  if (io.env['OTTLA_BOOTSTRAP_SERVERS']) return undefined;
+  const name = selectedProfile(io.env);
+  if (name === undefined) return undefined;
+  return namedClusterAt(name, address.bootstrapServers, wantsCredentials, io);
+}
+
+/** The selected profile, if it is read-only or may be. A profile or an instance that the command names takes its place. */
+function selectedReadOnly({ profile }: Address, { env }: TargetContext): ReadOnlyProfile | undefined {
+  const name = profile === undefined ? attempt(() => selectedProfile(env)) : undefined;
+  return name === undefined ? undefined : readOnlyProfileOf(name, env);
+}
+
+/** The tunnels of all layers and of the option add up. For one address, the later one wins. Throws TargetError. */
+export function mergedTunnels(layers: readonly SettingsLayer[], option: string | undefined): Tunnel[] {
+  const merged = tunnelsIn(option);
+  for (const { origin, properties } of layers.toReversed()) {
+    const text = properties.get(CONNECT_TO_SETTING)?.trim();
+    const tunnels = text ? parseTunnels(text) : [];
+    if (typeof tunnels === 'string') throw new TargetError(`${CONNECT_TO_SETTING} in ${origin} is invalid`, tunnels);
+    merged.push(...tunnels.filter(({ advertised }) => tunnelTo(merged, advertised) === undefined));
+  }
+  return merged;
+}
+
+function readLayer(path: string, isExported: boolean, io: TargetContext): SettingsLayer {
+  try {
+    return fileLayer(path, io);
+  } catch (error) {
+    if (isExported) io.target?.origins.set(path, 'the variable OTTLA_COMMAND_CONFIG');
+    reportInvalidSettings([path]);
+    throw error;
+  }
+}
+
+/**
+ * Turns options, variables, files and the running brokers into a target. Throws TargetError, and TextError for a file of settings
+ * that cannot be read.
+ */
+export async function findTarget(options: TargetRequest, io: TargetContext): Promise<Target> {
+  const request = mergedOptions<TargetRequest>(io.target?.options, options);
+  const properties = new Map(Object.entries(request.commandProperty ?? {}));
+  const commandLine =
+    properties.size === 0 ? undefined : { origin: '-X', options: request.propertyOptions, properties, isShared: false };
+  const path = request.profile === undefined ? commandConfigPath(request.commandConfig, io) : request.commandConfig;
+  const layers = {
+    commandLine,
+    file: path === undefined ? undefined : readLayer(path, request.commandConfig === undefined, io),
+  };
+  const chosen = await chooseAddress(request, layers, io);
+  const address = { ...chosen, bootstrapServers: normalizeAddresses(chosen.bootstrapServers) };
+  const overrideWarnings = overrideWarningsFor(address, layers, io.env);
+  let { file } = layers;
+  if (file !== undefined && request.commandConfig === undefined) {
+    const { exportedLayerFor } = await import('./exported-file.ts');
+    const { layer, warning } = await exportedLayerFor(file, address, io);
+    file = layer;
+    if (warning !== undefined) overrideWarnings.push(warning);
+  }
+  const profile = address.profile ?? (await chosenProfileAt(address, file === undefined, io));
+  const selected = selectedReadOnly(address, io);
+  const isAtSelected = sharesAddress(address.bootstrapServers, selected?.bootstrapServers ?? '');
+  if (isAtSelected && io.target !== undefined) io.target.readOnlyHint = selected?.problem;
+  const activeLayers = [profile?.layer, file, commandLine].filter((layer) => layer !== undefined);
+  const target = {
+    ...address,
+    ...(profile && { profile }),
+    readOnlyProfile: profile?.isReadOnly === true ? profile.name : isAtSelected ? selected?.name : undefined,
+    selectedReadOnly: isAtSelected ? undefined : selected,
+    isExplicit: !DISCOVERED_ORIGINS.includes(address.origin),
+    layers: activeLayers,
+    tunnels: mergedTunnels(activeLayers, request.connectTo),
+    connectTo: request.connectTo,
+    commandConfig: file === layers.file ? path : undefined,
+    overrideWarnings,
+  };
+  return { ...target, guard: guardOf(target, io) };
+}
+
+/** True when a command without options certainly gets this address. A file of settings or a profile may have another one. */
+export function isDefaultAddress({ bootstrapServers, commandConfig }: Target, { env }: TargetContext): boolean {
+  if (commandConfig !== undefined || env['OTTLA_COMMAND_CONFIG'] || env['OTTLA_URL']) return false;
+  if (env['OTTLA_BOOTSTRAP_SERVERS']) return isAddressSubset(bootstrapServers, env['OTTLA_BOOTSTRAP_SERVERS']);
+  if (selectedProfile(env)) return false;
+  const [only, ...others] = localClusters(env);
+  return (
+    others.length === 0 && isAddressSubset(bootstrapServers, only === undefined ? LOCAL_BROKER : addressesOf(only))
+  );
+}
+
+/** The client settings of a target by Kafka's names, without its address. Throws when they contradict each other. */
+export function settingsOf(
+  {
+    layers,
+    readOnlyProfile,
+    tunnels = [],
+  }: Pick<Target, 'layers' | 'readOnlyProfile'> & Partial<Pick<Target, 'tunnels'>>,
+  cwd: string,
+): Properties {
+  const settings = kafkaSettings(layers, cwd);
+  if (tunnels.length > 0) settings.set(CONNECT_TO_SETTING, tunnels.map(tunnelText).join());
+  // No other layer can make a read-only profile writable.
+  if (readOnlyProfile !== undefined)
+    // A profile name that reads as false would turn the setting off, so it gets a suffix.
+    return settings.set(READ_ONLY_SETTING, parseReadOnlySetting(readOnlyProfile) ?? `${readOnlyProfile}.properties`);
+  if (parseReadOnlySetting(settings.get(READ_ONLY_SETTING)) === undefined) settings.delete(READ_ONLY_SETTING);
+  return settings;
+}
+
+/** The options that repeat the tunnels of the command line. */
+export function tunnelOptionsOf({ connectTo }: Pick<Target, 'connectTo'>): string[] {
+  return tunnelsIn(connectTo).flatMap((tunnel) => ['--connect-to', tunnelText(tunnel)]);
+}
+
+/** The options that give another command the credentials and the tunnels of a target. They go beside `--bootstrap-server`. */
+export function credentialOptionsOf({ profile, commandConfig, connectTo }: Target): string[] {
+  return [
+    ...(profile === undefined ? [] : ['--profile', profile.name]),
+    ...(commandConfig === undefined ? [] : ['--command-config', commandConfig]),
+    ...tunnelOptionsOf({ connectTo }),
+  ];
+}

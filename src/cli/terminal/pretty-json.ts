@@ -1,0 +1,85 @@
+import { safeLine } from '../../common/base/text/escape.ts';
+import { compactJson, isJson, jsonTokens } from '../../common/base/text/json-reader.ts';
+
+const INDENT = '  ';
+/** Values below this depth are printed on one line. */
+const MAX_DEPTH = 30;
+
+/**
+ * Formats a JSON object or array for reading. A value that fits stays on one line; others are indented. Texts and numbers are
+ * copied unchanged, because parsing would round large numbers. Undefined when the text is not a JSON object or array.
+ * @param paintName adds colour to the names of members
+ * @param maxLength only so many characters are formatted; the end of such a result is not meant to be shown
+ */
+export function prettyJson(
+  text: string,
+  columns: number,
+  paintName: (name: string) => string,
+  maxLength = text.length,
+): string | undefined {
+  if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined;
+  const tokens = jsonTokens(text.length > maxLength ? compactJson(text).slice(0, maxLength) : text).map((token) =>
+    safeLine(token),
+  );
+  return new Layout(tokens, columns, paintName).value(0, 0, 0);
+}
+
+class Layout {
+  readonly #tokens: readonly string[];
+  readonly #columns: number;
+  readonly #paintName: (name: string) => string;
+  /** For each token, the width of all tokens before it on one line. */
+  readonly #widths: number[] = [0];
+  /** The index of the closing bracket for each opening one. */
+  readonly #ends = new Map<number, number>();
+
+  constructor(tokens: readonly string[], columns: number, paintName: (name: string) => string) {
+    this.#tokens = tokens;
+    this.#columns = columns;
+    this.#paintName = paintName;
+    const open: number[] = [];
+    tokens.forEach((token, i) => {
+      this.#widths.push((this.#widths[i] ?? 0) + token.length + this.#spaceAfter(i).length);
+      if (token === '{' || token === '[') open.push(i);
+      else if (token === '}' || token === ']') this.#ends.set(open.pop() ?? 0, i);
+    });
+    for (const start of open) this.#ends.set(start, tokens.length - 1);
+  }
+
+  /** Formats the value that begins at a token. `used` is the number of columns already taken in its line. */
+  value(start: number, depth: number, used: number): string {
+    const end = this.#ends.get(start) ?? start;
+    const width = (this.#widths[end + 1] ?? 0) - (this.#widths[start] ?? 0);
+    const isShort = end <= start + 1 || used + width <= this.#columns;
+    if (isShort || depth === MAX_DEPTH) return this.#inLine(start, end);
+    const indent = INDENT.repeat(depth + 1);
+    const members: string[] = [];
+    for (let at = start + 1; at < end; at++) {
+      const isNamed = this.#tokens[at + 1] === ':';
+      const name = isNamed ? `${this.#paintName(this.#tokens[at] ?? '')}: ` : '';
+      const nameWidth = isNamed ? (this.#tokens[at]?.length ?? 0) + 2 : 0;
+      if (isNamed) at += 2;
+      members.push(`${indent}${name}${this.value(at, depth + 1, indent.length + nameWidth)}`);
+      // The next token is a comma or the closing bracket.
+      at = (this.#ends.get(at) ?? at) + 1;
+    }
+    return `${this.#tokens[start]}\n${members.join(',\n')}\n${INDENT.repeat(depth)}${this.#tokens[end]}`;
+  }
+
+  #inLine(start: number, end: number): string {
+    let text = '';
+    for (let i = start; i <= end; i++) {
+      const token = this.#tokens[i] ?? '';
+      text += this.#tokens[i + 1] === ':' ? this.#paintName(token) : token;
+      if (i < end) text += this.#spaceAfter(i);
+    }
+    return text;
+  }
+
+  #spaceAfter(i: number): string {
+    const token = this.#tokens[i];
+    const isEmpty = token === '{' && this.#tokens[i + 1] === '}';
+    const needsSpace = token === ',' || token === ':' || token === '{' || this.#tokens[i + 1] === '}';
+    return needsSpace && !isEmpty ? ' ' : '';
+  }
+}

@@ -1,0 +1,59 @@
+import { shellWord } from '../../../common/base/system/shell-word.ts';
+import { serviceKindOf } from '../container/images.ts';
+import type { ComposeFile } from '../project/file.ts';
+import { isActive } from '../project/problems.ts';
+import type { ComposeService } from '../project/service.ts';
+import type { CommandEffects } from './topics.ts';
+
+/** The services of a file by kind, and a warning for each kind that is not run. */
+export interface ClassifiedServices {
+  readonly brokers: readonly ComposeService[];
+  /** The services that run one of Kafka's commands and then end. */
+  readonly commands: readonly ComposeService[];
+  /** Schema registries; brokers serve them. */
+  readonly registries: readonly ComposeService[];
+  /** The names of the services that ottla cannot run. */
+  readonly notRun: readonly string[];
+  readonly notices: readonly string[];
+}
+
+/** `effectsOf` finds the topics and configs that a service's command creates. */
+export function classifyServices(
+  file: ComposeFile,
+  effectsOf: (service: ComposeService) => CommandEffects,
+): ClassifiedServices {
+  const enabled = file.services.filter((service) => isActive(service, file.activeProfiles) && service.scale !== 0);
+  const inactive = file.services.filter((service) => !isActive(service, file.activeProfiles));
+  const ofKind = (kind: string) => enabled.filter((service) => serviceKindOf(service) === kind);
+  const commands = ofKind('command');
+  const withDynamicValues = commands.filter((service) => effectsOf(service).hasDynamicValues);
+  const withoutEffects = commands.filter((service) => {
+    const { topics, configs, grants, hasDynamicValues } = effectsOf(service);
+    return topics.length + configs.length + grants.length === 0 && !hasDynamicValues;
+  });
+  const notices: string[] = [];
+  const others = [...ofKind('other'), ...withoutEffects];
+  if (others.length > 0) notices.push(`not run, because ottla runs only Kafka brokers: ${namesOf(others)}`);
+  if (withDynamicValues.length > 0) {
+    notices.push(
+      `some topics were not created, because their names are known only when the script runs: ${namesOf(withDynamicValues)}; ` +
+        'create them with: ottla topics create NAME',
+    );
+  }
+  const inactiveBrokers = inactive.filter((service) => serviceKindOf(service) === 'broker');
+  if (inactiveBrokers.length > 0) {
+    const profiles = [...new Set(inactiveBrokers.flatMap((service) => service.profiles))]
+      .map((name) => shellWord(name))
+      .join(', ');
+    notices.push(`not run, because their profiles are not active: ${namesOf(inactiveBrokers)} (--profile ${profiles})`);
+  }
+  return {
+    brokers: ofKind('broker'),
+    commands,
+    registries: ofKind('registry'),
+    notRun: others.map(({ name }) => name),
+    notices,
+  };
+}
+
+const namesOf = (services: readonly ComposeService[]): string => services.map(({ name }) => name).join(', ');

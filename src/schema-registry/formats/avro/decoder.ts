@@ -1,0 +1,220 @@
+import { javaDouble, javaFloat } from '../../../common/base/java/numbers.ts';
+import { printDouble, printString } from '../../../common/base/text/json-values.ts';
+import { decodeUtf8Strict } from '../mismatch.ts';
+import { logicalTypeOf } from './logical-types.ts';
+import { printLogical } from './logical-values.ts';
+import type { AvroType } from './types.ts';
+
+const MAX_DEPTH = 500;
+const BOOLEANS = ['false', 'true'];
+/** Names of fields are repeated for each record, so the text can be much larger than the payload. */
+const MAX_TEXT_LENGTH = 16 * 1024 * 1024;
+
+/**
+ * Decodes a payload to JSON text. Union values are written without their type name, bytes with one character per byte
+ * as in Avro's JSON encoding, and logical types in human-readable form. Throws Error when the payload does not match
+ * the schema.
+ */
+export function decodeToJson(type: AvroType, payload: Buffer): string {
+  return new Decoder(payload, 'plain').decode(type);
+}
+
+/** The same text, but each value of a union is `[INDEX,VALUE]`, with the index of its type in the union. */
+export function decodeWithBranches(type: AvroType, payload: Buffer): string {
+  return new Decoder(payload, 'indexes').decode(type);
+}
+
+/**
+ * The JSON encoding of Avro's specification, as Java writes it: the value of a union names its type, and logical types have no effect.
+ * Confluent's tools leave out the name for a union at the top.
+ */
+export function decodeToAvroJson(type: AvroType, payload: Buffer): string {
+  // Jackson escapes each half of a surrogate pair.
+  return new Decoder(payload, 'avro')
+    .decode(type)
+    .replace(/[\ud800-\udfff]/g, (half) => printString(half).slice(1, -1));
+}
+
+type Style = 'plain' | 'indexes' | 'avro';
+
+class Decoder {
+  readonly #payload: Buffer;
+  readonly #style: Style;
+  #position = 0;
+  #text = '';
+  #depth = 0;
+  /** Some values have no bytes, and an array can claim to have any number of them. */
+  #valuesLeft: number;
+
+  constructor(payload: Buffer, style: Style) {
+    this.#payload = payload;
+    this.#style = style;
+    this.#valuesLeft = 2 * payload.length + 10_000;
+  }
+
+  decode(type: AvroType): string {
+    this.#value(type);
+    const remaining = this.#payload.length - this.#position;
+    if (remaining > 0)
+      throw new Error(`The payload does not fit the schema: it goes on after the value (bytes left: ${remaining})`);
+    return this.#text;
+  }
+
+  #value(type: AvroType): void {
+    this.#valuesLeft--;
+    if (this.#valuesLeft < 0) throw new Error('The payload claims to have more values than its bytes can hold');
+    if (this.#text.length > MAX_TEXT_LENGTH)
+      throw new Error(`The payload has more than ${MAX_TEXT_LENGTH} characters as JSON`);
+    if (this.#depth > MAX_DEPTH) throw new Error(`The payload is nested more than ${MAX_DEPTH} levels deep`);
+    this.#depth++;
+    switch (type.kind) {
+      case 'array':
+        this.#blocks('[', ']', () => this.#value(type.items));
+        break;
+      case 'map':
+        this.#blocks('{', '}', () => {
+          this.#text += `${printString(this.#string())}:`;
+          this.#value(type.values);
+        });
+        break;
+      case 'record':
+        this.#text += '{';
+        type.fields.forEach((field, index) => {
+          this.#text += `${index === 0 ? '' : ','}${printString(field.name)}:`;
+          this.#value(field.type);
+        });
+        this.#text += '}';
+        break;
+      case 'union': {
+        const branch = this.#readIndexed(type.branches, 'types in the union');
+        const isNamed = this.#style === 'avro' && branch.kind !== 'null' && this.#depth > 1;
+        if (isNamed) this.#text += `{${printString('fullName' in branch ? branch.fullName : branch.kind)}:`;
+        else if (this.#style === 'indexes') this.#text += `[${type.branches.indexOf(branch)},`;
+        this.#value(branch);
+        if (isNamed) this.#text += '}';
+        else if (this.#style === 'indexes') this.#text += ']';
+        break;
+      }
+      default:
+        this.#text += this.#scalar(type);
+    }
+    this.#depth--;
+  }
+
+  #scalar(type: Exclude<AvroType, { kind: 'array' | 'map' | 'record' | 'union' }>): string {
+    const isAvro = this.#style === 'avro';
+    const logicalType = !isAvro && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
+    switch (type.kind) {
+      case 'null':
+        return 'null';
+      case 'boolean':
+        return this.#readIndexed(BOOLEANS, 'booleans', this.#byte());
+      case 'int':
+      case 'long': {
+        const value = type.kind === 'int' ? BigInt(this.#int()) : this.#long();
+        return (logicalType && printLogical(logicalType, value)) ?? String(value);
+      }
+      case 'float': {
+        const value = this.#take(4).readFloatLE();
+        return isAvro && Number.isFinite(value) ? javaFloat(value) : printFloat(value);
+      }
+      case 'double': {
+        const value = this.#take(8).readDoubleLE();
+        return isAvro && Number.isFinite(value) ? javaDouble(value) : printDouble(value);
+      }
+      case 'enum':
+        return printString(this.#readIndexed(type.symbols, 'symbols in the enum'));
+      case 'string':
+        return printString(this.#string());
+      case 'bytes':
+      case 'fixed': {
+        const value = this.#take(type.kind === 'fixed' ? type.size : this.#length());
+        return (logicalType && printLogical(logicalType, value)) ?? printString(value.toString('latin1'));
+      }
+    }
+  }
+
+  /** Arrays and maps have blocks of items; the last one is empty. A negative count is followed by the size of the block. */
+  #blocks(open: string, close: string, readItem: () => void): void {
+    this.#text += open;
+    let isFirst = true;
+    for (let count = this.#long(); count !== 0n; count = this.#long()) {
+      if (count < 0n) this.#long();
+      for (let remaining = count < 0n ? -count : count; remaining > 0n; remaining--) {
+        if (!isFirst) this.#text += ',';
+        isFirst = false;
+        readItem();
+      }
+    }
+    this.#text += close;
+  }
+
+  #readIndexed<T>(choices: readonly T[], name: string, index = this.#int()): T {
+    const choice = choices[index];
+    if (choice === undefined)
+      throw new Error(`The payload has index ${index}, but there are ${choices.length} ${name}`);
+    return choice;
+  }
+
+  #string(): string {
+    return decodeUtf8Strict(this.#take(this.#length()));
+  }
+
+  #length(): number {
+    const length = this.#long();
+    if (length < 0n || length > this.#payload.length)
+      throw new Error(`The payload has a value with the length ${length}`);
+    return Number(length);
+  }
+
+  #int(): number {
+    const value = this.#long();
+    if (value !== BigInt.asIntN(32, value)) throw new Error(`The payload has ${value} where the schema has an int`);
+    return Number(value);
+  }
+
+  /** A zigzag varint. */
+  #long(): bigint {
+    let low = 0;
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.#byte();
+      low |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return BigInt((low >>> 1) ^ -(low & 1));
+    }
+    let value = BigInt(low);
+    for (let shift = 28n; shift < 70n; shift += 7n) {
+      const byte = this.#byte();
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n));
+    }
+    throw new Error('The payload has a number with more than 10 bytes');
+  }
+
+  #byte(): number {
+    const byte = this.#payload[this.#position];
+    if (byte === undefined) throw this.#truncatedError(this.#position + 1);
+    this.#position++;
+    return byte;
+  }
+
+  #take(size: number): Buffer {
+    const end = this.#position + size;
+    if (end > this.#payload.length) throw this.#truncatedError(end);
+    const bytes = this.#payload.subarray(this.#position, end);
+    this.#position = end;
+    return bytes;
+  }
+
+  #truncatedError(end: number): Error {
+    return new Error(`The payload ends early: it has ${this.#payload.length} bytes, ${end} are needed`);
+  }
+}
+
+/** Writes the fewest digits that still identify the 32-bit number. */
+export function printFloat(value: number): string {
+  for (let precision = 1; precision < 9 && value !== 0; precision++) {
+    const rounded = Number(value.toPrecision(precision));
+    if (Math.fround(rounded) === value) return printDouble(rounded);
+  }
+  return printDouble(value);
+}

@@ -1,0 +1,340 @@
+import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../common/base/text/json-values.ts';
+import { matchEditedItems } from '../item-pairs.ts';
+import { parseRecordJson, tryParseJson } from '../json-text.ts';
+import { type JsonPath, mismatchError, WELL_FORMED_STRING } from '../mismatch.ts';
+import { decodeWithBranches } from './decoder.ts';
+import { logicalTypeOf } from './logical-types.ts';
+import { ByteOutput } from './output.ts';
+import { EXACT_MATCH, INEXACT_MATCH, type JsonEncoding, NO_MATCH, type ScalarType, writeScalar } from './scalars.ts';
+import { type AvroType, isNamed, type RecordType, type UnionType } from './types.ts';
+
+const MAX_DEPTH = 500;
+/** Defaults can hold the defaults of other records, and a value of a union is compared with each of its types. */
+const MAX_STEPS = 5_000_000;
+
+/**
+ * Encodes the (possibly edited) output of `decodeToJson`, or Avro's standard JSON encoding. A missing field gets its
+ * default. A union value uses the branch that it names, as in `{"int":1}`, or else the best match. Ties go to the
+ * branch in `original`, otherwise to the first; but string is preferred to bytes, and a tie between records is an
+ * error. Throws Error when the text does not match the schema.
+ * @param original the payload before the edit
+ */
+export function encodeJson(
+  type: AvroType,
+  text: string,
+  original?: Buffer,
+  isAvroJson: boolean | 'unchecked' = false,
+): Buffer {
+  const value = parseRecordJson(text);
+  return new Encoder(isAvroJson === true ? 'avro' : isAvroJson || 'any').encode(
+    type,
+    value,
+    original && branchesOf(type, original),
+  );
+}
+
+/** Decodes the original payload, with each union value as `[branchIndex, value]`. */
+function branchesOf(type: AvroType, original: Buffer): Json | undefined {
+  try {
+    return tryParseJson(decodeWithBranches(type, original));
+  } catch {
+    // The payload being replaced may not match the schema.
+    return undefined;
+  }
+}
+
+class Encoder {
+  readonly #output = new ByteOutput();
+  /** Match scores of objects and arrays, which would otherwise be recomputed for each enclosing union. */
+  readonly #scoreCache = new Map<Json, Map<AvroType, number>>();
+  #stepsLeft = MAX_STEPS;
+  #encoding: JsonEncoding;
+
+  constructor(encoding: JsonEncoding) {
+    this.#encoding = encoding;
+  }
+
+  encode(type: AvroType, value: Json, original: Json | undefined): Buffer {
+    this.#write(type, value, original, undefined, 0);
+    return this.#output.finish();
+  }
+
+  #step(count = 1): void {
+    this.#stepsLeft -= count;
+    if (this.#stepsLeft < 0) throw new Error('The value is too large for the unions and defaults of its schema');
+  }
+
+  #write(type: AvroType, value: Json, original: Json | undefined, path: JsonPath | undefined, depth: number): void {
+    this.#step();
+    if (depth > MAX_DEPTH) throw new Error(`The value is nested more than ${MAX_DEPTH} levels deep`);
+    switch (type.kind) {
+      case 'array': {
+        if (!Array.isArray(value)) throw mismatchError(path, 'an array', value);
+        const originalItems = Array.isArray(original) ? this.#matchOriginalItems(type.items, value, original) : [];
+        this.#writeBlock(value, (item, name) => {
+          this.#write(type.items, item, originalItems[name], { parent: path, name }, depth + 1);
+        });
+        return;
+      }
+      case 'map': {
+        if (!(value instanceof Map)) throw mismatchError(path, 'an object', value);
+        this.#writeBlock([...value], ([name, item]) => {
+          if (!name.isWellFormed()) throw mismatchError(path, WELL_FORMED_STRING, name);
+          this.#output.text(name);
+          this.#write(type.values, item, memberOf(original, name), { parent: path, name }, depth + 1);
+        });
+        return;
+      }
+      case 'record':
+        this.#writeRecord(type, value, original, path, depth);
+        return;
+      case 'union':
+        this.#writeUnion(type, value, original, path, depth);
+        return;
+      default: {
+        const score = writeScalar(this.#output, type, value, this.#encoding);
+        if (typeof score === 'string') throw mismatchError(path, score, value);
+      }
+    }
+  }
+
+  /**
+   * An edit may move, add or remove items. A new scalar takes its neighbor's union branch; a new record must identify
+   * its own.
+   */
+  #matchOriginalItems(type: AvroType, items: readonly Json[], originalItems: readonly Json[]): (Json | undefined)[] {
+    const print = (item: Json): string => {
+      const text = printJson(item, AS_WRITTEN);
+      this.#step(text.length >> 4);
+      return text;
+    };
+    const originalTexts = originalItems.map((item) => ({
+      displayText: print(withoutBranches(type, item)),
+      fullText: print(item),
+    }));
+    return matchEditedItems(items.map(print), originalTexts).map((paired, index) => {
+      if (paired !== undefined) return originalItems[paired];
+      const item = items[index];
+      return item instanceof Map || Array.isArray(item) ? undefined : (originalItems[index] ?? originalItems.at(-1));
+    });
+  }
+
+  #writeUnion(
+    type: UnionType,
+    value: Json,
+    original: Json | undefined,
+    path: JsonPath | undefined,
+    depth: number,
+  ): void {
+    const [originalIndex, originalValue] = Array.isArray(original) ? original : [];
+    const preferred = originalIndex instanceof JsonNumber ? Number(originalIndex.text) : -1;
+    const encoding = this.#encoding;
+    let named = encoding === 'default' ? undefined : namedBranch(type, value);
+    if (named !== undefined && encoding === 'any') {
+      // The object can also be a map or record with one member of that name.
+      const matchesUnwrapped = type.branches.map((branch) => this.#score(branch, value) > NO_MATCH);
+      if (
+        matchesUnwrapped[preferred] ||
+        (matchesUnwrapped.includes(true) && this.#score(named.branch, named.value) === NO_MATCH)
+      )
+        named = undefined;
+    }
+    const index = named ? type.branches.indexOf(named.branch) : this.#chooseBranch(type, value, preferred, path);
+    const branch = type.branches[index];
+    this.#output.long(BigInt(index));
+    if (encoding === 'any' && (named?.branch.kind === 'bytes' || named?.branch.kind === 'fixed'))
+      this.#encoding = 'avro';
+    const content = named ? named.value : value;
+    if (branch) this.#write(branch, content, index === preferred ? originalValue : undefined, path, depth + 1);
+    this.#encoding = encoding;
+  }
+
+  #writeBlock<T>(items: readonly T[], write: (item: T, index: number) => void): void {
+    if (items.length > 0) this.#output.long(BigInt(items.length));
+    items.forEach(write);
+    this.#output.long(0n);
+  }
+
+  #writeRecord(
+    type: RecordType,
+    value: Json,
+    original: Json | undefined,
+    path: JsonPath | undefined,
+    depth: number,
+  ): void {
+    if (!(value instanceof Map)) throw mismatchError(path, 'an object', value);
+    this.#step(type.fields.length);
+    if (type.fields.filter(({ name }) => value.has(name)).length < value.size) {
+      const names = new Set(type.fields.map(({ name }) => name));
+      const [name = '', member] = [...value].find(([key]) => !names.has(key)) ?? [];
+      throw mismatchError({ parent: path, name }, `one of the fields ${namesOf(type.fields)}`, member);
+    }
+    for (const { name, type: fieldType, default: defaultValue } of type.fields) {
+      const member = value.get(name);
+      const fieldPath = { parent: path, name };
+      if (member !== undefined) {
+        this.#write(fieldType, member, memberOf(original, name), fieldPath, depth + 1);
+        continue;
+      }
+      if (defaultValue === undefined) throw mismatchError(fieldPath, 'a value', undefined);
+      const encoding = this.#encoding;
+      this.#encoding = 'default';
+      this.#write(fieldType, defaultValue, undefined, fieldPath, depth + 1);
+      this.#encoding = encoding;
+    }
+  }
+
+  #chooseBranch({ branches }: UnionType, value: Json, preferred: number, path: JsonPath | undefined): number {
+    const preferredBranch = branches[preferred];
+    let best = preferredBranch ? this.#score(preferredBranch, value) : NO_MATCH;
+    let found = preferred;
+    for (const [index, branch] of branches.entries()) {
+      if (best === EXACT_MATCH) break;
+      const score = this.#score(branch, value);
+      if (score > best) [best, found] = [score, index];
+    }
+    if (best > NO_MATCH) {
+      if (found === preferred || this.#encoding === 'default') return found;
+      this.#rejectAmbiguousRecord(branches, value, best, path);
+      if (!isRawBytes(branches[found])) return found;
+      const text = branches.findIndex(
+        (branch) => branch.kind === 'string' && this.#score(branch, value) === EXACT_MATCH,
+      );
+      return text < 0 ? found : text;
+    }
+    // With a single candidate branch, that branch's error is more specific.
+    const candidates = branches.filter(
+      ({ kind }) => kind === shapeOf(value) || (kind === 'record' && value instanceof Map),
+    );
+    const possible = candidates.length > 0 ? candidates : branches.filter(({ kind }) => kind !== 'null');
+    const [only, second] = possible;
+    if (only !== undefined && second === undefined) return branches.indexOf(only);
+    throw mismatchError(path, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
+  }
+
+  /** Records with the same fields are different events, so the first one would be a guess. */
+  #rejectAmbiguousRecord(branches: readonly AvroType[], value: Json, best: number, path: JsonPath | undefined): void {
+    if (!(value instanceof Map)) return;
+    const candidates = branches.filter((branch) => branch.kind === 'record' && this.#score(branch, value) === best);
+    if (candidates.length < 2) return;
+    const forms = candidates.map((branch) => `{"${describeType(branch).name}":{...}}`).join(' or ');
+    throw mismatchError(path, `several types of the union fit, so ${forms}`, value);
+  }
+
+  #score(type: AvroType, value: Json): number {
+    this.#step();
+    switch (type.kind) {
+      case 'array':
+      case 'map':
+      case 'record':
+        return typeof value === 'object' && value !== null ? this.#scoreContainer(type, value) : NO_MATCH;
+      case 'union': {
+        const named = namedBranch(type, value);
+        const first = named ? this.#score(named.branch, named.value) : NO_MATCH;
+        return type.branches.reduce((best, branch) => Math.max(best, this.#score(branch, value)), first);
+      }
+      default:
+        return this.#scoreScalar(type, value);
+    }
+  }
+
+  #scoreScalar(type: ScalarType, value: Json): number {
+    if (type.kind === 'enum') {
+      this.#step(type.symbols.length);
+      return typeof value === 'string' && type.symbols.includes(value) ? EXACT_MATCH : NO_MATCH;
+    }
+    const { length } = this.#output;
+    const score = writeScalar(this.#output, type, value, this.#encoding);
+    this.#output.length = length;
+    return typeof score === 'string' ? NO_MATCH : score;
+  }
+
+  #scoreContainer(type: Extract<AvroType, { kind: 'array' | 'map' | 'record' }>, value: Json): number {
+    const cached = this.#scoreCache.get(value)?.get(type);
+    if (cached !== undefined) return cached;
+    let score = NO_MATCH;
+    if (type.kind === 'array') {
+      if (Array.isArray(value)) score = this.#minScore(value, () => type.items);
+    } else if (value instanceof Map) {
+      if (type.kind === 'map') score = this.#minScore([...value.values()], () => type.values);
+      else score = this.#scoreRecord(type, value);
+    }
+    const scores = this.#scoreCache.get(value) ?? new Map<AvroType, number>();
+    this.#scoreCache.set(value, scores.set(type, score));
+    return score;
+  }
+
+  #scoreRecord({ fields }: RecordType, value: ReadonlyMap<string, Json>): number {
+    this.#step(fields.length);
+    const present = fields.filter(({ name }) => value.has(name));
+    const isComplete = present.length === fields.length;
+    const canBeFilled = fields.every((field) => field.default !== undefined || value.has(field.name));
+    if (present.length < value.size || !canBeFilled) return NO_MATCH;
+    const members = present.map(({ name }) => value.get(name) ?? null);
+    return Math.min(
+      isComplete ? EXACT_MATCH : INEXACT_MATCH,
+      this.#minScore(members, (index) => present[index]?.type),
+    );
+  }
+
+  #minScore(items: readonly Json[], typeAt: (index: number) => AvroType | undefined): number {
+    let worst = EXACT_MATCH;
+    for (const [index, item] of items.entries()) {
+      const type = typeAt(index);
+      worst = type ? Math.min(worst, this.#score(type, item)) : NO_MATCH;
+      if (worst === NO_MATCH) break;
+    }
+    return worst;
+  }
+}
+
+/** Reads `{"int":1}`, the value of a union in Avro's JSON encoding. A name may lack its namespace when only one type has it. */
+function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; value: Json } | undefined {
+  if (!(value instanceof Map) || value.size !== 1) return undefined;
+  const [name, member = null] = [...value][0] ?? [];
+  const short = branches.filter((type) => isNamed(type) && type.name.name === name);
+  const branch =
+    branches.find((type) => describeType(type).name === name) ?? (short.length === 1 ? short[0] : undefined);
+  return branch && { branch, value: member };
+}
+
+/** Strips the union branch indexes from a part of the original value. */
+function withoutBranches(type: AvroType, original: Json): Json {
+  if (Array.isArray(original)) {
+    if (type.kind === 'array') return original.map((item) => withoutBranches(type.items, item));
+    const [index, value = null] = original;
+    const branch = type.kind === 'union' && index instanceof JsonNumber ? type.branches[Number(index.text)] : undefined;
+    return branch ? withoutBranches(branch, value) : value;
+  }
+  if (!(original instanceof Map)) return original;
+  return new Map(
+    [...original].map(([name, member], index) => {
+      const memberType =
+        type.kind === 'map' ? type.values : type.kind === 'record' ? type.fields[index]?.type : undefined;
+      return [name, memberType ? withoutBranches(memberType, member) : member];
+    }),
+  );
+}
+
+/** True for a type that takes each character of a string as one byte. */
+function isRawBytes(type: AvroType | undefined): boolean {
+  if (type?.kind !== 'bytes' && type?.kind !== 'fixed') return false;
+  const logicalName = logicalTypeOf(type)?.name;
+  return logicalName !== 'uuid' && logicalName !== 'duration';
+}
+
+function memberOf(original: Json | undefined, name: string): Json | undefined {
+  return original instanceof Map ? original.get(name) : undefined;
+}
+
+function shapeOf(value: Json): string {
+  return Array.isArray(value) ? 'array' : value instanceof Map ? 'map' : typeof value;
+}
+
+function describeType(type: AvroType): { name: string } {
+  return { name: 'fullName' in type ? type.fullName : type.kind };
+}
+
+function namesOf(items: readonly { readonly name: string }[]): string {
+  return items.map(({ name }) => name).join(', ');
+}

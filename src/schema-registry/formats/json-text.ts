@@ -1,0 +1,47 @@
+/** Reads the JSON texts of schemas and records, within their limits. */
+
+import { attempt, messageOf } from '../../common/base/errors.ts';
+import { type JsonOptions, JsonReader } from '../../common/base/text/json-reader.ts';
+import { type Json, printString, readJson } from '../../common/base/text/json-values.ts';
+import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
+
+/** Parsing and encoding block the event loop. The web UI lets users edit values of up to 1 MB. */
+const MAX_RECORD_LENGTH = 2 * 1024 * 1024;
+
+function readAll(text: string, options?: JsonOptions, onRepeatedName?: (name: string) => void): Json {
+  const reader = new JsonReader(text, options);
+  const value = readJson(reader, onRepeatedName);
+  reader.end();
+  return value;
+}
+
+/** Reads the text of a schema. Throws {@link InvalidSchemaError}. */
+export function parseJson(text: string, options?: JsonOptions): Json {
+  try {
+    if (text.length > MAX_TEXT_LENGTH)
+      throw new Error(`it has ${text.length} characters, and ${MAX_TEXT_LENGTH} are allowed`);
+    return readAll(text, options);
+  } catch (error) {
+    throw new InvalidSchemaError(`The schema is not valid JSON: ${messageOf(error)}`);
+  }
+}
+
+/** Reads the text of a record. Throws Error, also for a name that an object has twice: readers differ in the one that they take. */
+export function parseRecordJson(text: string): Json {
+  if (text.length > MAX_RECORD_LENGTH) {
+    throw new Error(`The text has ${text.length} characters, and ${MAX_RECORD_LENGTH} are allowed`);
+  }
+  const repeated: string[] = [];
+  try {
+    const value = readAll(text, {}, (name) => repeated.push(name));
+    if (repeated[0] === undefined) return value;
+  } catch (error) {
+    throw new Error(`The text is not valid JSON: ${messageOf(error)}`);
+  }
+  throw new Error(`An object has the member ${printString(repeated[0].slice(0, 100))} twice`);
+}
+
+/** Reads JSON of any length; undefined when the text is not JSON, or is nested too deeply. */
+export function tryParseJson(text: string): Json | undefined {
+  return attempt(() => readAll(text));
+}

@@ -1,0 +1,278 @@
+/**
+ * Builds one broker's report on the consumption of some groups and topics: members, commits, fetches and deliveries.
+ * The tools merge the reports of all brokers and evaluate them.
+ */
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { STEP_MS, stepOf } from '../../../common/base/recent-values.ts';
+import { toleranceOf, UNLIMITED_TOLERANCE } from '../../../common/protocol/expected-errors.ts';
+import type { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
+import type { GroupHistory, MemberSession, PartitionOwner } from '../../group-coordinator/group-history.ts';
+import type { CommitSeries } from '../../group-coordinator/offsets/commit-series.ts';
+import { recentOffsetChanges } from '../../group-coordinator/offsets/recent-commits.ts';
+import type { NodeContext } from '../config/node-context.ts';
+import type { FaultInjector } from '../faults/fault-injector.ts';
+import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import type { ConsumerConnection } from '../listeners/fetch-history.ts';
+import type { Listeners } from '../listeners/listeners.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { MissedSubscription, MissedSubscriptions } from '../requests/missed-subscriptions.ts';
+import type { RejectionSummary } from '../requests/rejections/rejection-counter.ts';
+import type { RejectionTracker } from '../requests/rejections/rejection-tracker.ts';
+import type { ShareConsumedRange } from '../share/consumed-ranges.ts';
+import type { ShareDelivery } from '../share/share-delivery.ts';
+import { type DeliveryView, deliveriesOf, type ReplicaDeliveriesView } from './delivery-view.ts';
+
+export type { CommitSeries, DeliveryView, MemberSession, PartitionOwner, RejectionSummary, ReplicaDeliveriesView };
+
+/** End offsets are reported for the last five minutes. */
+const END_OFFSET_STEPS = 60;
+/** A share group that has completed no record in this many sampling steps counts as idle. */
+const SHARE_STEPS = 3;
+const NEW_MEMBER_WINDOW_MS = 10_000;
+const MAX_FETCH_HISTORIES = 20_000;
+
+interface BrokerComponents {
+  readonly listeners: Listeners;
+  readonly rejections: RejectionTracker;
+  readonly missedSubscriptions: MissedSubscriptions;
+  readonly replicaManager: ReplicaManager;
+  readonly groups: { readonly coordinator: GroupCoordinator };
+  readonly shareDelivery: { readonly ifBuilt: ShareDelivery | undefined };
+}
+
+export interface DiagnosticsRequest {
+  readonly groupIds: readonly string[];
+  /** The topics whose consumers are reported. */
+  readonly topics: readonly string[];
+  /** The topics whose end offset history is reported. */
+  readonly growingTopics: readonly string[];
+  /** True to include the rejected requests of all clients. */
+  readonly wantsRefusals?: boolean;
+}
+
+/** An offset at a time. All times in a report are wall-clock times. */
+export type OffsetSample = readonly [timeMs: number, offset: number];
+
+interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+interface Client {
+  readonly clientId: string;
+  readonly host: string;
+}
+
+/** The fetches of one connection from one partition; `FetchHistory` documents the fields. */
+export interface FetchHistoryView extends Client {
+  readonly nodeId: number;
+  /** The client software name (KIP-511). */
+  readonly software: string;
+  readonly readsCommitted: boolean;
+  readonly firstOffset: number;
+  readonly firstMs: number;
+  readonly offset: number;
+  readonly lastMs: number;
+  readonly sentOffset: number;
+  readonly sentFromOffset: number;
+  readonly repeatedOffset: number;
+  readonly repeatedMs: number;
+  readonly repeatCount: number;
+  readonly awaitedOffset: number;
+  readonly awaitedUntilMs: number;
+  readonly closedMs: number | null;
+}
+
+export interface CoordinatedGroup extends GroupHistory {
+  /**
+   * `moves` has the last changes of each committed offset, oldest first. `isCut` is true when earlier ones were
+   * dropped.
+   */
+  readonly commits: readonly (TopicPartition & {
+    readonly moves: readonly OffsetSample[];
+    readonly isCut: boolean;
+    /** The clients that have committed, oldest first. Brokers before release 0.5.0 do not report them. */
+    readonly series?: readonly CommitSeries[];
+  })[];
+  /** The time at which each client of a member with a closed connection has last connected to the coordinator. */
+  readonly reconnections: readonly (Client & { readonly timeMs: number })[];
+}
+
+export interface BrokerDiagnostics {
+  /** The requested groups that this broker coordinates. */
+  readonly groups: readonly CoordinatedGroup[];
+  /** The fetch history of each consumer connection and partition. */
+  readonly readings: readonly (FetchHistoryView & TopicPartition)[];
+  /** One entry for each replica of the topics on this broker. */
+  readonly deliveries: readonly ReplicaDeliveriesView[];
+  /** The members of any group that have, or have had, partitions of the topics. */
+  readonly owners: readonly PartitionOwner[];
+  /**
+   * End offset samples of the partitions that this broker leads, oldest first. Interpolate linearly between two
+   * samples.
+   */
+  readonly ends: readonly (TopicPartition & { readonly marks: readonly OffsetSample[] })[];
+  /** The partitions in which share groups have a start offset on this broker. */
+  readonly shares: readonly (TopicPartition & { readonly groupId: string; readonly hasMoved: boolean })[];
+  /** The offset ranges that the share groups have consumed on this broker, including before their last member left. */
+  readonly shareRuns: readonly (TopicPartition & ShareConsumedRange)[];
+  /** The members of any group that were assigned partitions recently. */
+  readonly newcomers: readonly MemberSession[];
+  /** The clients whose offset requests were hit by an injected fault, and the time at which its effect ends. */
+  readonly hindered: readonly (Client & { readonly untilMs: number })[];
+  readonly missedSubscriptions: readonly MissedSubscription[];
+  /**
+   * The rejected requests of the last minutes, except those that are always benign. Missing for brokers of earlier
+   * releases.
+   */
+  readonly refusals?: readonly RejectionSummary[];
+}
+
+export function collectDiagnostics(
+  context: NodeContext,
+  components: BrokerComponents,
+  faults: FaultInjector,
+  { groupIds, topics, growingTopics, wantsRefusals: includeRejections }: DiagnosticsRequest,
+): BrokerDiagnostics {
+  const nowMs = context.clock.nowMs();
+  const connections = Array.from(components.listeners.connections(), ({ info }) => info);
+  const { histories } = components.groups.coordinator.events;
+  return {
+    groups: coordinatedGroups(components, groupIds, connections),
+    readings: fetchHistoriesOf(context, topics, connections, components.listeners.closedConsumers.all),
+    deliveries: deliveriesOf(context, components.replicaManager, topics),
+    owners: topics.length === 0 ? [] : histories.ownersOf(new Set(topics)),
+    ends: endOffsetHistoryOf(context, components, growingTopics),
+    shares: sharesOf(context, components, groupIds),
+    shareRuns: (components.shareDelivery.ifBuilt?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap((range) => {
+      const topic = context.image.topicById(range.topicId)?.name;
+      return topic === undefined ? [] : { ...range, topic };
+    }),
+    newcomers: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
+    hindered: [...faults.blockedClients.values()],
+    missedSubscriptions: components.missedSubscriptions.all.filter(({ existing }) =>
+      existing.some((name) => topics.includes(name)),
+    ),
+    refusals: includeRejections
+      ? components.rejections.all().filter((summary) => toleranceOf(summary) !== UNLIMITED_TOLERANCE)
+      : [],
+  };
+}
+
+function coordinatedGroups(
+  { groups: { coordinator } }: BrokerComponents,
+  groupIds: readonly string[],
+  connections: readonly ConnectionInfo[],
+): CoordinatedGroup[] {
+  const shards = [...coordinator.runtime.activeStates];
+  return groupIds.flatMap((groupId) => {
+    const shard = shards.find(({ groups }) => groups.has(groupId));
+    if (shard === undefined) return [];
+    const { histories } = coordinator.events;
+    const history = histories.historyOf(groupId);
+    const commits = [...(shard.offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+      Array.from(slots, ([partition, slot]) => ({
+        topic,
+        partition,
+        ...recentOffsetChanges(slot),
+        series: histories.seriesOf(groupId, topic, partition),
+      })),
+    );
+    const closed = history.lives.filter(({ closedMs, end }) => closedMs !== null && end === null);
+    const clientIds = new Set(closed.map(({ clientId }) => clientId));
+    const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
+    for (const { clientId, remoteAddress: host, connectedMs: timeMs } of clientIds.size === 0 ? [] : connections) {
+      const key = `${host} ${clientId}`;
+      if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0))
+        newest.set(key, { clientId, host, timeMs });
+    }
+    return { ...history, commits, reconnections: [...newest.values()] };
+  });
+}
+
+function fetchHistoriesOf(
+  { clock, image, node }: NodeContext,
+  topics: readonly string[],
+  open: readonly ConnectionInfo[],
+  closed: readonly ConsumerConnection[],
+): BrokerDiagnostics['readings'] {
+  const found: (FetchHistoryView & TopicPartition)[] = [];
+  const toWallMs = clock.nowMs() - clock.monotonicMs();
+  const toWallClock = (monotonicMs: number): number => Math.floor(monotonicMs + toWallMs);
+  const existing = topics.flatMap((name) => image.topic(name) ?? []);
+  const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetched'], lastFetchMs: number): void => {
+    const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, fetchHistories } = consumer;
+    if (fetchHistories === undefined || existing.length === 0) return;
+    const inLastFetch = new Map<string | undefined, Set<number>>();
+    for (const { topicName, partition } of fetched) getOrInsert(inLastFetch, topicName, () => new Set()).add(partition);
+    const client = {
+      nodeId: node.nodeId,
+      clientId,
+      host,
+      software,
+      closedMs,
+      readsCommitted: fetchHistories.readsCommitted,
+    };
+    for (const { name: topic, id } of existing) {
+      for (const [partition, history] of fetchHistories.ofTopic(id)) {
+        if (found.length === MAX_FETCH_HISTORIES) return;
+        const lastMs = toWallClock(inLastFetch.get(topic)?.has(partition) ? lastFetchMs : history.lastMs);
+        const times = {
+          firstMs: toWallClock(history.firstMs),
+          lastMs,
+          repeatedMs: toWallClock(history.repeatedMs),
+          awaitedUntilMs: toWallClock(history.awaitedUntilMs),
+        };
+        found.push({ topic, partition, ...client, ...history, ...times });
+      }
+    }
+  };
+  for (const info of open) add(info, info.fetched, info.lastFetchMs);
+  for (const consumer of closed) add(consumer, [], 0);
+  return found;
+}
+
+function endOffsetHistoryOf(
+  { clock, image }: NodeContext,
+  { replicaManager }: BrokerComponents,
+  topics: readonly string[],
+) {
+  const { recent } = replicaManager;
+  const nowMs = clock.nowMs();
+  const leaders = topics.flatMap((topic) =>
+    (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
+      const replica = replicaManager.get(topic, partition);
+      return replica?.isLeader ? replica : [];
+    }),
+  );
+  if (leaders.length === 0) return [];
+  const firstStep = Math.max(stepOf(nowMs) - END_OFFSET_STEPS, recent.offsets.firstKnownStep, stepOf(recent.startMs));
+  const timeOf = (index: number): number => Math.min(nowMs, Math.max(recent.startMs, (firstStep + index) * STEP_MS));
+  const selected = new Set(leaders.map(({ recentOffsets }) => recentOffsets));
+  const series = recent.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
+  return leaders.map(({ topic, partition, recentOffsets }) => {
+    const all = [...(series.get(recentOffsets)?.[1] ?? []), recentOffsets.endOffset];
+    const samples = all.flatMap((end, i): OffsetSample[] =>
+      end === all[i - 1] && end === all[i + 1] ? [] : [[timeOf(i), end]],
+    );
+    return { topic, partition, marks: samples };
+  });
+}
+
+function sharesOf({ clock, image }: NodeContext, components: BrokerComponents, groupIds: readonly string[]) {
+  const step = stepOf(clock.nowMs());
+  return groupIds.flatMap((groupId) => {
+    const loaded =
+      components.shareDelivery.ifBuilt?.leadersOf(groupId).filter(({ share }) => share !== undefined) ?? [];
+    if (loaded.length === 0) return [];
+    const moved = components.replicaManager.recent.shares.read(
+      step - SHARE_STEPS,
+      step,
+      (it) => it.groupId === groupId,
+    );
+    const names = new Set(Array.from(moved.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
+    return loaded.map(({ partition: { topic, partition } }) => {
+      return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
+    });
+  });
+}

@@ -1,0 +1,455 @@
+import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import { classifyClient } from '../../../common/base/client-ids.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
+import type { FetchRequest, fetchResponse } from '../../../common/protocol/messages/01-fetch.ts';
+import type { ReadResult } from '../../log/partition-log-types.ts';
+import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/fetch-history.ts';
+import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
+import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
+import { recordCountOf } from '../partitions/recent-traffic.ts';
+import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
+import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
+import type { FetchContext, Fetcher, FetchPartitionResult } from '../requests/fetch-session.ts';
+import type { Reply } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
+import type { BrokerServices } from '../requests/services.ts';
+import { currentLeaderOf, LeaderHints } from './current-leader.ts';
+import { DelayedFetch } from './delayed-fetch.ts';
+import {
+  errorResult,
+  type FetchResult,
+  groupByTopic,
+  missingPartitionResult,
+  preferredReplicaResult,
+  recordsSizeOf,
+  unknownIdsFirst,
+} from './fetch-results.ts';
+
+const CONSUMER = -1;
+const READ_COMMITTED = 1;
+const FIRST_VERSION_WITH_FOLLOWER_FETCH = 11;
+const FIRST_VERSION_WITH_TOPIC_IDS = 13;
+const FIRST_VERSION_WITH_REPLICA_STATE = 15;
+const FIRST_VERSION_WITH_LEADER = 16;
+const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
+/** A larger response may be deferred to a later event loop iteration. */
+const LARGE_BYTES = 64 * 1024;
+/** The maximum response size while other requests are queued for a time slice. */
+export const MAX_BYTES_PER_SLICE = 1024 * 1024;
+
+export type FetchServices = Pick<
+  BrokerServices,
+  'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch' | 'leniencies'
+> & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'scheduler'> };
+
+/** Serves one Fetch request: reads, waits if there is too little data, reads again, responds. */
+export class FetchCall {
+  readonly #services: FetchServices;
+  readonly #request: FetchRequest;
+  readonly #context: RequestContext;
+  readonly #reply: Reply<typeof fetchResponse.fields>;
+  readonly #session: FetchContext<FetchResult>;
+  readonly #replicaId: number;
+  readonly #replicaEpoch: number;
+  readonly #isolation: FetchIsolation;
+  readonly #mustLead: boolean;
+  /** Undefined for a follower, and for ottla's own clients. */
+  readonly #fetchHistories: FetchHistories | undefined;
+  readonly #leaders = new LeaderHints();
+  /**
+   * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
+   * validation.
+   */
+  readonly #existing: FetchPartition[] = [];
+  readonly #erroneous: FetchResult[] = [];
+  #isInOrder = true;
+  #waiting: { readonly delayedFetch: DelayedFetch; watch(key: object): void } | undefined;
+
+  constructor(
+    services: FetchServices,
+    request: FetchRequest,
+    context: RequestContext,
+    reply: Reply<typeof fetchResponse.fields>,
+  ) {
+    this.#services = services;
+    this.#request = request;
+    this.#context = context;
+    this.#reply = reply;
+    const hasReplicaState = context.apiVersion >= FIRST_VERSION_WITH_REPLICA_STATE;
+    this.#replicaId = hasReplicaState ? request.replicaState.replicaId : request.replicaId;
+    this.#replicaEpoch = hasReplicaState ? request.replicaState.replicaEpoch : -1;
+    this.#isolation = this.#isFollower
+      ? 'logEnd'
+      : request.isolationLevel === READ_COMMITTED
+        ? 'lastStableOffset'
+        : 'highWatermark';
+    if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
+    this.#fetchHistories = this.#isFollower
+      ? undefined
+      : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
+    this.#mustLead =
+      this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
+    this.#session = services.fetch.sessions.newContext<FetchResult>(
+      request,
+      {
+        apiVersion: context.apiVersion,
+        isFollower: this.#isFollower,
+        fingerprint: this.#fingerprint(),
+        idleSetFor: (result) => this.#idleSetFor(result),
+      },
+      (id) => services.image.topicById(id)?.name,
+    );
+  }
+
+  #fingerprint(): Fetcher['fingerprint'] {
+    const { connection, apiVersion, faultOf } = this.#context;
+    if (faultOf !== undefined) return undefined;
+    const { admissionEpoch } = this.#services.replicaManager;
+    const { rackId } = this.#request;
+    return [connection.id, apiVersion, this.#replicaId, this.#replicaEpoch, this.#isolation, rackId, admissionEpoch];
+  }
+
+  // A response that the client does not read must not use up the memory of other connections.
+  get #limitBytes(): number {
+    const { listeners, config } = this.#services;
+    const limitBytes = Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), listeners.memory.shareBytes);
+    const { meter } = this.#context;
+    return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
+  }
+
+  // A large response must not delay queued requests.
+  get #maxBytes(): number {
+    return this.#services.listeners.scheduler.hasQueuedTasks
+      ? Math.min(this.#limitBytes, MAX_BYTES_PER_SLICE)
+      : this.#limitBytes;
+  }
+
+  // This limit does not shrink while requests are queued: a thousand long polls would then complete at once.
+  get #minBytes(): number {
+    return Math.min(this.#request.minBytes, this.#limitBytes);
+  }
+
+  get #isFollower(): boolean {
+    return this.#replicaId >= 0;
+  }
+
+  run(): void {
+    if (this.#session.error !== undefined) {
+      this.#reply({ errorCode: ErrorCode[this.#session.error] });
+      return;
+    }
+    const isUnauthorizedFollower = this.#isFollower && !this.#context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
+    const { partitions, active } = this.#session;
+    for (const requested of active) {
+      const errorCode = isUnauthorizedFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
+      requested.isRejected = errorCode !== ErrorCode.NONE;
+      if (requested.isRejected) this.#erroneous.push(missingPartitionResult(requested, errorCode));
+      else this.#existing.push(requested);
+    }
+    if (!this.#isFollower && this.#erroneous.length > 1) this.#erroneous.sort(unknownIdsFirst);
+    this.#context.connection.fetched = partitions.size <= MAX_TRACKED_PARTITIONS ? partitions : [];
+    if (this.#erroneous.length === partitions.size) {
+      this.#respond([]);
+      return;
+    }
+    if (active.length < partitions.size) partitions.onWake = (requested) => this.#onWake(requested);
+    const { scheduler } = this.#services.listeners;
+    if (scheduler.isBudgetExhausted && this.#delayedFetch(LARGE_BYTES).canComplete())
+      scheduler.enqueue(() => this.#serveLater());
+    else this.#serve();
+  }
+
+  #check({ topicName, partition }: FetchPartition): number {
+    if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+    const mayRead = this.#isFollower || this.#context.access.authorize('READ', 'TOPIC', topicName);
+    if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    if (!this.#services.replicaManager.exists(topicName, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    return this.#context.faultOf?.(topicName, partition) ?? ErrorCode.NONE;
+  }
+
+  #serveLater(): void {
+    if (!this.#context.link.isConnected()) return;
+    try {
+      this.#serve();
+    } catch (error) {
+      this.#reply.fail(error);
+    }
+  }
+
+  #serve(): void {
+    const countsBytes = this.#request.maxWaitMs > 0 && this.#minBytes > 1;
+    const delayedFetch = countsBytes ? this.#delayedFetch(this.#minBytes) : undefined;
+    // The first pass only checks the partitions when there is too little data. It reads no records then.
+    const onlyChecks = delayedFetch?.canComplete() === false;
+    const results = this.#readAll(true, onlyChecks);
+    const canComplete = (delayedFetch !== undefined && !onlyChecks) || this.#canComplete(results);
+    if (!canComplete) this.#wait(delayedFetch ?? this.#delayedFetch(this.#minBytes));
+    else this.#respond(onlyChecks ? this.#readAll(false) : results);
+  }
+
+  #canComplete(results: readonly FetchResult[]): boolean {
+    if (this.#request.maxWaitMs <= 0) return true;
+    let sizeBytes = 0;
+    for (const result of results) {
+      if (result.errorCode !== 0 || result.hasDivergingEpoch || result.preferredReadReplica >= 0) return true;
+      sizeBytes += result.recordsSizeBytes;
+    }
+    return sizeBytes >= this.#minBytes;
+  }
+
+  #delayedFetch(minBytes: number): DelayedFetch {
+    const { replicaManager } = this.#services;
+    const delayedFetch = new DelayedFetch({
+      isolation: this.#isolation,
+      minBytes,
+      mustLead: this.#mustLead,
+      isFollower: this.#isFollower,
+      isThrottled: (partition) => this.#isThrottled(partition),
+      isDeleted: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
+    });
+    for (const requested of this.#existing) {
+      const found = replicaManager.get(requested.topicName ?? '', requested.partition);
+      if (found !== undefined) delayedFetch.watch(found, requested);
+    }
+    return delayedFetch;
+  }
+
+  #wait(delayedFetch: DelayedFetch): void {
+    const { replicaManager, fetch } = this.#services;
+    const { maxWaitMs } = this.#request;
+    this.#context.meter?.pause();
+    const watch = replicaManager.purgatory.waitOrComplete(
+      {
+        isClientFetch: !this.#isFollower,
+        isReady: (touched) => touched === this || delayedFetch.canComplete(touched),
+        complete: () => this.#respond(this.#readAll(false)),
+      },
+      [this, ...delayedFetch.keys],
+      this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
+      this.#context.link,
+    );
+    if (watch !== undefined) this.#waiting = { delayedFetch, watch };
+  }
+
+  // An idle partition has changed and joins the waiting fetch. The validation from before it went idle still holds.
+  #onWake(requested: FetchPartition): void {
+    this.#existing.push(requested);
+    this.#isInOrder = false;
+    if (this.#waiting === undefined) return;
+    const { replicaManager } = this.#services;
+    const partition = replicaManager.get(requested.topicName ?? '', requested.partition);
+    if (partition !== undefined) {
+      this.#waiting.delayedFetch.watch(partition, requested);
+      this.#waiting.watch(partition);
+    }
+    // A replica that is gone ends the wait.
+    replicaManager.purgatory.touch(partition ?? this);
+  }
+
+  #partitionOf(requested: FetchPartition): Partition {
+    return this.#services.replicaManager.getOrThrow(requested.topicName ?? '', requested.partition);
+  }
+
+  #readAll(updatesFollower: boolean, onlyChecks = false): FetchResult[] {
+    this.#context.meter?.resume();
+    let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
+    let minOneMessage = !onlyChecks;
+    if (!this.#isInOrder) this.#existing.sort(byRank);
+    return this.#existing.map((requested) => {
+      const result = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);
+      if (result.recordsSizeBytes > 0) minOneMessage = false;
+      bytesLeft = Math.max(0, bytesLeft - result.recordsSizeBytes);
+      return result;
+    });
+  }
+
+  #read(requested: FetchPartition, bytesLeft: number, minOneMessage: boolean, updatesFollower: boolean): FetchResult {
+    try {
+      const partition = this.#partitionOf(requested);
+      const usesTopicId = requested.topicName !== undefined && this.#context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+      if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
+      partition.logFor(requested.currentLeaderEpoch, this.#mustLead);
+      const preferred = this.#preferredReplica(partition, requested.fetchOffset);
+      if (preferred !== undefined) return preferredReplicaResult(requested, partition, preferred, this.#fetchHistories);
+      const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
+      const isThrottled = this.#isThrottled(partition);
+      const limit = isThrottled ? 0 : Math.min(maxBytes, bytesLeft);
+      const follower = this.#isFollower
+        ? partition.followerOrThrow(this.#replicaId, requested.currentLeaderEpoch >= 0)
+        : undefined;
+      const { allocate } = this.#services.listeners.memory.buffers;
+      const read = partition.read(
+        fetchOffset,
+        lastFetchedEpoch,
+        this.#isolation,
+        limit,
+        minOneMessage && !isThrottled,
+        allocate,
+        !this.#services.leniencies.has('whole-batches'),
+      );
+      if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
+        partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
+      }
+      if (updatesFollower && this.#fetchHistories !== undefined) {
+        this.#fetchHistories.recordFetch(
+          partition.topicId,
+          partition.partition,
+          fetchOffset,
+          this.#context.receivedAtMs,
+        );
+        partition.deliveries.recordFetch(this.#fetchHistories.recipient, fetchOffset);
+      }
+      return this.#toResult(requested, partition, read);
+    } catch (error) {
+      return this.#failure(requested, error);
+    }
+  }
+
+  // Replicas in the ISR are never throttled: they would drop out of it (KIP-73).
+  #isThrottled(partition: Partition): boolean {
+    if (!this.#isFollower) return false;
+    const { leaderQuota } = this.#services.replicaManager.replication;
+    if (!leaderQuota.isThrottled(partition.topic, partition.partition) || !leaderQuota.isExceeded) return false;
+    return !partition.isr.includes(this.#replicaId);
+  }
+
+  #preferredReplica(partition: Partition, fetchOffset: number): number | undefined {
+    const { replicaManager, cluster, nodeId, clock } = this.#services;
+    const { selector } = replicaManager.replication;
+    const { leadership } = partition;
+    if (selector === undefined || leadership === undefined || this.#isFollower) return undefined;
+    if (this.#context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH) return undefined;
+    return preferredReadReplica(selector, leadership, partition.log.logEndOffset, {
+      leaderId: nodeId,
+      rackId: this.#request.rackId,
+      fetchOffset,
+      nowMs: clock.nowMs(),
+      reachable: (id) => cluster.aliveBroker(id, this.#context),
+    });
+  }
+
+  #toResult(requested: FetchPartition, partition: Partition, read: PartitionRead): FetchResult {
+    const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
+    const records = read.records;
+    const sizeBytes = records?.sizeBytes ?? 0;
+    const chunks = records?.chunks ?? [];
+    return {
+      request: requested,
+      chunks,
+      nextOffset: records?.nextOffset ?? requested.fetchOffset,
+      errorCode: 0,
+      highWatermark,
+      logStartOffset,
+      recordsSizeBytes: sizeBytes,
+      preferredReadReplica: -1,
+      hasDivergingEpoch: divergingEpoch !== undefined,
+      response: {
+        partitionIndex: requested.partition,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        divergingEpoch:
+          divergingEpoch === undefined
+            ? undefined
+            : { epoch: divergingEpoch.leaderEpoch, endOffset: divergingEpoch.endOffset },
+        abortedTransactions: this.#abortedTransactions(partition, requested.fetchOffset, records),
+        records: sizeBytes === 0 ? EMPTY_BUFFER : chunks,
+      },
+    };
+  }
+
+  #idleSetFor({ request, highWatermark, logStartOffset }: FetchPartitionResult): IdleFetchSet | undefined {
+    const { topicName, fetchOffset, followerLogStartOffset } = request;
+    const partition = this.#services.replicaManager.get(topicName ?? '', request.partition);
+    // A follower's fetch can advance high watermarks after they were read for its response.
+    if (partition?.log.highWatermark !== highWatermark || partition.log.logStartOffset !== logStartOffset)
+      return undefined;
+    if (this.#isFollower) {
+      return partition.leadership?.idleSetFor(this.#replicaId, fetchOffset, followerLogStartOffset, this.#replicaEpoch);
+    }
+    // The preferred replica depends on follower progress, which does not wake idle partitions.
+    const maySelect = this.#request.rackId !== '' && this.#services.replicaManager.replication.selector !== undefined;
+    if (maySelect && partition.isLeader) return undefined;
+    const isCaughtUp = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= highWatermark;
+    return isCaughtUp ? partition.idleConsumerFetches : undefined;
+  }
+
+  #abortedTransactions(partition: Partition, fetchOffset: number, records: ReadResult | undefined) {
+    if (this.#isolation !== 'lastStableOffset') return null;
+    if (records === undefined || records.sizeBytes === 0) return [];
+    // A consumer would wait in vain for an abort marker in a gap before the records.
+    return partition.log.abortedTransactions(Math.max(fetchOffset, records.baseOffset), records.nextOffset);
+  }
+
+  #failure(requested: FetchPartition, error: unknown): FetchResult {
+    const { apiVersion } = this.#context;
+    let code = errorCodeOf(error);
+    if (!(error instanceof KafkaError)) {
+      const partition = this.#services.replicaManager.get(requested.topicName ?? '', requested.partition);
+      if (partition !== undefined) partition.traffic.failedReads++;
+      this.#services.logger.error(`reading ${requested.topicName}-${requested.partition} failed`, error);
+    }
+    // Old clients do not know KAFKA_STORAGE_ERROR and would not retry.
+    if (code === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < FIRST_VERSION_WITH_STORAGE_ERROR) {
+      code = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    }
+    const namesLeader = code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH;
+    if (apiVersion < FIRST_VERSION_WITH_LEADER || !namesLeader) return errorResult(requested, code);
+    const leader = currentLeaderOf(this.#services, this.#context, requested.topicName ?? '', requested.partition);
+    this.#leaders.add(leader);
+    return errorResult(requested, code, { leaderId: leader.leaderId, leaderEpoch: leader.leaderEpoch });
+  }
+
+  #countReplicated(results: readonly FetchResult[]): void {
+    const { leaderQuota } = this.#services.replicaManager.replication;
+    for (const { request, recordsSizeBytes } of results) {
+      if (recordsSizeBytes > 0 && leaderQuota.isThrottled(request.topicName ?? '', request.partition)) {
+        leaderQuota.record(recordsSizeBytes);
+      }
+    }
+  }
+
+  #countConsumed(results: readonly FetchResult[]): void {
+    const { replicaManager, clock } = this.#services;
+    for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of results) {
+      if (recordsSizeBytes === 0) continue;
+      const partition = replicaManager.get(request.topicName ?? '', request.partition);
+      if (partition === undefined) continue;
+      partition.traffic.bytesOut += recordsSizeBytes;
+      const nowMs = clock.monotonicMs();
+      this.#fetchHistories?.find(partition.topicId, partition.partition)?.recordResponse(nextOffset, nowMs);
+      if (this.#fetchHistories)
+        partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset, nowMs);
+      // Fetches by ottla's web UI and tools do not count as application traffic.
+      if (classifyClient(this.#context.clientId) !== 'internal')
+        partition.recordConsumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
+    }
+  }
+
+  // The results are not recorded in the session, so the next response includes them. A new session is not created.
+  #respondThrottled(results: readonly FetchResult[]): void {
+    const { buffers } = this.#services.listeners.memory;
+    for (const { chunks } of results) for (const chunk of chunks) buffers.release(chunk);
+    const session = this.#request.sessionEpoch > 0 ? this.#session.respond([]) : undefined;
+    this.#reply({ errorCode: ErrorCode[session?.error ?? 'NONE'], sessionId: session?.sessionId ?? 0 });
+  }
+
+  #respond(results: readonly FetchResult[]): void {
+    const { meter } = this.#context;
+    if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(results))) {
+      this.#respondThrottled(results);
+      return;
+    }
+    const all = this.#erroneous.length === 0 ? results : [...results, ...this.#erroneous];
+    const { error, sessionId, results: toSend } = this.#session.respond(all);
+    if (this.#isFollower) this.#countReplicated(toSend);
+    else this.#countConsumed(toSend);
+    this.#reply({
+      errorCode: error === undefined ? 0 : ErrorCode[error],
+      sessionId,
+      responses: groupByTopic(toSend),
+      nodeEndpoints: this.#isFollower ? undefined : this.#leaders.endpoints,
+    });
+  }
+}

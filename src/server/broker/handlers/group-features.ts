@@ -1,0 +1,18 @@
+/** Each function throws UNSUPPORTED_VERSION while its kind of group is turned off. */
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION } from '../../../common/configs/features.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+/** Consumer groups (KIP-848) need the cluster's feature and this broker's configuration. */
+export const requireConsumerGroups = requirement(GROUP_VERSION, 'consumer');
+/** Streams groups (KIP-1071) need both, too. */
+export const requireStreamsGroups = requirement(STREAMS_VERSION, 'streams');
+/** Share groups (KIP-932) need only the feature. */
+export const requireShareGroups = requirement(SHARE_VERSION);
+
+function requirement(feature: string, protocol?: string) {
+  return ({ image, config }: BrokerServices): void => {
+    const isListed = protocol === undefined || config.list('group.coordinator.rebalance.protocols').includes(protocol);
+    if (image.featureLevel(feature) < 1 || !isListed) throw new KafkaError('UNSUPPORTED_VERSION');
+  };
+}

@@ -1,0 +1,61 @@
+import { isOttlaClient } from '../../../common/base/client-ids.ts';
+import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.ts';
+import type { MetadataResponseInput } from '../../../common/protocol/messages/03-metadata.ts';
+import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import { MAX_APPLICATION_TOPICS } from '../requests/rejections/rejection-tracker.ts';
+import type { RequestContext } from '../requests/request-context.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+/** Records advertised addresses that the client probably cannot reach. */
+export function recordAddressProblems(
+  services: BrokerServices,
+  context: RequestContext,
+  response: MetadataResponseInput,
+): void {
+  const { topics } = response;
+  if (!topics || topics.length === 0 || topics.length > MAX_APPLICATION_TOPICS || isOttlaClient(context.clientId))
+    return;
+  let leadsAll = true;
+  let leadsAny = false;
+  for (const { errorCode = 0, partitions = [] } of topics) {
+    leadsAll &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
+    leadsAny ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
+  }
+  // A client that needs a partition of this broker must connect to the address in this response.
+  const advertised = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
+  if (leadsAny && advertised !== undefined) checkAdvertisedAddress(services, context, advertised, leadsAll);
+}
+
+/** @param mustConnect true when the client can do nothing without a connection to this address */
+export function checkAdvertisedAddress(
+  { listeners: { problems } }: BrokerServices,
+  { connection, clientId }: RequestContext,
+  advertised: { readonly host?: string | undefined; readonly port?: number | undefined },
+  mustConnect: boolean,
+): void {
+  const { host = '', port = 0 } = advertised;
+  if (connection.isPastBootstrap || isSameAddress(host, port, connection)) return;
+  const { remoteAddress, localAddress, localPort } = connection;
+  const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
+  // The doctor can try the address for a client on this machine. From another machine, a loopback address is surely wrong.
+  const isUncertain = !isOnThisMachine && !isLoopback(host);
+  if (isUncertain && !mustConnect) return;
+  const describe = (): string =>
+    `fetches metadata but never connects to the broker: it probably cannot reach the advertised address ${host}:${port}`;
+  problems.record('unreachable-address', connection, clientId, describe, {
+    isUncertain,
+    isAddressLocal: !isOnThisMachine && isLoopback(host) && port === localPort,
+    ...(isOnThisMachine && { advertisedToLocalClient: { host, port } }),
+  });
+}
+
+const isLoopback = (host: string): boolean => /^(?:localhost|::1|127\..*)$/i.test(host);
+
+/**
+ * True when the client is connected to the advertised address. Port forwarding can cause a false positive, which the
+ * broker cannot detect.
+ */
+function isSameAddress(host: string, port: number, { localAddress, localPort, listener }: ConnectionInfo): boolean {
+  if (listener.name === CONTAINER_LISTENER) return port === localPort;
+  return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback(localAddress)));
+}

@@ -1,0 +1,258 @@
+import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import { scheduleMicrotask } from '../../../common/base/clock.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError, withoutStackTraces } from '../../../common/base/kafka-error.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
+import type { ShareFetchRequest, shareFetchResponse } from '../../../common/protocol/messages/78-share-fetch.ts';
+import type { AcquiredRecords } from '../../share/partition/acquisition.ts';
+import { sizeOf } from '../../share/partition/window.ts';
+import type { DelayedOperation } from '../partitions/purgatory.ts';
+import type { Reply } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
+import type { BrokerServices } from '../requests/services.ts';
+import type { DeliveredRecords, ShareLeader } from '../share/share-leader.ts';
+import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts';
+import { LeaderHints } from './current-leader.ts';
+import { MAX_BYTES_PER_SLICE } from './fetch-call.ts';
+import { type AcknowledgeResult, type ByPartition, leaderAfterError } from './share-acknowledgements.ts';
+
+export interface ShareFetchOptions {
+  readonly services: BrokerServices;
+  readonly request: ShareFetchRequest;
+  readonly context: RequestContext;
+  readonly reply: Reply<typeof shareFetchResponse.fields>;
+  readonly groupId: string;
+  readonly session: ShareSession;
+}
+
+interface PartitionResponse {
+  readonly partitionIndex: number;
+  errorCode: number;
+  acknowledgeErrorCode: number;
+  acknowledgeErrorMessage: string | null;
+  currentLeader: { leaderId: number; leaderEpoch: number } | undefined;
+  records: Buffer;
+  acquiredRecords: readonly AcquiredRecords[];
+}
+
+interface Source {
+  readonly entry: SessionPartition;
+  readonly leader: ShareLeader;
+  /** The available bytes at the last check. */
+  sizeBytes: number;
+}
+
+const BATCH_OPTIMIZED = 0;
+const RECORD_LIMIT = 1;
+
+/**
+ * Serves one ShareFetch request after its acknowledgements are written: waits for records, acquires them, responds.
+ * Acquiring and responding are one step, so a disconnected member gets no locks, and no records are buffered outside
+ * the network memory limit.
+ */
+export class ShareFetchCall implements DelayedOperation {
+  readonly isClientFetch = true;
+  readonly #options: ShareFetchOptions;
+  readonly #nextEpoch: number;
+  readonly #sources: Source[] = [];
+  readonly #responses: ByPartition<PartitionResponse> = new Map();
+  readonly #hints = new LeaderHints();
+  /** The sources by the keys under which the request waits. */
+  readonly #watched = new Map<object, Source>();
+  #minBytes = 0;
+  #availableBytes = 0;
+  #loadsAll = false;
+
+  constructor(options: ShareFetchOptions) {
+    this.#options = options;
+    this.#nextEpoch = options.session.epoch;
+  }
+
+  get #limitBytes(): number {
+    const { request, services, context } = this.#options;
+    const maxBytes = Math.min(request.maxBytes, context.meter?.maxFetchBytes ?? request.maxBytes);
+    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.shareBytes);
+  }
+
+  runAfter(acknowledged: ByPartition<AcknowledgeResult>): void {
+    for (const [topicId, partitions] of acknowledged) {
+      for (const [partition, { errorCode, errorMessage }] of partitions) {
+        const response = this.#responseOf(topicId, partition);
+        response.acknowledgeErrorCode = errorCode;
+        response.acknowledgeErrorMessage = errorMessage;
+      }
+    }
+    // The purgatory goes first: members that already wait get the in-flight capacity and the records that were just
+    // released.
+    scheduleMicrotask(() => this.run());
+  }
+
+  run(): void {
+    const { services, reply } = this.#options;
+    const start = (): void => {
+      try {
+        withoutStackTraces(() => this.#start());
+      } catch (error) {
+        reply.fail(error);
+      }
+    };
+    if (services.listeners.scheduler.isBudgetExhausted) services.listeners.scheduler.enqueue(start);
+    else start();
+  }
+
+  #start(): void {
+    const { services, request, context, session } = this.#options;
+    if (request.shareSessionEpoch === FINAL_EPOCH) session.close();
+    if (session.isOpen && !request.isRenewAck && context.link.isConnected()) this.#findSources();
+    const waitedMs = services.clock.monotonicMs() - context.receivedAtMs;
+    const waitMs = Math.ceil(Math.min(request.maxWaitMs, services.fetch.maxFetchWaitMs) - waitedMs);
+    this.#minBytes = Math.min(request.minBytes, this.#limitBytes);
+    this.#loadsAll = this.#sources.every(({ leader }) => leader.share === undefined);
+    if (this.#sources.length === 0 || this.isReady()) this.complete();
+    else {
+      for (const source of this.#sources) this.#watched.set(source.leader, source).set(source.leader.partition, source);
+      const keys = [session, ...this.#watched.keys()];
+      services.replicaManager.purgatory.waitOrComplete(this, keys, waitMs, context.link);
+    }
+  }
+
+  #findSources(): void {
+    const { services, request, context, session, groupId } = this.#options;
+    const { shareAcquireMode: mode, maxRecords, maxBytes } = request;
+    // Kafka has no better error for it (ShareAcquireMode.forId).
+    if (mode !== BATCH_OPTIMIZED && mode !== RECORD_LIMIT) throw new KafkaError('UNKNOWN_SERVER_ERROR');
+    for (const entry of session.partitions) {
+      const { topicId, topicName, partition: index } = entry;
+      const fault = context.faultOf?.(topicName ?? '', index);
+      try {
+        if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
+        else if (fault !== undefined) this.#report(entry, fault);
+        else if (!context.access.authorize('READ', 'TOPIC', topicName))
+          this.#report(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+        else if (services.image.topicById(topicId)?.partitions[index] === undefined) {
+          this.#report(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+        } else if (maxRecords !== 0 && maxBytes > 0) {
+          const partition = services.replicaManager.getOrThrow(topicName, index);
+          this.#sources.push({ entry, leader: services.share.delivery.findOrLoad(groupId, partition), sizeBytes: 0 });
+        }
+      } catch (error) {
+        this.#fail(entry, error);
+      }
+    }
+  }
+
+  isReady(touched?: object): boolean {
+    if (!this.#options.session.isOpen) return true;
+    const changed = touched && this.#watched.get(touched);
+    if (changed !== undefined && !this.#check(changed)) return false;
+    // Other members may have taken records that were counted before.
+    this.#availableBytes = 0;
+    for (const source of this.#sources) source.sizeBytes = 0;
+    return this.#sources.some((source) => this.#check(source));
+  }
+
+  /**
+   * Counts the bytes of a source; true when the wait is over. A failed load does not end it, because clients would
+   * retry at once.
+   */
+  #check(source: Source): boolean {
+    const { leader } = source;
+    if (!leader.partition.isLeader) return true;
+    try {
+      const sizeBytes = leader.availableBytes(this.#minBytes);
+      this.#availableBytes += sizeBytes - source.sizeBytes;
+      source.sizeBytes = sizeBytes;
+      return this.#availableBytes >= this.#minBytes && leader.fetchOffset() !== undefined;
+    } catch {
+      // The read meets the same error and reports it.
+      return true;
+    }
+  }
+
+  complete(): void {
+    const { services, session, groupId, reply, context } = this.#options;
+    context.meter?.resume();
+    // The member may have sent another request on another connection.
+    const isSuperseded = session.epoch !== this.#nextEpoch;
+    // Kafka locks the records first, and drops them from a response that is above the quota. They would stay locked and
+    // lose a delivery attempt. Here the records are delivered, and the next request has to pause.
+    const mayFetch = context.meter?.mayFetch(0) ?? true;
+    if (session.isOpen && !isSuperseded && mayFetch) this.#deliver();
+    reply({
+      errorCode: isSuperseded ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
+      acquisitionLockTimeoutMs: services.share.delivery.settings(groupId).lockDurationMs,
+      responses: [...this.#responses].map(([topicId, responses]) => ({ topicId, partitions: [...responses.values()] })),
+      nodeEndpoints: this.#hints.endpoints,
+    });
+  }
+
+  #deliver(): void {
+    const { services, request, session } = this.#options;
+    const { maxRecords, batchSize, shareAcquireMode } = request;
+    const demand = {
+      memberId: session.memberId,
+      maxRecords,
+      batchSize,
+      isRecordLimit: shareAcquireMode === RECORD_LIMIT,
+    };
+    const maxBytes = services.listeners.scheduler.hasQueuedTasks
+      ? Math.min(this.#limitBytes, MAX_BYTES_PER_SLICE)
+      : this.#limitBytes;
+    let sizeBytes = 0;
+    for (const { entry, leader } of this.#sources) {
+      if (leader.error !== undefined) this.#fail(entry, leader.error);
+      if (leader.fetchOffset() === undefined) continue;
+      try {
+        const mayRead = demand.maxRecords > 0 && sizeBytes < maxBytes && leader.availableBytes(1) > 0;
+        const delivered = mayRead ? leader.deliver(demand, maxBytes - sizeBytes, sizeBytes === 0) : undefined;
+        this.#report(entry, ErrorCode.NONE, delivered);
+        if (delivered === undefined) continue;
+        session.markServed(entry);
+        sizeBytes += delivered.records.length;
+        for (const range of delivered.acquiredRecords) demand.maxRecords -= sizeOf(range);
+        // Kafka responds with the partition that is loaded first. librdkafka's test 0179 relies on it.
+        if (this.#loadsAll && sizeBytes >= this.#minBytes) demand.maxRecords = 0;
+      } catch (error) {
+        this.#fail(entry, error);
+      }
+    }
+  }
+
+  #fail(entry: SessionPartition, error: unknown): void {
+    if (!(error instanceof KafkaError)) {
+      this.#options.services.logger.error(`reading ${entry.topicName}-${entry.partition} failed`, error);
+    }
+    this.#report(entry, errorCodeOf(error));
+  }
+
+  /** Adds a partition to the response, unless the client learns nothing from it. */
+  #report(entry: SessionPartition, errorCode: number, delivered?: DeliveredRecords): void {
+    const { services, request, context } = this.#options;
+    if (request.shareSessionEpoch !== INITIAL_EPOCH) {
+      if (!entry.mustRespond && errorCode === ErrorCode.NONE && delivered === undefined) return;
+      entry.mustRespond = errorCode !== ErrorCode.NONE;
+    }
+    const { topicId, partition } = entry;
+    const response = Object.assign(this.#responseOf(topicId, partition), delivered);
+    response.errorCode = errorCode;
+    response.currentLeader = leaderAfterError(services, context, this.#hints, { topicId, partition, errorCode });
+  }
+
+  #responseOf(topicId: Uuid, partition: number): PartitionResponse {
+    const responses = getOrInsert(this.#responses, topicId, () => new Map<number, PartitionResponse>());
+    return getOrInsert(responses, partition, emptyResponse);
+  }
+}
+
+function emptyResponse(partitionIndex: number): PartitionResponse {
+  return {
+    partitionIndex,
+    errorCode: ErrorCode.NONE,
+    acknowledgeErrorCode: ErrorCode.NONE,
+    acknowledgeErrorMessage: null,
+    currentLeader: undefined,
+    records: EMPTY_BUFFER,
+    acquiredRecords: [],
+  };
+}

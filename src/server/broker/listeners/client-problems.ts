@@ -1,0 +1,221 @@
+import { DOCTOR_CLIENT_ID } from '../../../common/base/client-ids.ts';
+import type { Clock } from '../../../common/base/clock.ts';
+import type { Logger } from '../../../common/base/logger.ts';
+import type { LeniencyId } from '../../../common/configs/leniencies.ts';
+import type { Operation, ResourceType } from '../../../common/protocol/acls.ts';
+import { REJECTION_RETENTION_MS } from '../../../common/protocol/expected-errors.ts';
+import type { Quota } from '../../../common/security/quotas/quota-table.ts';
+import type { ConnectionInfo } from './connection-info.ts';
+
+/** The kinds of problems between a client and a broker that only the broker can see. */
+export type ClientProblemKind =
+  | 'tls-client'
+  | 'old-client'
+  | 'missing-login'
+  | 'needless-login'
+  | 'wrong-mechanism'
+  | 'wrong-password'
+  | 'not-allowed'
+  | 'other-broker-expected'
+  | 'connection-closed'
+  | 'throttled'
+  | 'starved'
+  | 'relies-on-kindness'
+  | 'unreachable-address';
+
+/** A permission that a user lacks. */
+export interface DeniedPermission {
+  readonly principal: string;
+  readonly operation: Operation;
+  readonly resourceType: ResourceType;
+  readonly name: string;
+}
+
+/** The topic, group, quota or permission that a problem is about. */
+export interface ProblemSubject {
+  readonly topic?: string;
+  readonly group?: string;
+  /** True when the advertised address works only from this machine. */
+  readonly isAddressLocal?: boolean;
+  /** The address that was advertised to a client on this machine. */
+  readonly advertisedToLocalClient?: { readonly host: string; readonly port: number };
+  /** True when a healthy client could behave in the same way. */
+  readonly isUncertain?: boolean;
+  /** The leniency without which the client would have failed. */
+  readonly leniency?: LeniencyId;
+  /** The quota that throttles the client. */
+  readonly quota?: Quota;
+  /** The reason for which a TLS handshake failed. */
+  readonly tlsFailure?: string;
+  /** Why authentication failed, or why the connection was closed. */
+  readonly reason?: string;
+  /** The name of the first request that was rejected for {@link denied}. */
+  readonly request?: string;
+  /** The permission that the client lacks. */
+  readonly denied?: DeniedPermission;
+}
+
+/** The address and the library of a client, for log lines. */
+export type ClientIdentity = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
+
+/** Something that went wrong between one client and this broker, once or again and again. */
+export interface ClientProblem {
+  readonly kind: ClientProblemKind;
+  readonly clientId: string;
+  readonly address: string;
+  readonly subject: ProblemSubject;
+  /** The message for the log and for the doctor, without an initial capital or a full stop. */
+  readonly message: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+  readonly count: number;
+}
+
+/** Beyond this number, the oldest problem is evicted. */
+const MAX_PROBLEMS = 200;
+/** Clients choose their names, so long ones are truncated. */
+const MAX_NAME_LENGTH = 100;
+/** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
+const MAX_WARNINGS = 20;
+const WARNING_PERIOD_MS = 60_000;
+
+/**
+ * Tracks client problems for the doctor. It is written only for rejected or unusual requests, never on the normal path.
+ */
+export class ClientProblems {
+  readonly #clock: Clock;
+  /** The problem that happened last is the last entry. */
+  readonly #problems = new Map<string, ClientProblem>();
+  readonly #dropped = new Map<ClientProblemKind, ClientProblem>();
+  readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Records a problem, and returns it with its occurrence count.
+   * @param describe returns the message text that follows the client's name; called only for the first occurrence
+   */
+  record(
+    kind: ClientProblemKind,
+    connection: ClientIdentity,
+    clientId: string,
+    describe: () => string,
+    subject: ProblemSubject = {},
+  ): ClientProblem {
+    const { remoteAddress: address } = connection;
+    const owner = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
+    const key = keyOf(kind, address, owner, subject);
+    const nowMs = this.#clock.nowMs();
+    const existing = this.#problems.get(key);
+    this.#problems.delete(key);
+    const problem: ClientProblem =
+      existing === undefined
+        ? {
+            kind,
+            clientId: truncateName(owner),
+            address,
+            subject,
+            message: `${formatClient(connection, clientId)} ${describe()}`,
+            firstMs: nowMs,
+            lastMs: nowMs,
+            count: 1,
+          }
+        : { ...existing, lastMs: nowMs, count: existing.count + 1 };
+    this.#problems.set(key, problem);
+    if (this.#problems.size > MAX_PROBLEMS) {
+      for (const [oldestKey, oldest] of this.#problems) {
+        this.#problems.delete(oldestKey);
+        this.#countDropped(oldest, nowMs);
+        break;
+      }
+    }
+    return problem;
+  }
+
+  /** An evicted problem is still counted, except an unconfirmed one, which the doctor could no longer verify. */
+  #countDropped({ kind, subject, firstMs, lastMs }: ClientProblem, nowMs: number): void {
+    if (kind === 'unreachable-address' || subject.leniency !== undefined || nowMs - lastMs > REJECTION_RETENTION_MS)
+      return;
+    const last = this.#dropped.get(kind);
+    const existing = last !== undefined && nowMs - last.lastMs <= REJECTION_RETENTION_MS ? last : { firstMs, count: 0 };
+    const message = `more clients have a problem of the kind "${kind}" than a broker can list`;
+    const aggregate = { kind, clientId: '', address: '', subject: { isUncertain: true }, message };
+    this.#dropped.set(kind, { ...aggregate, firstMs: existing.firstMs, lastMs, count: existing.count + 1 });
+  }
+
+  /** Records that a request was rejected for a missing permission. */
+  recordDenial(client: ClientIdentity, clientId: string, request: string, denied: DeniedPermission): ClientProblem {
+    const describe = () => `is denied ${request}: ${formatDenial(denied)}`;
+    return this.record('not-allowed', client, clientId, describe, { denied, request });
+  }
+
+  /** Logs a problem. Clients retry, so only its first time is a warning. */
+  log(logger: Logger, { kind, message, count }: ClientProblem): void {
+    const warningCount = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
+    if (warningCount < MAX_WARNINGS) logger.warn(message);
+    else if (warningCount > MAX_WARNINGS) logger.debug?.(message);
+    else logger.warn(`${message}; similar messages are suppressed for up to a minute`);
+  }
+
+  #countWarning(kind: ClientProblemKind): number {
+    const nowMs = this.#clock.monotonicMs();
+    const period = this.#warnings.get(kind);
+    if (period !== undefined && nowMs < period.untilMs) return ++period.count;
+    this.#warnings.set(kind, { untilMs: nowMs + WARNING_PERIOD_MS, count: 1 });
+    return 1;
+  }
+
+  /**
+   * Called when a connection closes that got past bootstrapping, which proves that its client can reach the advertised
+   * address.
+   */
+  markReachable({ remoteAddress, clientId }: ConnectionInfo): void {
+    if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
+  }
+
+  clear(): void {
+    this.#problems.clear();
+    this.#dropped.clear();
+  }
+
+  /** The tracked problems, newest last. */
+  all(): ClientProblem[] {
+    return [...this.#dropped.values(), ...this.#problems.values()];
+  }
+}
+
+function keyOf(kind: ClientProblemKind, address: string, clientId: string, subject: ProblemSubject): string {
+  const { topic, group, reason, denied = {} } = subject;
+  const names = [clientId, topic, group, reason, ...Object.values<string>(denied)];
+  return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(truncateName)]);
+}
+
+function truncateName(name = ''): string {
+  return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
+}
+
+/** Formats a client-supplied name for a log line: truncated, quoted, and without line breaks. */
+export function quoteName(name: string): string {
+  return JSON.stringify(truncateName(name));
+}
+
+/** Example: `"User:bob" may not READ topic "orders"`. */
+export function formatDenial({ principal, operation, resourceType, name }: DeniedPermission): string {
+  const kind = resourceType.toLowerCase().replace('_', ' ');
+  return `${quoteName(principal)} may not ${operation} ${resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoteName(name)}`}`;
+}
+
+/** Example: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
+export function formatClient(
+  { clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity,
+  clientId: string,
+) {
+  const name = clientId === '' ? 'a client' : `client ${quoteName(clientId)}`;
+  const software =
+    clientSoftwareName === 'unknown'
+      ? ''
+      : ` (${truncateName(clientSoftwareName)} ${truncateName(clientSoftwareVersion)})`;
+  return `${name}${software} at ${remoteAddress}`;
+}

@@ -1,0 +1,103 @@
+import type { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { KafkaPrincipal } from '../../../common/security/principal.ts';
+import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
+import type { FetchHistories } from './fetch-history.ts';
+
+/** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
+export type ListenerType = 'broker' | 'controller';
+
+/** The listener that received a request. */
+export interface ListenerInfo {
+  /** The listener's name in `listeners`: `PLAINTEXT`, `CONTROLLER`, … */
+  readonly name: string;
+  readonly type: ListenerType;
+  readonly securityProtocol: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
+  /** The configured host to bind to; empty = all addresses. */
+  readonly boundHost: string;
+}
+
+/** A partition that a client fetches. */
+interface FetchedPartition {
+  readonly topicName: string | undefined;
+  readonly partition: number;
+  readonly fetchOffset: number;
+}
+
+/** A client's connection. */
+export interface ConnectionInfo {
+  /** Kafka's connection id: `localHost:localPort-remoteHost:remotePort-index`. */
+  readonly id: string;
+  /** The address that the client connected to. */
+  readonly localAddress: string;
+  readonly localPort: number;
+  readonly remoteAddress: string;
+  readonly remotePort: number;
+  readonly listener: ListenerInfo;
+  /** The client's name from ApiVersions v3 or later; `unknown` before. */
+  clientSoftwareName: string;
+  clientSoftwareVersion: string;
+  /** The client id from the first requests; empty before. */
+  clientId: string;
+  /** The number of valid requests. */
+  requestCount: number;
+  /** True after any request other than a bootstrap request, see {@link RegisteredHandler.isBootstrap}. */
+  isPastBootstrap: boolean;
+  /** The monotonic time of the last fetch; -1 before the first. */
+  lastFetchMs: number;
+  /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
+  fetched: Iterable<FetchedPartition>;
+  /** The offsets from which an application fetches; undefined before its first fetch. */
+  fetchHistories?: FetchHistories | undefined;
+  /** The group for which the client has last committed offsets without being a member. */
+  committedGroupId?: string;
+  /** The group that the client last used: as a member, or by committing its offsets in a transaction. */
+  groupId?: string | undefined;
+  /** The member id in the last JoinGroup response. */
+  memberId?: string;
+  /** The id of the last transaction in which the client has written records or offsets. */
+  transactionalId?: string | undefined;
+  /** The time at which the client connected. */
+  readonly connectedMs: number;
+  /** The time at which the connection closed. */
+  closedMs?: number | undefined;
+  /** ANONYMOUS until the client authenticates with a certificate or SASL. */
+  principal: KafkaPrincipal;
+  /** Set when the listener requires SASL. */
+  readonly saslSession?: SaslServerAuthenticator;
+}
+
+/** The connection of the client that waits for a response. */
+export interface PeerLink {
+  isConnected(): boolean;
+  /** Calls `run` once when the connection closes, unless the returned function was called before. */
+  onClose(run: () => void): () => void;
+  /** Handles no further request of the connection for some time. Missing when the peer is this node. */
+  mute?(timeMs: number): void;
+  /**
+   * Keeps reading while a fault delays the current request. Returns how long this request was queued behind delayed
+   * ones. Missing when the peer is this node.
+   */
+  readAhead?(): number;
+  /** Closes the connection after all responses. Missing when the peer is this node. */
+  closeWhenSent?(): void;
+}
+
+/** A response before its encoding, for the count of rejected requests. */
+export interface EncodedResponse {
+  readonly body: object;
+  /** False when all its error codes are NONE. */
+  readonly hasErrors: boolean;
+  /** The cause of an error of the whole request. Many responses have no field for it. */
+  readonly reason?: string | null;
+}
+
+/** Takes the response to one request. */
+export interface ResponseSink {
+  /** Sends a complete response, including its size and header. */
+  send(chunks: Uint8Array[], encoded?: EncodedResponse): void;
+  noResponse(): void;
+  /** @param rejection the response or the error that the client does not get */
+  disconnect(reason: string, rejection?: EncodedResponse | KafkaError): void;
+  /** Called before an error response is made. True when the error is already dealt with and no response is needed. */
+  interceptError?(error: unknown): boolean;
+}

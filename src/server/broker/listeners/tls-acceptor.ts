@@ -1,0 +1,204 @@
+import type { X509Certificate } from 'node:crypto';
+import { type SecureContext, TLSSocket } from 'node:tls';
+import type { Clock } from '../../../common/base/clock.ts';
+import type { Logger } from '../../../common/base/logger.ts';
+import { writeInSlices } from '../../../common/network/sliced-writing.ts';
+import { tlsReason } from '../../../common/network/tls/context.ts';
+import { UNTRUSTED_CERT_CODES } from '../../../common/network/tls/handshake.ts';
+import type { PrincipalMapping } from '../../../common/security/certificate-users/principal-mapping.ts';
+import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
+import { type ClientProblems, quoteName } from './client-problems.ts';
+import type { ConnectionInfo } from './connection-info.ts';
+import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
+import { isProbeStart } from './own-probes.ts';
+import type { AcceptedStream } from './tcp-server.ts';
+
+/** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
+export const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+/** The first byte of a TLS connection. */
+const HANDSHAKE_RECORD = 0x16;
+/** The alert that Kafka sends to a client without TLS. librdkafka and ottla's tools recognise it. */
+const ALERT = Buffer.from('15030300020250', 'hex');
+const USE_HTTPS = 'This port requires TLS. Use https:// instead of http:// in the address.\n';
+const HTTP_RESPONSE = Buffer.from(
+  `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${USE_HTTPS.length}\r\nConnection: close\r\n\r\n${USE_HTTPS}`,
+);
+
+export interface TlsAcceptorOptions {
+  /** Called for each connection, because key stores can be replaced. */
+  readonly context: () => SecureContext;
+  /** `ssl.client.auth`. */
+  readonly clientAuth: string;
+  readonly principalMapping: PrincipalMapping;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A connection whose handshake is not done. */
+interface Handshake {
+  readonly info: ConnectionInfo;
+  /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
+  finish(secure?: AcceptedStream): void;
+  /** Logs a failure and records it for the doctor. `reason` is appended to the client's name. */
+  reportFailure(reason: string): void;
+}
+
+/** Makes the TLS handshakes of one listener. */
+export class TlsAcceptor {
+  readonly #options: TlsAcceptorOptions;
+  readonly #handshakes = new Set<Handshake>();
+
+  constructor(options: TlsAcceptorOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `done` exactly once: with the decrypted stream, or with undefined when the connection has been closed. */
+  handshake(
+    socket: AcceptedStream,
+    info: ConnectionInfo,
+    problems: ClientProblems,
+    done: (secure: AcceptedStream | undefined) => void,
+  ): void {
+    const { clock, logger } = this.#options;
+    const handshake: Handshake = {
+      info,
+      finish: (secure) => {
+        if (!this.#handshakes.delete(handshake)) return;
+        timer.cancel();
+        if (secure === undefined) socket.destroy();
+        done(secure);
+      },
+      reportFailure: (reason) => {
+        const { count, message } = problems.record('tls-client', info, '', () => reason, { tlsFailure: reason });
+        // Clients keep retrying, so log only at powers of ten.
+        if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? message : `${message} (${count} times)`);
+      },
+    };
+    const timer = clock.schedule(HANDSHAKE_TIMEOUT_MS, () => handshake.finish());
+    this.#handshakes.add(handshake);
+    socket.on('error', () => {});
+    socket.on('close', () => handshake.finish());
+    // OpenSSL gets a connection only with its first bytes, so a peer that sends nothing costs no more than its socket.
+    readFirstBytes(socket, (bytes) => {
+      if (bytes[0] === HANDSHAKE_RECORD) this.#startTls(socket, bytes, handshake);
+      else rejectPlaintext(socket, bytes, handshake);
+    });
+    if (socket.destroyed) handshake.finish();
+  }
+
+  /** Closes the connections whose handshake is not done. */
+  dropHandshakes(): void {
+    for (const handshake of [...this.#handshakes]) handshake.finish();
+  }
+
+  #startTls(socket: AcceptedStream, firstBytes: Buffer, handshake: Handshake): void {
+    const { context, clientAuth } = this.#options;
+    const isProbe = isProbeStart(firstBytes);
+    socket.pause();
+    socket.unshift(firstBytes);
+    const secure: TLSSocket & AcceptedStream = new TLSSocket(socket, {
+      isServer: true,
+      secureContext: context(),
+      requestCert: clientAuth !== 'none',
+      rejectUnauthorized: clientAuth === 'required',
+    });
+    const fail = (error: NodeJS.ErrnoException): void => {
+      if (!isProbe && this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_'))
+        handshake.reportFailure(explain(error));
+      secure.destroy();
+    };
+    writeInSlices(secure);
+    secure.on('error', fail);
+    // A TLSSocket that no tls.Server has made reports broken records only with this event.
+    secure.on('_tlsError', fail);
+    secure.once('secure', () => {
+      const rejection = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
+      // A probe has no certificate, so a rejected one is always reported.
+      if (rejection !== undefined && !(isProbe && rejection === NO_CERTIFICATE)) handshake.reportFailure(rejection);
+      if (rejection !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
+      else handshake.finish(secure);
+    });
+  }
+
+  /** Sets the principal of a connection from its certificate. Returns the reason when the client is rejected. */
+  #identify(secure: TLSSocket, info: ConnectionInfo): string | undefined {
+    const { clientAuth, principalMapping } = this.#options;
+    const certificate = secure.getPeerX509Certificate();
+    if (certificate === undefined) return clientAuth === 'required' ? NO_CERTIFICATE : undefined;
+    const subject = readableSubject(certificate);
+    if (subject === undefined) return 'presents a certificate whose subject cannot be read';
+    const problem = certificateProblem(secure);
+    if (problem !== undefined) return `presents the certificate ${quoteName(subject)}, ${problem}`;
+    // On a SASL_SSL listener the principal comes from SASL.
+    if (info.listener.securityProtocol !== 'SSL') return undefined;
+    const name = principalMapping(subject);
+    if (name === undefined)
+      return `presents the certificate ${quoteName(subject)}, which matches no rule of ssl.principal.mapping.rules`;
+    info.principal = { type: 'User', name };
+    return undefined;
+  }
+}
+
+function readFirstBytes(socket: AcceptedStream, done: (bytes: Buffer) => void): void {
+  let isFirst = true;
+  const received = (count: number): void => {
+    if (!isFirst) return;
+    isFirst = false;
+    done(Buffer.from(receiveBuffer.subarray(0, count)));
+  };
+  if (socket.readInto === undefined) socket.once('data', done);
+  else socket.readInto({ target: () => receiveBuffer, received });
+  socket.resume();
+}
+
+function rejectPlaintext(socket: AcceptedStream, bytes: Buffer, handshake: Handshake): void {
+  const isHttp = HTTP_METHODS.has(bytes.toString('latin1', 0, 4));
+  const { securityProtocol } = handshake.info.listener;
+  // The size of a first Kafka request begins with a zero. Anything else comes from port scanners, and is not reported.
+  if (bytes[0] === 0 && !isProbeStart(bytes)) {
+    handshake.reportFailure(
+      `does not use TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: true) in the client`,
+    );
+  }
+  socket.write(isHttp ? HTTP_RESPONSE : ALERT);
+  socket.destroySoon();
+}
+
+const NO_CERTIFICATE =
+  'presents no certificate, but this listener requires one; give the client a key store with a certificate that the broker trusts';
+
+/** Matches the texts of OpenSSL, because Node gives no code to the failures of a handshake that it notices during a write. */
+function explain(error: Error): string {
+  const reason = tlsReason(error);
+  if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;
+  if (/alert (?:unknown ca|certificate unknown|bad certificate)/.test(reason)) {
+    return `rejects the certificate of this listener (${reason}); check the client's trust store, and the host name that it connects to`;
+  }
+  if (reason === 'unsupported protocol') return 'offers no version of TLS that ssl.enabled.protocols allows';
+  if (reason === 'no shared cipher') return 'offers no cipher suite that this listener has (ssl.cipher.suites)';
+  return `fails the TLS handshake: ${reason}`;
+}
+
+function readableSubject(certificate: X509Certificate): string | undefined {
+  try {
+    return subjectName(certificate);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * OpenSSL's verification error for the client certificate. Node.js leaves it to the server to check, as its own
+ * tls.Server does.
+ */
+function certificateProblem(secure: TLSSocket): string | undefined {
+  const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(secure, '_handle');
+  if (handle?.verifyError === undefined)
+    return 'which this runtime cannot check; client certificates need Node.js or Deno';
+  const error = handle.verifyError();
+  if (!error) return undefined;
+  return UNTRUSTED_CERT_CODES.has(error.code ?? '')
+    ? 'which is not signed by a CA in the trust store'
+    : `which is rejected: ${error.message ?? error}`;
+}

@@ -1,0 +1,106 @@
+/**
+ * The operations with which the test API acts on one broker. An operation has at most one argument. The argument and
+ * the result are plain JSON, because the caller may be another process, so operation and field names are part of the
+ * wire format.
+ */
+
+import type { NodeContext } from './config/node-context.ts';
+import { type BrokerDiagnostics, collectDiagnostics, type DiagnosticsRequest } from './diagnostics/consumption-view.ts';
+import type { FaultInjector } from './faults/fault-injector.ts';
+import { faultOperations } from './faults/operations.ts';
+import type { FaultOperations, SavedRule } from './faults/types.ts';
+import { type CoordinatorOperations, coordinatorOperations } from './force/coordinator-operations.ts';
+import { type LogOperations, logOperations } from './force/log-operations.ts';
+import {
+  type GroupMemberIds,
+  StaleMembers,
+  type StaleMembersInput,
+  type SuspectMembers,
+} from './force/stale-members.ts';
+import type { ClientProblemKind } from './listeners/client-problems.ts';
+import type { NodeComponents } from './node-components.ts';
+import { type StateView, viewState } from './state-view.ts';
+
+export type * from './diagnostics/consumption-view.ts';
+export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
+export type { SuspectMembers } from './force/stale-members.ts';
+export type * from './state-view.ts';
+
+interface BrokerHealth {
+  /** A data dir whose disk is full. */
+  readonly fullFolder: string | null;
+  /** True when the cluster has no other broker, not even a stopped one. */
+  readonly isAlone: boolean;
+  readonly isStopping: boolean;
+}
+
+export interface BrokerOperations extends CoordinatorOperations, LogOperations, FaultOperations {
+  /** Resets the in-memory state that earlier tests left in this broker, and replaces its fault rules with `rules`. */
+  forget(rules?: readonly SavedRule[]): void;
+  viewState(): StateView;
+  condition(): BrokerHealth;
+  /** Returns this broker's diagnostics for the given groups and for the consumers of the given topics. */
+  account(query: DiagnosticsRequest): BrokerDiagnostics;
+  /**
+   * Marks members as stale: they are evicted as soon as another member joins their group. Must be sent to the
+   * coordinator.
+   */
+  letMembersYield(input: StaleMembersInput): void;
+  /**
+   * Returns those of the given members that may be leaked consumers. A heartbeat from one within `armMs` starts a poll
+   * probe.
+   */
+  doubtMembers(input: GroupMemberIds & { readonly armMs: number }): SuspectMembers | undefined;
+  /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
+  trustMembers(input: GroupMemberIds): void;
+  /** The problems of clients since {@link forget}, the newest last. */
+  clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
+}
+
+export function brokerOperations(
+  context: NodeContext,
+  components: NodeComponents,
+  faults: FaultInjector,
+  isStopping: () => boolean,
+): BrokerOperations {
+  const { clock } = context;
+  const { listeners } = components;
+  const coordinatorOps = coordinatorOperations(
+    clock,
+    components.groups.coordinator,
+    components.transactions,
+    components.shareDelivery,
+  );
+  const staleMembers = new StaleMembers(clock, components.groups.coordinator, coordinatorOps);
+  return {
+    ...coordinatorOps,
+    ...logOperations(context, components.replicaManager, components.logManager, components.coordinatorPartitions),
+    ...faultOperations(context, faults),
+    viewState: () => viewState(context, components, faults, staleMembers),
+    condition: () => ({
+      fullFolder: context.reserves.lowSpaceDirectory ?? null,
+      isAlone: context.image.brokers.size === 1,
+      isStopping: isStopping(),
+    }),
+    account: (query) => collectDiagnostics(context, components, faults, query),
+    letMembersYield: (input) => staleMembers.track(input),
+    doubtMembers: (input) => staleMembers.findSuspects(input),
+    trustMembers: (input) => staleMembers.markPolled(input),
+    forget(rules = []) {
+      staleMembers.restoredAtMs = clock.nowMs();
+      faults.clear();
+      for (const rule of rules) faults.registry.write(rule);
+      faults.blockedClients.clear();
+      components.groups.coordinator.events.histories.clearHistory();
+      components.shareDelivery.ifBuilt?.consumedRanges.clearDrops();
+      listeners.closedConsumers.all = [];
+      components.leniencyTracker.resolvePending();
+      listeners.problems.clear();
+      components.rejections.clear();
+      components.replicaManager.replication.dataLoss.clear();
+      for (const { deliveries, log } of components.replicaManager.partitions())
+        deliveries.floorOffset = log.logStartOffset;
+    },
+    clientProblems: () => listeners.problems.all().map(({ kind, message }) => ({ kind, sentence: message })),
+  };
+}

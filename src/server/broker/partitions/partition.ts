@@ -1,0 +1,364 @@
+import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import { checkExpectedOffset } from '../../../common/records/conditional-batch.ts';
+import { isControl } from '../../../common/records/record-batch.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import {
+  type AppendOptions,
+  type AppendResult,
+  EARLIEST_LOCAL_TIMESTAMP,
+  EARLIEST_TIMESTAMP,
+  type EpochAndOffset,
+  LATEST_TIMESTAMP,
+  type ReadResult,
+  type TimestampAndOffset,
+} from '../../log/partition-log-types.ts';
+import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
+import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
+import { IdleFetches } from './idle-fetches.ts';
+import type { ProducerRange } from './producer-history.ts';
+import type { RecentTraffic, ReplicaOffsets } from './recent-traffic.ts';
+import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
+import type { EarlyAcks } from './replication/data-loss.ts';
+import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
+import type { ReplicaState } from './replication/replica-state.ts';
+import type { TopicTraffic, Traffic } from './topic-traffic.ts';
+
+/** The end of the part of the log that a fetch may read. */
+export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
+
+export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnvironment {
+  readonly traffic: TopicTraffic;
+  readonly recent: RecentTraffic;
+  /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
+  alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
+  /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
+  changed(partition: Partition): void;
+  /** Called when a leader with followers has appended records with acks=0 or acks=1. */
+  acknowledgedEarly(partition: Partition): void;
+}
+
+export interface PartitionRead {
+  readonly highWatermark: number;
+  readonly lastStableOffset: number;
+  readonly logStartOffset: number;
+  readonly divergingEpoch: EpochAndOffset | undefined;
+  /** The records; undefined when the epochs diverge. */
+  readonly records: ReadResult | undefined;
+}
+
+const NO_EPOCH = -1;
+
+/**
+ * A replica of a partition on this broker, as leader or follower. Its role comes from the metadata log ({@link
+ * becomeLeader}, {@link becomeFollower}). All replicas in the ISR have the records below the high watermark.
+ */
+export class Partition {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly partition: number;
+  readonly log: PartitionLog;
+  /** Belongs to {@link ProducerHistory}. */
+  latestProducerRange: ProducerRange | undefined;
+  /** Belongs to {@link DataLossTracker}. */
+  earlyAcks: EarlyAcks | undefined;
+  readonly traffic: Traffic;
+  /** Belongs to {@link RecentTraffic}. */
+  readonly recentOffsets: ReplicaOffsets;
+  readonly deliveries: Deliveries;
+  /** The fetch session entries of caught-up consumers. Those of followers are in the {@link leadership}. */
+  readonly idleConsumerFetches = new IdleFetches();
+  readonly #environment: PartitionEnvironment;
+  #registration: PartitionRegistration;
+  #leadership: Leadership | undefined;
+
+  constructor(
+    environment: PartitionEnvironment,
+    topic: string,
+    topicId: Uuid,
+    partition: number,
+    log: PartitionLog,
+    registration: PartitionRegistration,
+  ) {
+    this.#environment = environment;
+    this.topic = topic;
+    this.topicId = topicId;
+    this.partition = partition;
+    this.log = log;
+    this.traffic = environment.traffic.of(topic);
+    this.recentOffsets = environment.recent.replicaAdded(topic, log);
+    // An empty log has sent no record, also before a restart. Only other replicas may have.
+    const isNew = log.logEndOffset === 0 && (registration.partitionEpoch === 0 || registration.replicas.length === 1);
+    this.deliveries = new Deliveries(environment, log, isNew);
+    this.#registration = registration;
+  }
+
+  get registration(): PartitionRegistration {
+    return this.#registration;
+  }
+
+  get isLeader(): boolean {
+    return this.#leadership !== undefined;
+  }
+
+  /** The leader's state; undefined while this broker is a follower. */
+  get leadership(): Leadership | undefined {
+    return this.#leadership;
+  }
+
+  get leaderEpoch(): number {
+    return this.#registration.leaderEpoch;
+  }
+
+  /** The ISR. A leader learns the result of its own change before the metadata has it. */
+  get isr(): readonly number[] {
+    return this.#leadership?.isr ?? this.#registration.isr;
+  }
+
+  /** The partition epoch. A leader learns a new one before {@link registration} has it. */
+  get partitionEpoch(): number {
+    return this.#leadership?.partitionEpoch ?? this.#registration.partitionEpoch;
+  }
+
+  /**
+   * Makes this broker the leader, or updates the ISR if it already leads. True when the leader epoch is new. Throws
+   * KAFKA_STORAGE_ERROR and then changes nothing.
+   */
+  becomeLeader(registration: PartitionRegistration): boolean {
+    if (registration.partitionEpoch < this.partitionEpoch) return false;
+    const leadership = this.#leadership ?? new Leadership(this, this.#environment);
+    const isNewEpoch = leadership.applyRegistration(registration);
+    this.#register(registration);
+    this.#leadership = leadership;
+    this.onOffsetsChanged();
+    return isNewEpoch;
+  }
+
+  /** Makes this broker a follower; the partition may have no leader. True when the leader epoch is new. */
+  becomeFollower(registration: PartitionRegistration): boolean {
+    if (registration.partitionEpoch < this.partitionEpoch) return false;
+    const isNewEpoch = this.isLeader || registration.leaderEpoch > this.#registration.leaderEpoch;
+    this.#register(registration);
+    this.#leadership?.end();
+    this.#leadership = undefined;
+    this.#truncateToDamage();
+    this.onOffsetsChanged();
+    return isNewEpoch;
+  }
+
+  #register(registration: PartitionRegistration): void {
+    if (this.#registration.replicas.some((id) => !registration.replicas.includes(id))) this.deliveries.replicaRemoved();
+    this.#registration = registration;
+  }
+
+  // Removes damaged records and all that follow, so that the leader sends them again. This must happen before the first
+  // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR keeps its
+  // records, because it may have to lead at any time. Damage below the high watermark is repaired in place.
+  #truncateToDamage(): void {
+    const { leader, isr } = this.#registration;
+    if (leader < 0 || isr.includes(this.#environment.nodeId)) return;
+    const { damage, highWatermark } = this.log;
+    const first = damage.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
+    if (first !== undefined) this.log.truncateTo(first.firstOffset);
+  }
+
+  alterIsr(update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void {
+    this.#environment.alterIsr(this, update, done);
+  }
+
+  /** Counts records that were sent to a consumer, for the charts. */
+  recordConsumed(recordCount: number, sizeBytes: number): void {
+    this.#environment.recent.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
+  }
+
+  /** Wakes idle fetches and checks the requests in the purgatory. */
+  onOffsetsChanged(): void {
+    this.idleConsumerFetches.wakeAll();
+    this.#leadership?.wakeFollowers();
+    this.#environment.changed(this);
+  }
+
+  /**
+   * Returns the log if this broker may serve a request with the leader epoch `currentLeaderEpoch` (-1 = none). Throws
+   * FENCED_LEADER_EPOCH when that epoch is older than ours, UNKNOWN_LEADER_EPOCH when it is newer, and NOT_LEADER_OR_FOLLOWER.
+   */
+  logFor(currentLeaderEpoch: number, mustLead: boolean): PartitionLog {
+    const { leaderEpoch } = this;
+    if (currentLeaderEpoch !== NO_EPOCH && currentLeaderEpoch !== leaderEpoch) {
+      const name = currentLeaderEpoch < leaderEpoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH';
+      throw new KafkaError(name, `${this} has leader epoch ${leaderEpoch}, received ${currentLeaderEpoch}`);
+    }
+    if (mustLead && !this.isLeader) throw this.#notLeader();
+    return this.log;
+  }
+
+  #notLeader(): KafkaError {
+    return new KafkaError('NOT_LEADER_OR_FOLLOWER', `broker ${this.#environment.nodeId} does not lead ${this}`);
+  }
+
+  /**
+   * Appends records as the leader. The log owns `batches` afterwards. Throws NOT_LEADER_OR_FOLLOWER,
+   * NOT_ENOUGH_REPLICAS (only with `acks` -1), and the errors of the log.
+   */
+  append(batches: readonly Buffer[], acks: number, options: AppendOptions): AppendResult {
+    const { traffic } = this;
+    traffic.appends++;
+    const leadership = this.#leadership;
+    if (leadership === undefined) throw this.#notLeader();
+    if (acks === -1) {
+      const { isr, minInsyncReplicas: minimum } = leadership;
+      if (isr.length < minimum) {
+        const ids = isr.join(',');
+        throw new KafkaError('NOT_ENOUGH_REPLICAS', `the ISR of ${this} is [${ids}], min.insync.replicas ${minimum}`);
+      }
+    }
+    const singleBatch = batches.length === 1 ? batches[0] : undefined;
+    if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC)
+      checkExpectedOffset(singleBatch, this.log.logEndOffset);
+    const result = this.#write(batches, options);
+    if (!result.isDuplicate) {
+      const recordCount = result.lastOffset - result.baseOffset + 1;
+      traffic.recordsIn += recordCount;
+      traffic.bytesIn += result.sizeBytes;
+      const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
+      this.#environment.recent.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
+    }
+    if (acks !== -1 && leadership.followers.size > 0) this.#environment.acknowledgedEarly(this);
+    leadership.advanceHighWatermark();
+    this.onOffsetsChanged();
+    return result;
+  }
+
+  #write(batches: readonly Buffer[], options: AppendOptions): AppendResult {
+    const { logEndOffset } = this.log;
+    try {
+      return this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options);
+    } catch (error) {
+      // The records stay in the log when only their sync has failed.
+      if (this.log.logEndOffset !== logEndOffset) this.onOffsetsChanged();
+      throw error;
+    }
+  }
+
+  /**
+   * The result for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
+   * NONE or an error.
+   */
+  acknowledgement(offset: number): 'NONE' | 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {
+    return this.#leadership === undefined ? 'NOT_LEADER_OR_FOLLOWER' : this.#leadership.acknowledgement(offset);
+  }
+
+  endOffset(isolation: FetchIsolation): number {
+    if (isolation === 'logEnd') return this.log.logEndOffset;
+    return isolation === 'highWatermark' ? this.log.highWatermark : this.log.lastStableOffset;
+  }
+
+  /**
+   * Reads records for a fetch. The leader epoch must be checked before with {@link logFor}. `lastFetchedEpoch` -1 =
+   * none. Throws OFFSET_OUT_OF_RANGE.
+   */
+  read(
+    fetchOffset: number,
+    lastFetchedEpoch: number,
+    isolation: FetchIsolation,
+    maxBytes: number,
+    minOneMessage: boolean,
+    allocate?: (sizeBytes: number) => Buffer,
+    includesPartialBatch = false,
+  ): PartitionRead {
+    const { log } = this;
+    this.traffic.reads++;
+    const divergingEpoch = this.divergingEpoch(fetchOffset, lastFetchedEpoch);
+    const { highWatermark, lastStableOffset, logStartOffset } = log;
+    const endOffset =
+      isolation === 'lastStableOffset' ? log.readCommittedEndOffset(fetchOffset, maxBytes) : this.endOffset(isolation);
+    const records =
+      divergingEpoch === undefined
+        ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate, includesPartialBatch)
+        : undefined;
+    return { highWatermark, lastStableOffset, logStartOffset, divergingEpoch, records };
+  }
+
+  /** The offset at which the fetcher's log diverges from ours; undefined when it does not. Throws OFFSET_OUT_OF_RANGE. */
+  divergingEpoch(fetchOffset: number, lastFetchedEpoch: number): EpochAndOffset | undefined {
+    if (lastFetchedEpoch === NO_EPOCH) return undefined;
+    const end = this.log.endOffsetForEpoch(lastFetchedEpoch);
+    if (end === undefined) {
+      throw new KafkaError('OFFSET_OUT_OF_RANGE', `${this} does not know the end of epoch ${lastFetchedEpoch}`);
+    }
+    return end.leaderEpoch < lastFetchedEpoch || end.endOffset < fetchOffset ? end : undefined;
+  }
+
+  /**
+   * The state of the follower that sends a fetch. Throws NOT_LEADER_OR_FOLLOWER, or UNKNOWN_LEADER_EPOCH when the
+   * metadata of this broker has no such replica.
+   */
+  followerOrThrow(replicaId: number, knowsLeaderEpoch: boolean): ReplicaState {
+    if (this.#leadership === undefined) throw this.#notLeader();
+    return this.#leadership.followerOrThrow(replicaId, knowsLeaderEpoch);
+  }
+
+  /** Called when a follower has all records below `fetchOffset`. Throws NOT_LEADER_OR_FOLLOWER. */
+  followerFetched(follower: ReplicaState, fetchOffset: number, logStartOffset: number, brokerEpoch: number): void {
+    if (this.#leadership === undefined) throw this.#notLeader();
+    this.#leadership.followerFetched(follower, fetchOffset, logStartOffset, brokerEpoch);
+  }
+
+  /** The smallest log start offset of all live replicas. Throws NOT_LEADER_OR_FOLLOWER. */
+  get lowWatermark(): number {
+    if (this.#leadership === undefined) throw this.#notLeader();
+    return this.#leadership.lowWatermark;
+  }
+
+  /**
+   * Finds an offset for ListOffsets. `isolation` is undefined for a replica, which may read the whole log. Throws
+   * OFFSET_NOT_AVAILABLE while a new leader's high watermark is behind the start of its epoch.
+   */
+  offsetForTimestamp(
+    timestamp: number,
+    isolation: FetchIsolation | undefined,
+    currentLeaderEpoch: number,
+    mustLead: boolean,
+  ): TimestampAndOffset | undefined {
+    const log = this.logFor(currentLeaderEpoch, mustLead);
+    const lastFetchable = this.endOffset(isolation ?? 'logEnd');
+    const epochStart = this.#leadership?.epochStartOffset;
+    const isLagging = isolation !== undefined && epochStart !== undefined && epochStart > log.highWatermark;
+    if (timestamp === LATEST_TIMESTAMP) {
+      if (isLagging) throw offsetNotAvailable(this);
+      return { timestamp: -1, offset: lastFetchable, leaderEpoch: this.leaderEpoch };
+    }
+    const found = log.offsetForTimestamp(timestamp);
+    if (timestamp === EARLIEST_TIMESTAMP || timestamp === EARLIEST_LOCAL_TIMESTAMP) return found;
+    if (found !== undefined && found.offset < lastFetchable) return found;
+    if (isLagging) throw offsetNotAvailable(this);
+    return undefined;
+  }
+
+  /**
+   * Deletes the records below `offset` (DeleteRecords); -1 = the high watermark. Returns the offset that the low
+   * watermark has to reach.
+   */
+  deleteRecords(offset: number): number {
+    if (!this.isLeader) throw this.#notLeader();
+    if (!this.log.config.cleanupPolicy.includes('delete') && this.log.config.cleanupPolicy.includes('compact')) {
+      throw new KafkaError('POLICY_VIOLATION', `records of ${this} cannot be deleted: its cleanup.policy is compact`);
+    }
+    const target = offset === -1 ? this.log.highWatermark : offset;
+    if (target < 0) throw new KafkaError('OFFSET_OUT_OF_RANGE', `offset ${offset} of ${this} is not valid`);
+    this.log.deleteRecordsBefore(target);
+    return target;
+  }
+
+  toString(): string {
+    return `${this.topic}-${this.partition}`;
+  }
+}
+
+function offsetNotAvailable(partition: Partition): KafkaError {
+  return new KafkaError(
+    'OFFSET_NOT_AVAILABLE',
+    `the high watermark of ${partition} is behind its leader's first offset`,
+  );
+}

@@ -1,0 +1,238 @@
+import { EMPTY_BUFFER } from '../../../../common/base/bytes.ts';
+import type { Timer } from '../../../../common/base/clock.ts';
+import type { NodeLink } from '../../../../common/network/node-network.ts';
+import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
+import * as recordBatch from '../../../../common/records/record-batch.ts';
+import type { LogDamage } from '../../../log/recovery/log-damage.ts';
+import type { FromNode } from '../../config/node-context.ts';
+import type { Partition } from '../partition.ts';
+
+export interface DamageRepairOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+  readonly requestTimeoutMs: number;
+  link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'close'>;
+}
+
+/** The first version in which a consumer can read from any replica, not only from the leader (KIP-392). */
+const FIRST_VERSION_WITH_ANY_REPLICA = 11;
+const CONSUMER = -1;
+const NO_SESSION = -1;
+const FETCH_BYTES = 8 * 1024 * 1024;
+/** The found batches are written when they reach this size. */
+const MAX_BUFFERED_BYTES = 32 * 1024 * 1024;
+const RETRY_MS = 30_000;
+
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
+
+/** The batches from another replica that replace the damaged ones. */
+class ReplacementBatches {
+  readonly batches: Buffer[] = [];
+  readonly #firstOffset: number;
+  readonly #endOffset: number;
+  sizeBytes = 0;
+  /** All batches of the other replica below this offset are in `batches`. */
+  nextOffset: number;
+
+  /** @param logStartOffset no replica needs records below this offset; it may lie inside a batch */
+  constructor(damage: LogDamage, logStartOffset: number) {
+    this.#firstOffset = damage.firstOffset;
+    this.nextOffset = Math.max(damage.firstOffset, logStartOffset);
+    this.#endOffset = damage.nextOffset;
+  }
+
+  get isComplete(): boolean {
+    return this.nextOffset >= this.#endOffset;
+  }
+
+  add(records: Buffer): void {
+    for (let at = 0; !this.isComplete && records.length - at >= recordBatch.BATCH_HEADER_SIZE; ) {
+      const sizeBytes = recordBatch.batchSizeBytes(records, at);
+      if (sizeBytes < recordBatch.BATCH_HEADER_SIZE || sizeBytes > records.length - at) return;
+      const baseOffset = recordBatch.baseOffset(records, at);
+      const endOffset = recordBatch.lastOffset(records, at) + 1;
+      // A batch that extends beyond the damage already exists in this log.
+      if (baseOffset >= this.#firstOffset && endOffset <= this.#endOffset) {
+        this.batches.push(records.subarray(at, at + sizeBytes));
+        this.sizeBytes += sizeBytes;
+      }
+      this.nextOffset = Math.min(this.#endOffset, Math.max(this.nextOffset, endOffset));
+      at += sizeBytes;
+    }
+  }
+}
+
+/**
+ * Repairs damaged logs: reads the lost batches from another replica in the ISR, like a consumer, and writes them in place
+ * of the damage. Repairs one damaged range at a time. Records above the high watermark are left to ordinary replication.
+ */
+export class DamageRepair {
+  readonly #options: DamageRepairOptions;
+  readonly #damaged = new Set<Partition>();
+  #isBusy = false;
+  #isClosed = false;
+  #timer: Timer | undefined;
+
+  constructor(options: DamageRepairOptions) {
+    this.#options = options;
+  }
+
+  /** Repairs the partition's log if it is damaged. Called when the partition's role is known, and when damage is found. */
+  maybeRepair(partition: Partition): void {
+    if (partition.log.damage.length === 0) return;
+    this.#damaged.add(partition);
+    this.#schedule(0);
+  }
+
+  /** Called when the partition is no longer on this broker. */
+  remove(partition: Partition): void {
+    this.#damaged.delete(partition);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#damaged.clear();
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isClosed || this.#isBusy) return;
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.schedule(delayMs, () => this.#next(), true);
+  }
+
+  #next(): void {
+    for (const partition of this.#damaged) {
+      const { highWatermark, logStartOffset } = partition.log;
+      const damage = partition.log.damage.find(({ nextOffset }) => {
+        return nextOffset > logStartOffset && nextOffset <= highWatermark;
+      });
+      if (partition.log.damage.length === 0) this.#damaged.delete(partition);
+      if (damage === undefined) continue;
+      this.#isBusy = true;
+      this.#repair(partition, damage, this.#sources(partition), (isRepaired) => {
+        this.#isBusy = false;
+        // Moves the partition to the end, so that it does not block the others if it cannot be repaired.
+        if (this.#damaged.delete(partition)) this.#damaged.add(partition);
+        this.#schedule(isRepaired ? 0 : RETRY_MS / Math.max(1, this.#damaged.size));
+      });
+      return;
+    }
+    if (this.#damaged.size > 0) this.#schedule(RETRY_MS);
+  }
+
+  // The replicas in the ISR have all records below the high watermark.
+  #sources(partition: Partition): number[] {
+    const { leader } = partition.registration;
+    const others = partition.isr.filter((id) => id !== this.#options.nodeId && id !== leader);
+    return leader === this.#options.nodeId || leader < 0 ? others : [leader, ...others];
+  }
+
+  #repair(partition: Partition, damage: LogDamage, sources: number[], done: (isRepaired: boolean) => void): void {
+    const source = sources.shift();
+    if (source === undefined) {
+      done(false);
+      return;
+    }
+    const { nodeId, logger } = this.#options;
+    const link = this.#options.link(`broker-${nodeId}-repair`, source);
+    const replacement = new ReplacementBatches(damage, partition.log.logStartOffset);
+    this.#fetch(partition, link, replacement, (failure) => {
+      if (failure === 'OFFSET_OUT_OF_RANGE') {
+        this.#followLogStart(partition, damage, link, (isDeleted) => {
+          link.close();
+          if (this.#isClosed) return;
+          if (isDeleted) done(true);
+          else this.#repair(partition, damage, sources, done);
+        });
+        return;
+      }
+      link.close();
+      if (this.#isClosed) return;
+      if (failure !== undefined) {
+        logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
+      } else if (this.#replaceDamage(partition, damage, replacement, source)) {
+        done(true);
+        return;
+      }
+      this.#repair(partition, damage, sources, done);
+    });
+  }
+
+  /** Fetches until the damage is covered or enough bytes are in memory. Calls `done` with the reason of a failure. */
+  #fetch(
+    partition: Partition,
+    link: Pick<NodeLink, 'send'>,
+    replacement: ReplacementBatches,
+    done: (failure: string | undefined) => void,
+  ): void {
+    this.#fetchOnce(partition, link, replacement.nextOffset, ({ data, error }) => {
+      const before = replacement.nextOffset;
+      if (data?.errorCode === ErrorCode.NONE) replacement.add(data.records ?? EMPTY_BUFFER);
+      if (data === undefined) done(error?.message ?? 'the answer is empty');
+      else if (data.errorCode !== ErrorCode.NONE) done(errorNameOf(data.errorCode));
+      else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
+      else if (replacement.isComplete || replacement.sizeBytes >= MAX_BUFFERED_BYTES) done(undefined);
+      else this.#fetch(partition, link, replacement, done);
+    });
+  }
+
+  #fetchOnce(
+    partition: Partition,
+    link: Pick<NodeLink, 'send'>,
+    fetchOffset: number,
+    done: (result: { data: PartitionData | undefined; error: Error | undefined }) => void,
+  ): void {
+    const { topic, topicId, partition: index } = partition;
+    const requestedPartition = { partition: index, fetchOffset, partitionMaxBytes: FETCH_BYTES };
+    link.send(
+      fetchRequest,
+      fetchResponse,
+      {
+        replicaId: CONSUMER,
+        maxWaitMs: 0,
+        maxBytes: FETCH_BYTES,
+        sessionEpoch: NO_SESSION,
+        topics: [{ topicId, topic, partitions: [requestedPartition] }],
+      },
+      this.#options.requestTimeoutMs,
+      ({ response, error }) => done({ data: response?.responses[0]?.partitions[0], error }),
+      FIRST_VERSION_WITH_ANY_REPLICA,
+    );
+  }
+
+  /**
+   * Handles lost records that the other replica has deleted while this one was offline: this log gets the same start
+   * offset. Calls `done` with true when that removes some of the damage.
+   */
+  #followLogStart(
+    partition: Partition,
+    damage: LogDamage,
+    link: Pick<NodeLink, 'send'>,
+    done: (isDeleted: boolean) => void,
+  ): void {
+    this.#fetchOnce(partition, link, partition.log.highWatermark, ({ data }) => {
+      const { logStartOffset = -1, errorCode } = data ?? {};
+      const isDeleted = errorCode === ErrorCode.NONE && logStartOffset > damage.firstOffset;
+      try {
+        if (isDeleted) partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
+      } catch (error) {
+        this.#options.logger.error(`${partition}: the new log start cannot be written`, error);
+      }
+      done(isDeleted);
+    });
+  }
+
+  #replaceDamage(partition: Partition, damage: LogDamage, replacement: ReplacementBatches, source: number): boolean {
+    const { logger } = this.#options;
+    try {
+      if (!partition.log.replaceDamaged(damage, replacement.batches, replacement.nextOffset)) return true;
+    } catch (error) {
+      logger.error(`${partition}: the records from broker ${source} cannot be written`, error);
+      return false;
+    }
+    const last = replacement.nextOffset - 1;
+    logger.info(`${partition}: offsets ${damage.firstOffset} to ${last} were repaired from broker ${source}`);
+    partition.onOffsetsChanged();
+    return true;
+  }
+}

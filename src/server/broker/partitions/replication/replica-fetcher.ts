@@ -1,0 +1,391 @@
+import type { Timer } from '../../../../common/base/clock.ts';
+import { KafkaError } from '../../../../common/base/kafka-error.ts';
+import { type FetchPosition, FetchSession } from '../../../../common/network/fetch-session.ts';
+import type { NodeLink } from '../../../../common/network/node-network.ts';
+import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../../common/protocol/messages/02-list-offsets.ts';
+import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
+import type { FromNode } from '../../config/node-context.ts';
+import type { Partition } from '../partition.ts';
+import type { DataLossTracker } from './data-loss.ts';
+import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from './follower-log.ts';
+import type { ReplicationQuota } from './replication-quota.ts';
+
+/** The broker's options for fetchers, without the prefix `replica.`. */
+export interface FetchSettings {
+  readonly fetchWaitMaxMs: number;
+  readonly fetchMinBytes: number;
+  /** The limit per partition. */
+  readonly fetchMaxBytes: number;
+  readonly fetchResponseMaxBytes: number;
+  readonly fetchBackoffMs: number;
+  readonly socketTimeoutMs: number;
+}
+
+export interface ReplicaFetcherOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+  /** The connection to the leader's broker; the fetcher closes it. */
+  readonly link: Pick<NodeLink, 'send' | 'disconnect' | 'close'>;
+  readonly leaderId: number;
+  readonly settings: FetchSettings;
+  readonly quota: ReplicationQuota;
+  readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
+  brokerEpoch(): number;
+}
+
+interface PartitionFetchState {
+  readonly leaderEpoch: number;
+  /** The partition is not fetched before this monotonic time, after an error. */
+  notBeforeMs: number;
+  /** True while the partition waits for a new leader epoch or for the leader's offsets. */
+  isSuspended: boolean;
+  /** True when the last response brought the log to the leader's high watermark. Such a replica is never throttled. */
+  isInSync: boolean;
+}
+
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
+
+/** Fetch with the follower's broker epoch (KIP-903). Without it, no leader adds the follower to the ISR. */
+const FIRST_VERSION_WITH_BROKER_EPOCH = 15;
+/** ListOffsets with leader epochs. */
+const FIRST_VERSION_WITH_LEADER_EPOCHS = 4;
+const LATEST = -1;
+const EARLIEST = -2;
+/** The delay after the log of a partition could not be written. */
+const STORAGE_BACKOFF_MS = 5000;
+/** The delay before the quota is checked again when all partitions are throttled. */
+const THROTTLED_MS = 100;
+
+/**
+ * Fetches all partitions that this broker follows from one leader, one request at a time in a session. Each fetch starts
+ * at the end of the partition's log. A response is used only if log end and leader epoch are still those of the request.
+ */
+export class ReplicaFetcher {
+  readonly #options: ReplicaFetcherOptions;
+  readonly #states = new Map<Partition, PartitionFetchState>();
+  readonly #byTopicId = new Map<string, Map<number, Partition>>();
+  /** The partitions whose entry in the session may have to change. A request skips all others. */
+  readonly #dirty = new Set<Partition>();
+  readonly #session = new FetchSession<Partition>();
+  #isInFlight = false;
+  #isClosed = false;
+  #timer: Timer | undefined;
+
+  constructor(options: ReplicaFetcherOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#states.size === 0;
+  }
+
+  /** Starts to fetch the partition in its current leader epoch. Throws KAFKA_STORAGE_ERROR. */
+  add(partition: Partition): void {
+    beginFollowing(partition.log);
+    this.#states.set(partition, {
+      leaderEpoch: partition.leaderEpoch,
+      notBeforeMs: 0,
+      isSuspended: false,
+      isInSync: false,
+    });
+    const topicPartitions = this.#byTopicId.get(partition.topicId);
+    if (topicPartitions === undefined)
+      this.#byTopicId.set(partition.topicId, new Map([[partition.partition, partition]]));
+    else topicPartitions.set(partition.partition, partition);
+    this.#dirty.add(partition);
+    this.#scheduleFetch(0);
+  }
+
+  /** Reports that the offsets of a partition's log may have changed. The next request has them. */
+  markDirty(partition: Partition): void {
+    this.#dirty.add(partition);
+  }
+
+  remove(partition: Partition): void {
+    if (!this.#states.delete(partition)) return;
+    this.#dirty.add(partition);
+    const topicPartitions = this.#byTopicId.get(partition.topicId);
+    if (topicPartitions?.get(partition.partition) !== partition) return;
+    topicPartitions.delete(partition.partition);
+    if (topicPartitions.size === 0) this.#byTopicId.delete(partition.topicId);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#states.clear();
+    this.#byTopicId.clear();
+    this.#options.link.close();
+  }
+
+  #scheduleFetch(delayMs: number): void {
+    if (this.#isClosed || this.#isInFlight) return;
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.schedule(delayMs, () => this.#fetch());
+  }
+
+  #fetch(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#isClosed || this.#isInFlight) return;
+    const { settings, nodeId, brokerEpoch, link } = this.#options;
+    const nextMs = this.#updateSession();
+    const request = this.#session.next(settings.fetchMaxBytes);
+    if (request === undefined) {
+      if (Number.isFinite(nextMs)) this.#scheduleFetch(Math.max(1, nextMs - this.#options.clock.monotonicMs()));
+      return;
+    }
+    this.#isInFlight = true;
+    // The leader must respond before the next partition that is omitted from this request is due.
+    const untilNextMs = Math.max(0, nextMs - this.#options.clock.monotonicMs());
+    link.send(
+      fetchRequest,
+      fetchResponse,
+      {
+        replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
+        maxWaitMs: Math.ceil(Math.min(settings.fetchWaitMaxMs, untilNextMs)),
+        minBytes: settings.fetchMinBytes,
+        maxBytes: settings.fetchResponseMaxBytes,
+        isolationLevel: 0,
+        ...request,
+      },
+      settings.socketTimeoutMs,
+      ({ response, error }) => {
+        this.#isInFlight = false;
+        if (this.#isClosed) return;
+        if (response === undefined) this.#failed(error);
+        else this.#handleResponse(response);
+      },
+      FIRST_VERSION_WITH_BROKER_EPOCH,
+    );
+  }
+
+  /** Brings the session up to date. Returns the monotonic time at which a partition that is left out wants to be fetched. */
+  #updateSession(): number {
+    const { clock, quota } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const isQuotaExceeded = quota.isExceeded;
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const partition of this.#dirty) {
+      const state = this.#states.get(partition);
+      if (state === undefined || state.isSuspended) {
+        this.#session.forget(partition);
+        this.#dirty.delete(partition);
+        continue;
+      }
+      const isDelayed = state.notBeforeMs > nowMs;
+      if (
+        isDelayed ||
+        (isQuotaExceeded && !state.isInSync && quota.isThrottled(partition.topic, partition.partition))
+      ) {
+        this.#session.forget(partition);
+        nextMs = Math.min(nextMs, isDelayed ? state.notBeforeMs : nowMs + THROTTLED_MS);
+        continue;
+      }
+      this.#session.set(partition, positionOf(partition, state));
+      // A replica that lags may be throttled at any time.
+      if (state.isInSync) this.#dirty.delete(partition);
+    }
+    return nextMs;
+  }
+
+  // Delays all partitions, because the connection broke or the leader is unresponsive.
+  #failed(error: KafkaError): void {
+    const { logger, leaderId, settings } = this.#options;
+    logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
+    this.#session.failed(false);
+    this.#delayAll();
+    this.#scheduleFetch(settings.fetchBackoffMs);
+  }
+
+  #delayAll(): void {
+    for (const [partition, state] of this.#states) {
+      this.#delay(state);
+      this.#dirty.add(partition);
+    }
+  }
+
+  #delay(state: PartitionFetchState): void {
+    state.notBeforeMs = this.#options.clock.monotonicMs() + this.#options.settings.fetchBackoffMs;
+  }
+
+  #handleResponse(response: FetchResponse): void {
+    const { errorCode, sessionId } = response;
+    if (errorCode !== ErrorCode.NONE) {
+      this.#options.logger.info(`broker ${this.#options.leaderId} ended the fetch session: ${errorNameOf(errorCode)}`);
+      this.#session.failed(errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+      // The broker may have just restarted and know no metadata yet; it must not be flooded with requests.
+      const isUnknown =
+        errorCode !== ErrorCode.FETCH_SESSION_ID_NOT_FOUND && errorCode !== ErrorCode.INVALID_FETCH_SESSION_EPOCH;
+      if (isUnknown) this.#delayAll();
+      this.#fetch();
+      return;
+    }
+    this.#session.succeeded(sessionId);
+    for (const { topicId, partitions } of response.responses) {
+      const topicPartitions = this.#byTopicId.get(topicId);
+      if (topicPartitions === undefined) continue;
+      for (const data of partitions) {
+        const partition = topicPartitions.get(data.partitionIndex);
+        if (partition !== undefined) this.#handlePartition(partition, data);
+      }
+    }
+    this.#fetch();
+  }
+
+  #handlePartition(partition: Partition, data: PartitionData): void {
+    const state = this.#states.get(partition);
+    const sent = this.#session.sentPosition(partition);
+    // The partition may have been removed and added again, or have a new leader epoch, since the request was sent.
+    if (state === undefined || state.isSuspended || sent === undefined) return;
+    if (sent.currentLeaderEpoch !== state.leaderEpoch || sent.fetchOffset !== partition.log.logEndOffset) return;
+    const { errorCode } = data;
+    this.#dirty.add(partition);
+    try {
+      if (errorCode !== ErrorCode.NONE) this.#handleError(partition, state, errorCode);
+      else if (data.divergingEpoch.endOffset >= 0) this.#truncate(partition, data.divergingEpoch);
+      else this.#append(partition, state, data);
+    } catch (error) {
+      this.#appendFailed(partition, state, error);
+    }
+  }
+
+  #append(partition: Partition, state: PartitionFetchState, data: PartitionData): void {
+    const { sizeBytes, isHighWatermarkMoved } = appendFetched(partition.log, state.leaderEpoch, data);
+    state.isInSync = partition.log.logEndOffset >= data.highWatermark;
+    if (sizeBytes > 0) {
+      const { quota } = this.#options;
+      if (quota.isThrottled(partition.topic, partition.partition)) quota.record(sizeBytes);
+    } else if ((data.records?.length ?? 0) > 0) {
+      // The records have a leader epoch that is not yet in the metadata of this broker.
+      this.#delay(state);
+    }
+    if (isHighWatermarkMoved) partition.onOffsetsChanged();
+  }
+
+  #truncate(partition: Partition, diverging: { epoch: number; endOffset: number }): void {
+    const before = partition.log.logEndOffset;
+    this.#options.dataLoss.truncate(partition, truncationOffset(partition.log, diverging));
+    const { logEndOffset } = partition.log;
+    const { logger } = this.#options;
+    logger.info(
+      `${partition}: truncated from ${before} to ${logEndOffset}, the leader's epoch ${diverging.epoch} ends at ${diverging.endOffset}`,
+    );
+    partition.onOffsetsChanged();
+  }
+
+  #appendFailed(partition: Partition, state: PartitionFetchState, error: unknown): void {
+    const { logger } = this.#options;
+    if (
+      error instanceof KafkaError &&
+      (error.errorName === 'CORRUPT_MESSAGE' || error.errorName === 'INVALID_RECORD')
+    ) {
+      // The leader may have truncated its log during the read; the next fetch may succeed.
+      logger.error(`${partition}: the records from the leader cannot be appended`, error);
+      this.#delay(state);
+      return;
+    }
+    if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR') {
+      // A full disk may get free space again. A failed disk takes its partitions offline anyway.
+      if (!isDiskFailure(error))
+        logger.error(`${partition}: the records from the leader cannot be written, trying again later`, error);
+      state.isSuspended = false;
+      state.notBeforeMs = this.#options.clock.monotonicMs() + STORAGE_BACKOFF_MS;
+      this.#scheduleFetch(this.#options.settings.fetchBackoffMs);
+      return;
+    }
+    logger.error(`${partition}: replication has stopped until its leader changes`, error);
+    state.isSuspended = true;
+  }
+
+  #handleError(partition: Partition, state: PartitionFetchState, errorCode: number): void {
+    const { logger } = this.#options;
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      this.#reset(partition, state);
+      return;
+    }
+    // The partition is added again when the metadata has the newer epoch.
+    if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) {
+      logger.info(`${partition}: the leader has a newer epoch than ${state.leaderEpoch}`);
+      state.isSuspended = true;
+      return;
+    }
+    logger.info(`${partition}: broker ${this.#options.leaderId} answered ${errorNameOf(errorCode)}, trying again`);
+    this.#delay(state);
+  }
+
+  #reset(partition: Partition, state: PartitionFetchState): void {
+    state.isSuspended = true;
+    const retry = (error: unknown): void => {
+      this.#options.logger.warn(`${partition}: the leader's offsets are unknown: ${String(error)}`);
+      state.isSuspended = false;
+      this.#delay(state);
+      this.#scheduleFetch(this.#options.settings.fetchBackoffMs);
+    };
+    // Both requests are sent at once. A later one would wait behind a fetch on the same connection.
+    let latest: number | undefined;
+    let earliest: number | undefined;
+    const resetWhenKnown = (): void => {
+      if (latest !== undefined && earliest !== undefined) this.#resetTo(partition, state, latest, earliest);
+    };
+    this.#listOffset(partition, state, LATEST, retry, (offset) => {
+      latest = offset;
+      resetWhenKnown();
+    });
+    this.#listOffset(partition, state, EARLIEST, retry, (offset) => {
+      earliest = offset;
+      resetWhenKnown();
+    });
+  }
+
+  #resetTo(partition: Partition, state: PartitionFetchState, latest: number, earliest: number): void {
+    try {
+      const before = partition.log.logEndOffset;
+      resetToLeader(partition.log, latest, earliest, (offset) => this.#options.dataLoss.truncate(partition, offset));
+      const { logEndOffset } = partition.log;
+      this.#options.logger.warn(
+        `${partition}: offset ${before} is out of the leader's range ${earliest} to ${latest}, fetching from ${logEndOffset}`,
+      );
+      state.isSuspended = false;
+      partition.onOffsetsChanged();
+      this.#scheduleFetch(0);
+    } catch (error) {
+      this.#appendFailed(partition, state, error);
+    }
+  }
+
+  #listOffset(
+    partition: Partition,
+    state: PartitionFetchState,
+    timestamp: number,
+    failed: (error: unknown) => void,
+    done: (offset: number) => void,
+  ): void {
+    const { link, nodeId, settings } = this.#options;
+    const requestedPartition = {
+      partitionIndex: partition.partition,
+      currentLeaderEpoch: state.leaderEpoch,
+      timestamp,
+    };
+    link.send(
+      listOffsetsRequest,
+      listOffsetsResponse,
+      { replicaId: nodeId, topics: [{ name: partition.topic, partitions: [requestedPartition] }] },
+      settings.socketTimeoutMs,
+      ({ response, error }) => {
+        if (this.#isClosed || this.#states.get(partition) !== state) return;
+        this.#dirty.add(partition);
+        const data = response?.topics[0]?.partitions[0];
+        if (data === undefined) failed(error ?? 'the answer is empty');
+        else if (data.errorCode !== ErrorCode.NONE) failed(errorNameOf(data.errorCode));
+        else done(data.offset);
+      },
+      FIRST_VERSION_WITH_LEADER_EPOCHS,
+    );
+  }
+}
+
+function positionOf({ log }: Partition, { leaderEpoch }: PartitionFetchState): FetchPosition {
+  const { logStartOffset, logEndOffset, latestEpoch = -1 } = log;
+  return { fetchOffset: logEndOffset, logStartOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch: latestEpoch };
+}

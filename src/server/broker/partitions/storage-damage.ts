@@ -1,0 +1,57 @@
+import { attempt } from '../../../common/base/errors.ts';
+import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { DamageEntry } from '../../log/recovery/damage-registry.ts';
+import { PARTITION_METADATA } from '../../log/segments/log-files.ts';
+import type { FromNode } from '../config/node-context.ts';
+
+/** Damage that still has an effect. */
+export interface StorageDamage extends DamageEntry {
+  /** True when other nodes have a replica. */
+  readonly isReplicated: boolean;
+  readonly log?: Pick<PartitionLog, 'logStartOffset' | 'logEndOffset' | 'segmentBaseOffsets' | 'config'> | undefined;
+  /** True when every fetch of these offsets fails. */
+  readonly failsFetches?: boolean;
+  /** The offset from which read_committed fetches fail, if the outcome of a transaction is unknown. */
+  readonly undecidedOffset?: number | undefined;
+  /** The path of a partition.metadata that names no topic. */
+  readonly metadataPath?: string;
+}
+
+/** Joins the recorded damage with the current state of the logs. */
+export function storageDamage(
+  { image, nodeId, clock }: FromNode<'image' | 'nodeId' | 'clock'>,
+  logManager: LogManager,
+  isOnlyVoter: boolean,
+): StorageDamage[] {
+  const removed = [...logManager.logs()].flatMap((log): DamageEntry | [] => {
+    const { topic, partition, topicId } = log;
+    const report = log.findRemovedFiles();
+    return report === undefined ? [] : { ...report, topic, partition, topicId, foundMs: clock.nowMs() };
+  });
+  return [...logManager.damage.all, ...removed].flatMap((entry): StorageDamage | [] => {
+    const { kind, firstOffset, nextOffset = firstOffset + 1 } = entry;
+    if (entry.topic === METADATA_TOPIC) return { ...entry, isReplicated: !isOnlyVoter };
+    const topic = image.topic(entry.topic);
+    const replicas = topic?.partitions[entry.partition]?.replicas ?? [];
+    if (topic === undefined || (entry.topicId ?? topic.id) !== topic.id || !replicas.includes(nodeId)) return [];
+    const log = logManager.get(entry.topic, entry.partition);
+    const result = { ...entry, isReplicated: replicas.length > 1, log };
+    if (log === undefined) return result;
+    if (kind === 'unopened')
+      return log.topicId === undefined ? { ...result, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : result;
+    if (log.logStartOffset >= (kind === 'deleted' ? nextOffset + 1 : nextOffset)) return [];
+    // Damaged records also make their indexes wrong.
+    if (kind === 'rebuilt' && log.damage.length > 0) return [];
+    if (kind === 'undecided') return { ...result, undecidedOffset: firstOffset };
+    if (kind !== 'damaged' && kind !== 'missing') return result;
+    const damage = log.damage.find((it) => it.firstOffset === firstOffset && it.kind === kind);
+    if (damage === undefined) return [];
+    const inDoubtRange = attempt(() => log.inDoubtRanges)?.find(
+      (it) => it.endOffset === firstOffset && it.firstOffset < firstOffset,
+    );
+    const failsFetches = kind === 'damaged' || !log.config.cleanupPolicy.includes('compact');
+    return { ...result, nextOffset: damage.nextOffset, failsFetches, undecidedOffset: inDoubtRange?.firstOffset };
+  });
+}

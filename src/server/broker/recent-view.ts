@@ -1,0 +1,114 @@
+/** Time series of a broker's last 15 minutes, for the charts of the web UI. A step is a fixed-length time bucket. */
+import { type SampleSeries, stepOf } from '../../common/base/recent-values.ts';
+import type { OffsetSlot } from '../group-coordinator/offsets/offset-store.ts';
+import type { MetadataReader } from '../metadata/metadata-image.ts';
+import type { NodeComponents } from './node-components.ts';
+import type { LeaderChange } from './partitions/recent-traffic.ts';
+
+/** The first and the last step of a query. */
+export type StepRange = readonly [first: number, last: number];
+
+/** A current value with its history, starting at the first step of the query. */
+export interface TimeSeries {
+  readonly past: SampleSeries;
+  readonly present: number;
+}
+
+export interface RecentTopic {
+  /** The sums are unknown before this step. */
+  readonly firstKnownStep: number;
+  /** The sums of records in, bytes in, records out and bytes out on this broker. */
+  readonly sums: readonly TimeSeries[];
+}
+
+export interface RecentLogs {
+  /** The offsets are unknown before this step. */
+  readonly firstKnownStep: number;
+  readonly replicas: readonly { readonly partition: number; readonly start: TimeSeries; readonly end: TimeSeries }[];
+}
+
+export interface RecentPositions {
+  /** The positions are unknown before this step. */
+  readonly firstKnownStep: number;
+  /** The partitions in which the position has changed; -1 = none. A share group can have several entries for a partition. */
+  readonly changes: readonly { readonly topic: string; readonly partition: number; readonly past: SampleSeries }[];
+}
+
+export interface RecentView {
+  /** The time at which this broker started. */
+  readonly startMs: number;
+  topic(topic: string, steps: StepRange): RecentTopic;
+  /** The replicas of a topic on this broker. */
+  logs(topic: string, steps: StepRange): RecentLogs;
+  /** The commits of a group that this broker coordinates. A new coordinator learns them from the log. */
+  commits(groupId: string, steps: StepRange): RecentPositions;
+  /** The progress of a share group, in the partitions that this broker has led. */
+  shareProgress(groupId: string, steps: StepRange): RecentPositions;
+  /** The changes of a topic's leaders in the whole cluster, oldest first. */
+  leaderChanges(topic: string): readonly Readonly<LeaderChange>[];
+}
+
+export function recentView(
+  image: MetadataReader,
+  { replicaManager, groups: { coordinator } }: NodeComponents,
+): RecentView {
+  const { recent } = replicaManager;
+  const firstKnownStepOf = ({ firstKnownStep }: { readonly firstKnownStep: number }): number =>
+    Math.max(firstKnownStep, stepOf(recent.startMs));
+  return {
+    startMs: recent.startMs,
+    topic(topic, steps) {
+      const topicTotals = recent.totalsOf(topic);
+      const [histories = []] = recent.totals.read(...steps, (sums) => sums === topicTotals).values();
+      const currentValues = [
+        topicTotals?.recordsIn,
+        topicTotals?.bytesIn,
+        topicTotals?.recordsOut,
+        topicTotals?.bytesOut,
+      ];
+      const sums = currentValues.map((current = 0, column) => ({ past: histories[column] ?? [], present: current }));
+      return { firstKnownStep: firstKnownStepOf(recent.totals), sums };
+    },
+    logs(topic, steps) {
+      const topicTotals = recent.totalsOf(topic);
+      const histories = recent.offsets.read(...steps, ({ totals }) => totals === topicTotals);
+      const replicas = (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
+        const replica = replicaManager.get(topic, partition);
+        if (replica === undefined) return [];
+        const [starts = [], ends = []] = histories.get(replica.recentOffsets) ?? [];
+        const { logStartOffset, highWatermark } = replica.log;
+        return {
+          partition,
+          start: { past: starts, present: logStartOffset },
+          end: { past: ends, present: highWatermark },
+        };
+      });
+      return { firstKnownStep: firstKnownStepOf(recent.offsets), replicas };
+    },
+    commits(groupId, steps) {
+      const partitionsBySlot = new Map<OffsetSlot, { readonly topic: string; readonly partition: number }>();
+      for (const { offsets } of coordinator.runtime.activeStates) {
+        for (const [topic, slots] of offsets.ofGroup(groupId) ?? [])
+          for (const [partition, slot] of slots) partitionsBySlot.set(slot, { topic, partition });
+      }
+      const { values } = coordinator.recentCommits;
+      const histories = values.read(...steps, (slot) => partitionsBySlot.has(slot));
+      const changes = [...partitionsBySlot].flatMap(
+        ([slot, topicPartition]) => histories.get(slot)?.map((history) => ({ ...topicPartition, past: history })) ?? [],
+      );
+      return { firstKnownStep: values.firstKnownStep, changes };
+    },
+    shareProgress(groupId, steps) {
+      const histories = recent.shares.read(...steps, (progress) => progress.groupId === groupId);
+      const changes = [...histories].flatMap(([{ topicId, partition }, [history = []]]) => {
+        const topic = image.topicById(topicId)?.name;
+        return topic === undefined ? [] : { topic, partition, past: history };
+      });
+      return { firstKnownStep: firstKnownStepOf(recent.shares), changes };
+    },
+    leaderChanges(topic) {
+      const id = image.topic(topic)?.id;
+      return recent.leaderChanges.filter(({ topicId }) => topicId === id);
+    },
+  };
+}

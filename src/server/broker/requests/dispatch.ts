@@ -1,0 +1,255 @@
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../../common/protocol/header.ts';
+import { apiVersionsResponse } from '../../../common/protocol/messages/18-api-versions.ts';
+import type { Reader } from '../../../common/protocol/reader.ts';
+import { includesVersion } from '../../../common/protocol/versions.ts';
+import { ALL_PERMISSIONS } from '../../../common/security/acls/authorizer.ts';
+import type { KafkaPrincipal } from '../../../common/security/principal.ts';
+import type { RequestMeter } from '../../../common/security/quotas/request-meter.ts';
+import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
+import { forwardToController } from './forwarding.ts';
+import type { RegisteredHandler } from './handler.ts';
+import { Access } from './permissions.ts';
+import { reportDenial, reportUnsupportedVersion } from './rejected-clients.ts';
+import { TrackingResponseSink } from './rejections/tracking-response-sink.ts';
+import type { ForwardedClient, RequestContext } from './request-context.ts';
+import { requestReader } from './request-reader.ts';
+import type { AdvertisedApi, BrokerServices } from './services.ts';
+import { meterOf } from './throttling.ts';
+
+const API_VERSIONS_KEY = 18;
+
+export class DispatchTable {
+  readonly #handlers: readonly (RegisteredHandler | undefined)[];
+  readonly #advertised: Readonly<Record<ListenerType, readonly AdvertisedApi[]>>;
+
+  constructor(handlers: readonly RegisteredHandler[]) {
+    const byKey: (RegisteredHandler | undefined)[] = [];
+    for (const handler of handlers) {
+      if (byKey[handler.apiKey] !== undefined) throw new RangeError(`two handlers for ${handler.name}`);
+      byKey[handler.apiKey] = handler;
+    }
+    this.#handlers = byKey;
+    this.#advertised = { broker: advertise(byKey, 'broker'), controller: advertise(byKey, 'controller') };
+  }
+
+  /** The handler of an API key on a type of listener; undefined when there is none. */
+  lookup(apiKey: number, listenerType: ListenerType): RegisteredHandler | undefined {
+    const handler = this.#handlers[apiKey];
+    return handler?.listeners.includes(listenerType) === true ? handler : undefined;
+  }
+
+  /** The entries of the ApiVersions response on a type of listener, sorted by key. */
+  advertised(listenerType: ListenerType): readonly AdvertisedApi[] {
+    return this.#advertised[listenerType];
+  }
+}
+
+function advertise(handlers: readonly (RegisteredHandler | undefined)[], listenerType: ListenerType): AdvertisedApi[] {
+  return handlers.flatMap((handler) => {
+    if (handler === undefined || !handler.listeners.includes(listenerType)) return [];
+    const { min, max } = handler.advertisedVersions;
+    return [{ apiKey: handler.apiKey, minVersion: min, maxVersion: max }];
+  });
+}
+
+/** Serves a request. `reader` holds the whole frame, and is positioned at the body. */
+export type ServeRequest = (
+  handler: RegisteredHandler,
+  services: BrokerServices,
+  reader: Reader,
+  context: RequestContext,
+  sink: ResponseSink,
+) => void;
+
+export const serveRequest: ServeRequest = (handler, services, reader, context, sink) => {
+  if (handler.isForwardedVerbatim && context.listener.type === 'broker') {
+    forwardToController(handler, services, reader.buffer, reader, context, sink);
+  } else handler.serve(services, reader, context, sink);
+};
+
+/** Reads request frames and calls their handlers. */
+export class Dispatcher {
+  /** Fault injection replaces this function while it is active. */
+  serve: ServeRequest = serveRequest;
+  readonly #table: DispatchTable;
+  readonly #services: BrokerServices;
+
+  constructor(table: DispatchTable, services: BrokerServices) {
+    this.#table = table;
+    this.#services = services;
+  }
+
+  /**
+   * Handles one frame. Throws KafkaError INVALID_REQUEST or UNSUPPORTED_VERSION when this listener does not support the
+   * request. Like in Kafka, the connection is then closed without a response. An unknown version of ApiVersions is the
+   * exception: its response contains the supported versions (KIP-511).
+   */
+  readonly handleFrame = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void => {
+    const reader = requestReader(this.#services, frame);
+    const header = readRequestHeader(reader);
+    const { rejections } = this.#services.monitoring;
+    const handler = this.#table.lookup(header.apiKey, connection.listener.type);
+    if (handler === undefined) {
+      const reason = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
+      const describe = () => `is disconnected, because ${reason}`;
+      if (connection.requestCount > 0)
+        this.#services.listeners.problems.record('connection-closed', connection, header.clientId ?? '', describe, {
+          reason,
+        });
+      throw new KafkaError('INVALID_REQUEST', reason);
+    }
+    if (!includesVersion(handler.versions, header.apiVersion)) {
+      const { problems } = this.#services.listeners;
+      const text =
+        header.apiKey === API_VERSIONS_KEY
+          ? undefined
+          : reportUnsupportedVersion(problems, handler, header, connection);
+      const error = new KafkaError('UNSUPPORTED_VERSION', text);
+      // A version that is too old is recorded as a client problem instead.
+      if (header.apiVersion > handler.versions.max)
+        rejections.recordDisconnect(handler.name, header.clientId ?? '', connection, error);
+      if (header.apiKey !== API_VERSIONS_KEY) throw error;
+      sink.send(unsupportedApiVersions(handler, header));
+      return;
+    }
+    connection.requestCount++;
+    if (!connection.isPastBootstrap) {
+      connection.isPastBootstrap = !handler.isBootstrap;
+      connection.clientId = header.clientId ?? '';
+    }
+    if (handler.isFlexible(header.apiVersion)) skipTags(reader);
+    const context = new DispatchContext(
+      this.#services,
+      handler,
+      header,
+      connection,
+      frame.length,
+      this.#services.clock.monotonicMs(),
+      link,
+    );
+    const trackingSink = new TrackingResponseSink(this.#services, handler.response, context, sink);
+    try {
+      if (connection.saslSession?.state === 'refused') {
+        handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), trackingSink);
+      } else this.serve(handler, this.#services, reader, context, trackingSink);
+    } catch (error) {
+      if (error instanceof KafkaError) rejections.recordDisconnect(handler.name, context.clientId, connection, error);
+      throw error;
+    }
+    context.meter?.pause();
+  };
+
+  /**
+   * Handles a request from an Envelope. Throws KafkaError INVALID_REQUEST or UNSUPPORTED_VERSION when such a request
+   * cannot be forwarded.
+   */
+  readonly handleForwarded: BrokerServices['dispatch']['handleForwarded'] = (frame, client, envelope, sink) => {
+    const reader = requestReader(this.#services, frame);
+    const header = readRequestHeader(reader);
+    const handler = this.#table.lookup(header.apiKey, 'controller');
+    if (handler?.forwarded !== true) {
+      throw new KafkaError('INVALID_REQUEST', `a request with key ${header.apiKey} is not forwarded`);
+    }
+    if (!includesVersion(handler.versions, header.apiVersion)) {
+      throw new KafkaError('UNSUPPORTED_VERSION', `${handler.name} has no version ${header.apiVersion}`);
+    }
+    if (handler.isFlexible(header.apiVersion)) skipTags(reader);
+    const { connection, receivedAtMs, link } = envelope;
+    const context = new DispatchContext(
+      this.#services,
+      handler,
+      header,
+      connection,
+      frame.length,
+      receivedAtMs,
+      link,
+      client,
+    );
+    handler.serve(this.#services, reader, context, sink);
+    context.meter?.pause();
+  };
+}
+
+function illegalSaslStateError({ name }: RegisteredHandler): KafkaError {
+  const type = name.replaceAll(/(?<=.)[A-Z]/g, '_$&').toUpperCase();
+  return new KafkaError('ILLEGAL_SASL_STATE', `Unexpected Kafka request of type ${type} during SASL authentication.`);
+}
+
+// The response has version 0, because every client can read that version.
+function unsupportedApiVersions(handler: RegisteredHandler, header: RequestHeader): Uint8Array[] {
+  const { min, max } = handler.advertisedVersions;
+  return encodeResponse(apiVersionsResponse, 0, header.correlationId, {
+    errorCode: ErrorCode.UNSUPPORTED_VERSION,
+    apiKeys: [{ apiKey: API_VERSIONS_KEY, minVersion: min, maxVersion: max }],
+  });
+}
+
+class DispatchContext implements RequestContext {
+  readonly header: RequestHeader;
+  readonly connection: ConnectionInfo;
+  readonly requestSizeBytes: number;
+  readonly receivedAtMs: number;
+  readonly link: PeerLink;
+  readonly access: Access;
+  readonly meter: RequestMeter | undefined;
+  body: object | undefined;
+  readonly #client: ForwardedClient | undefined;
+
+  constructor(
+    services: BrokerServices,
+    handler: RegisteredHandler,
+    header: RequestHeader,
+    connection: ConnectionInfo,
+    requestSizeBytes: number,
+    receivedAtMs: number,
+    link: PeerLink,
+    client?: ForwardedClient,
+  ) {
+    this.#client = client;
+    this.header = header;
+    this.connection = connection;
+    this.requestSizeBytes = requestSizeBytes;
+    this.receivedAtMs = receivedAtMs;
+    this.link = link;
+    this.meter = meterOf(services, this);
+    const { authorizer } = services.security;
+    this.access =
+      authorizer === undefined
+        ? new Access(ALL_PERMISSIONS, handler.declaredOperations)
+        : new Access(
+            authorizer.permissionsOf(this.principal, this.#clientAddress),
+            handler.declaredOperations,
+            (...denied) => reportDenial(services, handler.name, this, ...denied),
+          );
+  }
+
+  get apiVersion(): number {
+    return this.header.apiVersion;
+  }
+
+  get clientId(): string {
+    return this.header.clientId ?? '';
+  }
+
+  get clientHost(): string {
+    return `/${this.#clientAddress}`;
+  }
+
+  get #clientAddress(): string {
+    return this.#client?.clientAddress ?? this.connection.remoteAddress;
+  }
+
+  get principal(): KafkaPrincipal {
+    return this.#client?.principal ?? this.connection.principal;
+  }
+
+  get isForwarded(): boolean {
+    return this.#client !== undefined;
+  }
+
+  get listener() {
+    return this.connection.listener;
+  }
+}

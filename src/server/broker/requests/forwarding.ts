@@ -1,0 +1,60 @@
+/**
+ * Forwards requests to the controller. Requests for delegation tokens are checked before they are forwarded, because an Envelope does
+ * not carry the client's listener type.
+ */
+import type { Callback } from '../../../common/base/callback.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { Reader } from '../../../common/protocol/reader.ts';
+import type { ResponseSink } from '../listeners/connection-info.ts';
+import type { RegisteredHandler } from './handler.ts';
+import type { RequestContext } from './request-context.ts';
+import type { BrokerServices } from './services.ts';
+import { throttleForwarded } from './throttling.ts';
+
+const SIZE_BYTES = 4;
+
+/** Sends a response, sends none, or disconnects. */
+type ResponseAction = (sink: ResponseSink) => void;
+
+/**
+ * Has the active controller serve a client's request, unchanged. Throws KafkaError INVALID_REQUEST when it cannot be decoded.
+ * @param reader positioned at the request's body
+ */
+export function forwardToController(
+  handler: RegisteredHandler,
+  services: BrokerServices,
+  frame: Buffer,
+  reader: Reader,
+  context: RequestContext,
+  sink: ResponseSink,
+): void {
+  const request = handler.decode(reader, context);
+  const local = (_controller: unknown, onResult: Callback<ResponseAction>) =>
+    request.handle(services, sinkFor(onResult));
+  const reply: Callback<ResponseAction> = (action) =>
+    action instanceof KafkaError ? request.reject(services, action, sink) : action(sink);
+  services.kraft.forwarder.forward(frame, context, { local, reply }, (responseData): ResponseAction => {
+    const chunks = throttleForwarded(services, context, handler.response, responseData) ?? withSize(responseData);
+    return (client) => client.send(chunks);
+  });
+}
+
+function withSize(responseData: Buffer): Buffer[] {
+  const size = Buffer.alloc(SIZE_BYTES);
+  size.writeInt32BE(responseData.length);
+  return [size, responseData];
+}
+
+/** Captures the response of a handler. The error NOT_CONTROLLER becomes the reply, so that the request is retried. */
+function sinkFor(reply: Callback<ResponseAction>): ResponseSink {
+  return {
+    send: (chunks) => reply((sink) => sink.send(chunks)),
+    noResponse: () => reply((sink) => sink.noResponse()),
+    disconnect: (reason) => reply((sink) => sink.disconnect(reason)),
+    interceptError: (error) => {
+      if (!(error instanceof KafkaError) || error.errorName !== 'NOT_CONTROLLER') return false;
+      reply(error);
+      return true;
+    },
+  };
+}

@@ -1,0 +1,359 @@
+import { classifyClient } from '../../../../common/base/client-ids.ts';
+import type { Clock } from '../../../../common/base/clock.ts';
+import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
+import type { KafkaError } from '../../../../common/base/kafka-error.ts';
+import type { Logger } from '../../../../common/base/logger.ts';
+import { similarName } from '../../../../common/base/text/closest.ts';
+import { pluralize } from '../../../../common/base/text/counts.ts';
+import { safeLine } from '../../../../common/base/text/escape.ts';
+import type { Uuid } from '../../../../common/base/uuid.ts';
+import { ErrorCode, type ErrorName, errorCodeOf, errorNameOf } from '../../../../common/protocol/error-codes.ts';
+import {
+  LOST_MEMBERSHIP_ERRORS,
+  PRODUCER_FENCED_ERRORS,
+  REJECTION_RETENTION_MS,
+  type RejectionContext,
+  SEQUENCE_ERRORS,
+  toleranceOf,
+  UNKNOWN_TOPIC_ERRORS,
+} from '../../../../common/protocol/expected-errors.ts';
+import type { ProduceRequest, ProduceResponseInput } from '../../../../common/protocol/messages/00-produce.ts';
+import { type ErrorResource, visitOutcomes } from '../../../../common/protocol/outcomes.ts';
+import { isInterNodeRequest } from '../../../../common/protocol/request-resources.ts';
+import type { MessageSchema } from '../../../../common/protocol/schema.ts';
+import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
+import { THIS_NODE } from '../../../../common/security/principal.ts';
+import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
+import type { MetadataChanges } from '../../../metadata/metadata-changes.ts';
+import type { MetadataReader } from '../../../metadata/metadata-image.ts';
+import type { FromNode } from '../../config/node-context.ts';
+import { formatClient, quoteName } from '../../listeners/client-problems.ts';
+import type { ConnectionInfo, EncodedResponse } from '../../listeners/connection-info.ts';
+import type { ReplicaManager } from '../../partitions/replica-manager.ts';
+import type { RequestContext } from '../request-context.ts';
+import { rejectedBatches } from './rejected-batches.ts';
+import type { RejectedWrites } from './rejected-writes.ts';
+import {
+  type Rejection,
+  RejectionCounter,
+  type RejectionSummary,
+  resourceKeyOf,
+  softwareOf,
+  truncateString,
+} from './rejection-counter.ts';
+
+type Struct = Record<string, unknown>;
+
+/** A request for the metadata of more topics comes from a tool or a UI, not from a producer or consumer. */
+export const MAX_APPLICATION_TOPICS = 10;
+/** These libraries split a batch that is too large, and retry. */
+const SPLITTING_PRODUCERS = ['apache-kafka-java', 'ottla'];
+const MAX_PARTITIONS = 5;
+const MAX_NAMES = 2000;
+/** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
+const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
+  ...LOST_MEMBERSHIP_ERRORS,
+  ...SEQUENCE_ERRORS,
+  ...PRODUCER_FENCED_ERRORS,
+  ...(['INVALID_TXN_STATE', 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD_STATE'] as const),
+]);
+
+/** Inspects the error responses of a broker: counts them, and tracks rejected writes. */
+export class RejectionTracker {
+  readonly counter: RejectionCounter;
+  readonly writes: RejectedWrites;
+  readonly #replicas: Pick<ReplicaManager, 'get'>;
+  readonly #clock: Clock;
+  readonly #image: MetadataReader;
+  readonly #config: BrokerConfig;
+  readonly #logger: Logger;
+  /** The most recently deleted topics, oldest first. Clients still use their ids. */
+  readonly #deletedNames = new Map<Uuid, string>();
+  /** The names of those topics; true for one that was deleted before {@link clear}. */
+  readonly #deleted = new Map<string, boolean>();
+  /** The most recent transactions that timed out, oldest first. */
+  readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
+  #clearedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    { clock, image, config, loggers }: FromNode<'clock' | 'image' | 'config' | 'loggers'>,
+    replicas: Pick<ReplicaManager, 'get'>,
+    writes: RejectedWrites,
+  ) {
+    this.counter = new RejectionCounter(clock);
+    this.#clock = clock;
+    this.#image = image;
+    this.#config = config;
+    this.#logger = loggers.of('requests');
+    this.#replicas = replicas;
+    this.writes = writes;
+  }
+
+  metadataChanged(changes: MetadataChanges): void {
+    this.writes.metadataChanged(changes);
+    if (changes.partitionChanges.some(({ before, after }) => after.leader !== before.leader))
+      this.counter.leaderChanged();
+    for (const { id, name } of changes.deletedTopics.values()) {
+      this.#deletedNames.set(id, name);
+      this.#deleted.delete(name);
+      this.#deleted.set(name, false);
+    }
+    dropOldest(this.#deletedNames);
+    dropOldest(this.#deleted);
+  }
+
+  /** Records the timeout, so that the fencing of its producer is not attributed to a restart. */
+  transactionTimedOut(transactionalId: string, timeoutMs: number): void {
+    this.#timedOut.delete(transactionalId);
+    this.#timedOut.set(transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs });
+    dropOldest(this.#timedOut);
+  }
+
+  /**
+   * Clears all rejections. Clients that are connected now may still get errors for deleted state; those are expected.
+   */
+  clear(): void {
+    this.counter.clear();
+    this.writes.clear();
+    this.#timedOut.clear();
+    this.#clearedAtMs = this.#clock.nowMs();
+    for (const name of this.#deleted.keys()) this.#deleted.set(name, true);
+  }
+
+  /** The rejections of the last minutes. A failed topic lookup has ended once the topic exists. */
+  all(): RejectionSummary[] {
+    // A client may have learned of new partitions before this broker, and has then retried.
+    const hasGrown = (summary: RejectionSummary): boolean =>
+      summary.circumstance === 'no-partition' &&
+      summary.partitions.every((partition) => partition < this.#partitionCountOf(summary));
+    return this.counter
+      .all()
+      .filter((summary) => !hasGrown(summary))
+      .map((summary) =>
+        isTopicLookup(summary) && this.#image.topic(summary.topic ?? '') ? { ...summary, hasEnded: true } : summary,
+      );
+  }
+
+  /** Counts the errors of a response, and clears the rejections that its successful parts resolve. */
+  recordResponse(schema: MessageSchema, context: RequestContext, { body, reason }: EncodedResponse): void {
+    const { clientId, connection, apiVersion } = context;
+    const { name: api } = schema;
+    const request = (context.body ?? {}) as Struct;
+    const found = new Map<
+      string,
+      { code: number; subject: ErrorResource; message: string | null; partitions: number[] }
+    >();
+    const successes: ErrorResource[] = [];
+    visitOutcomes(schema, apiVersion, request, body, {
+      topicName: (id) => this.#topicNameOf(id),
+      outcome(code, subject, message) {
+        if (code === 0) return void successes.push(subject);
+        const first = () => ({ code, subject, message, partitions: [] });
+        const { partitions } = getOrInsert(found, `${code} ${resourceKeyOf(subject)}`, first);
+        if (subject.partition !== null && partitions.length < MAX_PARTITIONS) partitions.push(subject.partition);
+      },
+    });
+    const rejected = new Set(Array.from(found.values(), ({ subject }) => resourceKeyOf(subject)));
+    for (const subject of successes)
+      if (rejected.size === 0 || !rejected.has(resourceKeyOf(subject)))
+        this.counter.recordSuccess(api, clientId, subject, connection);
+    const retriable = new Set<string>();
+    const instance = request['groupInstanceId'] ?? request['instanceId'];
+    const epoch = request['producerEpoch'] ?? request['v3AndBelowProducerEpoch'];
+    for (const { code, subject, message, partitions } of found.values()) {
+      const { topic, group, transactionalId } = subject;
+      const error = errorNameOf(code);
+      const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, subject) : undefined;
+      const rejection: Rejection = {
+        ...{ api, error, clientId, topic, partitions, group, transactionalId },
+        circumstance:
+          circumstanceOf(api, code, context, request) ??
+          this.#autoCreationCircumstance(error, request) ??
+          this.#splittableCircumstance(error, topic, partitions, context),
+        instanceId: typeof instance === 'string' ? instance : null,
+        reason: denial ?? message ?? reason ?? null,
+        isDenial: denial !== undefined,
+      };
+      const explained =
+        rejection.circumstance === 'own' || rejection.circumstance === 'fault'
+          ? rejection
+          : this.#withHistory(this.#withPartitionCount(rejection), connection);
+      this.#log(this.counter.add(explained, connection, typeof epoch === 'number' ? epoch : undefined), connection);
+      if (api === 'Produce' && mayBeRetried(explained)) retriable.add(`${code} ${topic}`);
+    }
+    if (retriable.size > 0) this.#trackWrites(context, body, (code, topic) => retriable.has(`${code} ${topic}`));
+  }
+
+  /** Tracks the records of a Produce request whose connection a fault closes. */
+  recordDroppedProduce(context: RequestContext): void {
+    this.#trackWrites(context, ErrorCode.NETWORK_EXCEPTION, () => true);
+  }
+
+  #trackWrites(
+    { body, clientId, connection, injectedCodes }: RequestContext,
+    response: ProduceResponseInput | number,
+    isTracked: (errorCode: number, topic: string) => boolean,
+  ): void {
+    const client = {
+      clientId: truncateString(clientId),
+      host: connection.remoteAddress,
+      software: softwareOf(connection),
+    };
+    const batches = rejectedBatches(body as ProduceRequest, response, (id) => this.#topicNameOf(id), this.#replicas);
+    for (const { topic, partition, batch, errorCode } of batches) {
+      if (!isTracked(errorCode, topic)) continue;
+      const isInjected = typeof response === 'number' || injectedCodes?.includes(errorCode) === true;
+      this.writes.add(topic, partition, batch, { ...client, error: errorNameOf(errorCode), isInjected });
+    }
+  }
+
+  #topicNameOf(id: Uuid): string {
+    return this.#image.topicById(id)?.name ?? this.#deletedNames.get(id) ?? id;
+  }
+
+  /** Counts a request for which the connection is closed instead of a response. */
+  recordDisconnect(api: string, clientId: string, connection: ConnectionInfo, cause: KafkaError): void {
+    const noResource = { topic: null, partitions: [], group: null, transactionalId: null, instanceId: null };
+    const circumstance = isInternalClient(clientId, connection) ? 'own' : 'closed';
+    const error = errorNameOf(errorCodeOf(cause));
+    this.counter.add(
+      { ...noResource, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
+      connection,
+    );
+  }
+
+  #autoCreationCircumstance(error: ErrorName, request: Struct): RejectionContext | null {
+    const isRequested = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
+    return isRequested && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
+  }
+
+  #splittableCircumstance(
+    error: ErrorName,
+    topic: string | null,
+    partitions: readonly number[],
+    { connection, body }: RequestContext,
+  ): RejectionContext | null {
+    if (error !== 'MESSAGE_TOO_LARGE' || !SPLITTING_PRODUCERS.includes(connection.clientSoftwareName)) return null;
+    const { topicData = [] } = (body ?? {}) as Partial<ProduceRequest>;
+    const data = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
+    const isSplittable = data?.partitionData.every(
+      ({ index, records }) =>
+        !partitions.includes(index) ||
+        (records !== null && records.length >= BATCH_HEADER_SIZE && recordCount(records, 0) > 1),
+    );
+    return isSplittable ? 'divisible' : null;
+  }
+
+  /** librdkafka gives up such records after one rejection. Its metadata is from before the topic was recreated. */
+  #withPartitionCount(rejection: Rejection): Rejection {
+    const isWrite = rejection.api === 'Produce' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
+    const count = this.#partitionCountOf(rejection);
+    if (!isWrite || count === 0 || rejection.partitions.every((partition) => partition < count)) return rejection;
+    const reason = `the topic has ${pluralize(count, 'partition')}, and the client's metadata may be from before it was recreated`;
+    return { ...rejection, circumstance: 'no-partition', reason };
+  }
+
+  #partitionCountOf({ topic }: Pick<Rejection, 'topic'>): number {
+    return this.#image.topic(topic ?? '')?.partitions.length ?? 0;
+  }
+
+  /** Adds the circumstances that come from earlier events. */
+  #withHistory(rejection: Rejection, connection: ConnectionInfo): Rejection {
+    const { error, transactionalId } = rejection;
+    const abort =
+      PRODUCER_FENCED_ERRORS.includes(error) || error === 'INVALID_TXN_STATE'
+        ? this.#timedOut.get(transactionalId ?? '')
+        : undefined;
+    if (
+      abort !== undefined &&
+      connection.connectedMs <= abort.timeMs &&
+      this.#clock.nowMs() - abort.timeMs <= REJECTION_RETENTION_MS
+    ) {
+      const reason = `the transaction was aborted, because it was open for longer than its transaction.timeout.ms of ${abort.timeoutMs}`;
+      return { ...rejection, circumstance: 'timed-out', reason };
+    }
+    const stale: Rejection = { ...rejection, circumstance: 'leftover' };
+    return this.#isStale(stale, connection) ? stale : rejection;
+  }
+
+  #isStale(rejection: Rejection, connection: ConnectionInfo): boolean {
+    if (connection.connectedMs > this.#clearedAtMs) return false;
+    if (UNKNOWN_TOPIC_ERRORS.includes(rejection.error)) return this.#deleted.get(rejection.topic ?? '') === true;
+    return LOST_STATE_ERRORS.has(rejection.error) && !this.counter.hasEnded(rejection, connection);
+  }
+
+  /** Logs the errors that clients usually hide. */
+  #log(summary: Omit<RejectionSummary, 'isConnected'>, connection: ConnectionInfo): void {
+    const { clientId, topic, group, instanceId, error, count } = summary;
+    if (count === 1 && instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID')) {
+      const cause = `another process has the same group.instance.id, ${formatName(instanceId)}`;
+      if (toleranceOf(summary) === null)
+        this.#logger.warn(
+          `${formatClient(connection, clientId)} is fenced from group ${formatName(group ?? '')}: ${cause}`,
+        );
+    }
+    if (count === 1 && summary.circumstance === 'unanswered') {
+      const cause = `${error}${summary.reason === null ? '' : `: ${safeLine(summary.reason)}`}`;
+      this.#logger.warn(
+        `${formatClient(connection, clientId)} loses records for topic ${formatName(topic ?? '')}, and gets no error with acks=0; ${cause}`,
+      );
+    }
+    const tolerance = count <= 3 && isTopicLookup(summary) ? toleranceOf(summary) : null;
+    if (topic === null || tolerance?.forMs !== 0 || count !== tolerance.times + 1) return;
+    const similar = similarName(
+      topic,
+      Array.from(this.#image.topics(), ({ name }) => name),
+    );
+    const hint = similar === undefined ? '' : `; ${similar} exists`;
+    this.#logger.warn(
+      `${formatClient(connection, clientId)} requests topic ${formatName(topic)}, which does not exist${hint}`,
+    );
+  }
+}
+
+function dropOldest(map: Map<string, unknown>): void {
+  for (const oldest of map.keys()) {
+    if (map.size <= MAX_NAMES) return;
+    map.delete(oldest);
+  }
+}
+
+/** True for a rejected write that is no finding by itself. A producer waits for a full disk, too. */
+function mayBeRetried(rejection: Rejection): boolean {
+  const { circumstance, error } = rejection;
+  if (circumstance === 'own' || circumstance === 'leftover') return false;
+  return toleranceOf(rejection) !== null || (error === 'KAFKA_STORAGE_ERROR' && circumstance !== 'unanswered');
+}
+
+function isTopicLookup({ api, error }: Rejection): boolean {
+  return api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION';
+}
+
+/** Clients choose these names, and a line break in one would begin a new line of the log. */
+function formatName(name: string): string {
+  return /^[\w.:-]+$/.test(name) ? name : quoteName(name);
+}
+
+function isInternalClient(clientId: string, { principal, listener }: ConnectionInfo): boolean {
+  return principal === THIS_NODE || listener.type === 'controller' || classifyClient(clientId) === 'internal';
+}
+
+/**
+ * Classifies the context of an error: injected (`fault`), internal client (`own`), acks=0 (`unanswered`), bulk metadata
+ * request (`survey`), etc.
+ */
+function circumstanceOf(api: string, code: number, context: RequestContext, request: Struct): RejectionContext | null {
+  if (context.injectedCodes?.includes(code)) return 'fault';
+  if (isInternalClient(context.clientId, context.connection) || isInterNodeRequest(api, context.apiVersion, request))
+    return 'own';
+  if (request['validateOnly'] === true) return 'dry-run';
+  if (request['acks'] === 0) return 'unanswered';
+  if (request['memberEpoch'] === 0) return 'join';
+  const { topics } = request;
+  return api === 'Metadata' && Array.isArray(topics) && topics.length > MAX_APPLICATION_TOPICS ? 'survey' : null;
+}
+
+/** The missing permission for a resource, or else the first one of the request. */
+function denialOf({ denials }: RequestContext, { topic, group }: ErrorResource): string | undefined {
+  return denials?.get(topic ?? group ?? '') ?? denials?.values().next().value;
+}

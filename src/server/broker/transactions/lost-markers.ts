@@ -1,0 +1,196 @@
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
+import { buildEndTransactionMarker } from '../../../common/records/control-record.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { OngoingTransaction } from '../../log/partition-log-types.ts';
+import {
+  FIRST_LEVEL_WITH_EPOCH_BUMP,
+  isPrepared,
+  type Transaction,
+} from '../../transaction-coordinator/transaction.ts';
+import type { FromNode } from '../config/node-context.ts';
+import type { Partition } from '../partitions/partition.ts';
+import {
+  type PastTransaction,
+  previousMarkerMs,
+  readHistories,
+  type TransactionHistory,
+} from './transaction-history.ts';
+
+type Context = FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
+
+/** The Prepare record of a transaction whose marker is lost, if it is known. */
+type Outcome = Transaction | 'unknown';
+
+/**
+ * Ends the transactions that are open in a log at startup, although no coordinator will send their marker: the log or
+ * `__transaction_state` has lost its unsynced tail. The producer's next marker would otherwise decide them.
+ *
+ * Only this broker's replicas of `__transaction_state` are read, so the result is known before a partition accepts a
+ * write. They may lag, but a Complete record always proves that the markers were written.
+ */
+export class LostMarkers {
+  readonly #context: Context;
+  readonly #logManager: LogManager;
+  readonly #lost = new Map<PartitionLog, { readonly open: OngoingTransaction; readonly outcome: Outcome }[]>();
+
+  constructor(context: Context, logManager: LogManager) {
+    this.#context = context;
+    this.#logManager = logManager;
+  }
+
+  /** Must be called when the metadata is known, and before the partitions start. */
+  find(): void {
+    const logManager = this.#logManager;
+    const logs = [...logManager.logs()];
+    const ongoing = logs.flatMap((log) => log.ongoingTransactions().map((open) => ({ log, open })));
+    const stateLogs = logs.filter(({ topic }) => topic === TRANSACTIONS_TOPIC);
+    try {
+      const histories = readHistories(stateLogs, new Set(ongoing.map(({ open }) => open.producerId)));
+      const isIntact = logManager.damage.all.length === 0 && logManager.lostLogs.names.length === 0;
+      if (isIntact && logManager.previousBrokerEpoch >= 0) return;
+      for (const { log, open } of ongoing) {
+        const outcome = this.#outcomeOf(log, open, histories.get(open.producerId));
+        if (outcome !== undefined) getOrInsert(this.#lost, log, () => []).push({ open, outcome });
+      }
+    } catch (error) {
+      this.#context.logger.error(`open transactions cannot be compared with ${TRANSACTIONS_TOPIC}`, error);
+    }
+  }
+
+  /** Returns undefined when the coordinator may still end the transaction. */
+  #outcomeOf(
+    log: PartitionLog,
+    open: OngoingTransaction,
+    history: TransactionHistory | undefined,
+  ): Outcome | undefined {
+    if (history === undefined) return this.#hasAllState ? 'unknown' : undefined;
+    let candidates = history.transactions.filter((past) => isCandidate(past, log, open));
+    // Behind damage, the open range may consist of several transactions.
+    const isUndamaged = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
+    // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
+    const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(candidates);
+    const needsMarker = isUndamaged && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
+    const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
+    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBy(past, markerMs));
+    const [first] = candidates;
+    if (isUndamaged && first?.isComplete === true && isPrepared(first.record)) {
+      if (isCertain(first, open, history, markerMs)) return first.record;
+    }
+    // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
+    // another.
+    const mayBeEarlier = first?.isComplete === true && this.#hasLostTail(log);
+    if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
+    return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
+  }
+
+  #hasLostTail(log: PartitionLog): boolean {
+    const { lostLogs, damage } = this.#logManager;
+    if (lostLogs.endOffsetOf(log.topicPartition) !== undefined) return true;
+    return damage
+      .entriesOf(log)
+      .some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
+  }
+
+  /** True when no other broker has a part of `__transaction_state`. */
+  get #hasAllState(): boolean {
+    const { image, nodeId } = this.#context;
+    const partitions = image.topic(TRANSACTIONS_TOPIC)?.partitions;
+    if (partitions === undefined || this.#logManager.hasOfflineDirectories) return false;
+    return partitions.every(({ replicas }) => replicas.every((id) => id === nodeId));
+  }
+
+  /** True when all brokers are on one host, so that the timestamps of markers and coordinators can be compared. */
+  get #hasSharedClock(): boolean {
+    const hosts = [...this.#context.image.brokers.values()].map(({ listeners }) =>
+      listeners.map(({ host }) => host).join(),
+    );
+    return new Set(hosts).size <= 1;
+  }
+
+  /** Must be called when this broker becomes a partition's leader. As a follower, it may have fetched the markers meanwhile. */
+  restore(partition: Partition): void {
+    const { log } = partition;
+    const { logEndOffset } = log;
+    for (const { open, outcome } of this.#lost.get(log) ?? []) {
+      const current = log.ongoingTransactions().find(({ producerId }) => producerId === open.producerId);
+      if (current?.firstOffset !== open.firstOffset || current.nextOffset !== open.nextOffset) continue;
+      try {
+        if (outcome === 'unknown') this.#endUndecided(partition, open);
+        else this.#rewrite(partition, open, outcome, logEndOffset);
+      } catch (error) {
+        this.#context.logger.error(`a lost transaction marker cannot be written to ${partition}`, error);
+        log.markUnknownOutcome(open);
+      }
+    }
+    this.#lost.delete(log);
+  }
+
+  #rewrite(
+    partition: Partition,
+    open: OngoingTransaction,
+    { state, producerEpoch }: Transaction,
+    lostOffset: number,
+  ): void {
+    const { log } = partition;
+    const isCommit = state === 'PrepareCommit';
+    this.#append(partition, { ...open, producerEpoch }, isCommit);
+    const marker = `the ${isCommit ? 'commit' : 'abort'} marker of the transaction at offset ${open.firstOffset}`;
+    const message = `${log.directory} has lost its end with ${marker}; the marker was written again`;
+    this.#logManager.damage.report(log, { kind: 'truncated', firstOffset: lostOffset, message }, 'warn');
+  }
+
+  // The abort marker only frees the last stable offset: consumers get an error instead of the records. Other replicas would take it
+  // for the outcome, so a replicated partition gets none.
+  #endUndecided(partition: Partition, open: OngoingTransaction): void {
+    const { log, registration } = partition;
+    const isReplicated = registration.replicas.length > 1;
+    // Damage has its own in-doubt range, which a repair removes.
+    const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
+    if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
+    if (this.#logManager.damage.save() && !isReplicated) this.#append(partition, open, false);
+  }
+
+  #append(
+    partition: Partition,
+    { producerId, producerEpoch, coordinatorEpoch }: OngoingTransaction,
+    isCommit: boolean,
+  ): void {
+    const marker = { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), isCommit };
+    // The marker cannot wait for min.insync.replicas, because it must precede all new records.
+    partition.append([buildEndTransactionMarker(this.#context.clock.nowMs(), marker)], 1, { origin: 'coordinator' });
+  }
+}
+
+function isCandidate({ producerEpoch, record }: PastTransaction, log: PartitionLog, open: OngoingTransaction): boolean {
+  // A Prepare record may have the next epoch.
+  const epochs = producerEpoch === undefined ? [record.producerEpoch, record.producerEpoch - 1] : [producerEpoch];
+  if (!epochs.includes(open.producerEpoch)) return false;
+  return record.topics.some(({ name, partitions }) => name === log.topic && partitions.includes(log.partition));
+}
+
+function wasClockSetBack(transactions: readonly PastTransaction[]): boolean {
+  return transactions.some(({ record }, i) => record.updateTimeMs < (transactions[i - 1]?.record.updateTimeMs ?? 0));
+}
+
+function hasEndedBy({ record }: PastTransaction, timeMs: number): boolean {
+  return isPrepared(record) && record.startTimeMs < timeMs && record.updateTimeMs <= timeMs;
+}
+
+/** True when the first candidate must be the open transaction. */
+function isCertain(
+  { record, producerEpoch }: PastTransaction,
+  open: OngoingTransaction,
+  { contiguousFrom }: TransactionHistory,
+  markerMs: number | undefined,
+): boolean {
+  if (contiguousFrom === undefined || producerEpoch === undefined) return false;
+  const hasWholeEpoch =
+    contiguousFrom.producerEpoch < producerEpoch ||
+    (contiguousFrom.producerEpoch === producerEpoch && contiguousFrom.state === 'Empty');
+  if (hasWholeEpoch && record.transactionVersion >= FIRST_LEVEL_WITH_EPOCH_BUMP) return true;
+  if (markerMs === undefined || record.updateTimeMs <= markerMs || record.updateTimeMs < open.lastTimestamp)
+    return false;
+  return hasWholeEpoch || contiguousFrom.updateTimeMs < markerMs;
+}

@@ -1,0 +1,118 @@
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { saturated } from '../../../common/base/java/exact-int64.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { PartitionSet, type TopicPartitions } from '../../../common/base/partition-set.ts';
+import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
+import {
+  writeTxnMarkersRequest,
+  writeTxnMarkersResponse,
+} from '../../../common/protocol/messages/27-write-txn-markers.ts';
+import { buildEndTransactionMarker } from '../../../common/records/control-record.ts';
+import type { Marker, MarkerCallback } from '../../transaction-coordinator/types.ts';
+import type { FromNode } from '../config/node-context.ts';
+import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
+import type { Partition } from '../partitions/partition.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { BrokerChannel } from '../peers/broker-channel.ts';
+import { BatchErrors, BatchQueue } from './batch-queue.ts';
+
+export interface TransactionMarkersOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
+  readonly requestTimeoutMs: number;
+  readonly replicaManager: ReplicaManager;
+  readonly coordinators: CoordinatorHost;
+  readonly channel: BrokerChannel;
+}
+
+interface MarkerToSend {
+  readonly marker: Marker;
+  readonly topics: readonly TopicPartitions[];
+}
+
+/** Writes the markers that end transactions: to the logs of this broker, and with WriteTxnMarkers to other brokers. */
+export class TransactionMarkers {
+  readonly #options: TransactionMarkersOptions;
+  readonly #queue = new BatchQueue<number, MarkerToSend>((...batch) => this.#sendBatch(...batch));
+
+  constructor(options: TransactionMarkersOptions) {
+    this.#options = options;
+  }
+
+  /** Has a marker written by the leader of each partition. */
+  send(marker: Marker, topics: readonly TopicPartitions[], report: MarkerCallback): void {
+    const { nodeId, channel } = this.#options;
+    const byLeader = new Map<number, PartitionSet>();
+    for (const { name, partitions } of topics) {
+      for (const index of partitions) {
+        const leader = channel.leaderOf(name, index);
+        if (leader === undefined) report(name, index, ErrorCode.LEADER_NOT_AVAILABLE);
+        else if (leader === nodeId) this.write(marker, name, index, report);
+        else getOrInsert(byLeader, leader, () => new PartitionSet()).add(name, index);
+      }
+    }
+    for (const [leader, leaderPartitions] of byLeader) {
+      const item = { marker, topics: leaderPartitions.toTopics() };
+      this.#queue.add(leader, marker.producerId, item, (errorOf) => {
+        for (const { name, partitions } of item.topics) {
+          for (const index of partitions) report(name, index, errorOf(name, index));
+        }
+      });
+    }
+  }
+
+  /** Writes a marker to a partition that this broker leads, and waits for the replicas. */
+  write(marker: Marker, topic: string, index: number, report: MarkerCallback): void {
+    const { replicaManager, requestTimeoutMs, logger } = this.#options;
+    const partition = replicaManager.get(topic, index);
+    let requiredOffset: number;
+    try {
+      if (partition === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
+      requiredOffset = this.#append(partition, marker);
+    } catch (error) {
+      const errorCode = errorCodeOf(error);
+      if (!(error instanceof KafkaError)) logger.error(`appending a marker to ${partition} failed`, error);
+      else if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+        replicaManager.diskErrors.report(`a marker for ${partition} was rejected`, error);
+      }
+      report(topic, index, errorCode);
+      return;
+    }
+    const isReady = (): boolean => partition.acknowledgement(requiredOffset) !== undefined;
+    const complete = (): void =>
+      report(topic, index, ErrorCode[partition.acknowledgement(requiredOffset) ?? 'REQUEST_TIMED_OUT']);
+    replicaManager.purgatory.waitOrComplete({ isReady, complete }, [partition], requestTimeoutMs);
+  }
+
+  #append(partition: Partition, marker: Marker): number {
+    const { replicaManager, coordinators, clock } = this.#options;
+    const { producerId, isCommit, transactionVersion } = marker;
+    const batch = buildEndTransactionMarker(clock.nowMs(), marker);
+    const { lastOffset } = replicaManager.appendInternal(partition, [batch], { transactionVersion });
+    coordinators.markerAppended(partition, producerId, isCommit);
+    return lastOffset + 1;
+  }
+
+  #sendBatch(brokerId: number, items: MarkerToSend[], done: (errors: BatchErrors<number> | undefined) => void): void {
+    const markers = items.map(({ marker, topics }) => ({
+      producerId: marker.producerId,
+      producerEpoch: marker.producerEpoch,
+      transactionResult: marker.isCommit,
+      topics: topics.map(({ name, partitions }) => ({ name, partitionIndexes: partitions })),
+      coordinatorEpoch: marker.coordinatorEpoch,
+      transactionVersion: marker.transactionVersion,
+    }));
+    this.#options.channel.send(brokerId, writeTxnMarkersRequest, writeTxnMarkersResponse, { markers }, (response) => {
+      if (response instanceof KafkaError) {
+        done(undefined);
+        return;
+      }
+      const errors = new BatchErrors<number>();
+      for (const { producerId, topics } of response.markers) {
+        for (const { name, partitions } of topics) {
+          for (const { partitionIndex, errorCode } of partitions)
+            errors.set(saturated(producerId), name, partitionIndex, errorCode);
+        }
+      }
+      done(errors);
+    });
+  }
+}

@@ -1,0 +1,38 @@
+import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
+import type { CoordinatorRecord } from '../../coordinator-common/types.ts';
+import { newGroupMetadataRecord } from '../group-records.ts';
+import type { ClassicGroup } from './classic-group.ts';
+
+/** The first record of a new group, which has no members yet. */
+export function newEmptyGroupRecord(group: ClassicGroup): CoordinatorRecord {
+  return newGroupMetadataRecord(group.groupId, {
+    protocol: null,
+    leader: null,
+    currentStateTimestamp: group.currentStateTimestampMs ?? -1,
+  });
+}
+
+/** The record of a group in its current state. `assignments` replaces the members' current assignments. */
+export function newClassicGroupRecord(
+  group: ClassicGroup,
+  assignments?: ReadonlyMap<string, Uint8Array>,
+): CoordinatorRecord {
+  const protocolName = group.protocolName ?? '';
+  return newGroupMetadataRecord(group.groupId, {
+    protocolType: group.protocolType ?? '',
+    generation: group.generationId,
+    protocol: group.protocolName,
+    leader: group.leaderId,
+    currentStateTimestamp: group.currentStateTimestampMs ?? -1,
+    members: [...group.members.values()].map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs,
+      subscription: member.metadata(protocolName),
+      assignment: assignments === undefined ? member.assignment : (assignments.get(member.memberId) ?? EMPTY_BUFFER),
+    })),
+  });
+}

@@ -1,0 +1,154 @@
+/**
+ * The assignor `simple` (KIP-932). Every partition gets the same number of members: the smallest one that leaves no member
+ * without a partition. Members keep their partitions as far as the balance allows.
+ */
+
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import { copyPartitions, type TopicPartitions } from '../modern/partitions.ts';
+
+export const SIMPLE_ASSIGNOR = 'simple';
+const CLASS_NAME = 'org.apache.kafka.coordinator.group.assignor.SimpleAssignor';
+
+/** Throws RangeError unless the value of group.share.assignors names this assignor. */
+export function validateShareAssignors(configured: readonly string[]): void {
+  const text = configured.join(',');
+  if (text === SIMPLE_ASSIGNOR || text === CLASS_NAME) return;
+  throw new RangeError(`group.share.assignors can only name simple, received ${JSON.stringify(text)}`);
+}
+
+export interface Subscriber {
+  readonly memberId: string;
+  readonly topicIds: ReadonlySet<Uuid>;
+  /** The member's current target assignment. */
+  readonly current: TopicPartitions;
+}
+
+/** A member during the assignment. Most members do not change, so the partitions are copied at the first change. */
+class MemberAssignmentBuilder {
+  readonly subscriber: Subscriber;
+  /** Its partition count in the pool being assigned, and in the previous pools. */
+  count = 0;
+  earlierCount = 0;
+  #copy: Map<Uuid, Set<number>> | undefined;
+
+  constructor(subscriber: Subscriber, assignable: TopicPartitions) {
+    this.subscriber = subscriber;
+    for (const topicId of subscriber.current.keys()) {
+      if (!assignable.has(topicId) || !subscriber.topicIds.has(topicId)) this.#mutableTarget().delete(topicId);
+    }
+  }
+
+  get target(): TopicPartitions {
+    return this.#copy ?? this.subscriber.current;
+  }
+
+  add(topicId: Uuid, partition: number): void {
+    getOrInsert(this.#mutableTarget(), topicId, () => new Set()).add(partition);
+  }
+
+  remove(topicId: Uuid, partition: number): void {
+    const target = this.#mutableTarget();
+    target.get(topicId)?.delete(partition);
+    if (target.get(topicId)?.size === 0) target.delete(topicId);
+  }
+
+  #mutableTarget(): Map<Uuid, Set<number>> {
+    this.#copy ??= copyPartitions(this.subscriber.current);
+    return this.#copy;
+  }
+}
+
+/** The number of members that each partition of a topic still needs. */
+interface TopicVacancies {
+  readonly topicId: Uuid;
+  readonly byPartition: number[];
+}
+
+interface OpenSlot {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  vacancies: number;
+}
+
+/**
+ * Returns the target assignments that changed, by member id. As in Kafka, topics are balanced together only if the
+ * subscriptions are homogeneous.
+ */
+export function assignSimple(
+  subscribers: readonly Subscriber[],
+  partitions: TopicPartitions,
+): Map<string, TopicPartitions> {
+  const members = subscribers.map((subscriber) => new MemberAssignmentBuilder(subscriber, partitions));
+  const subscribedTo = (topicId: Uuid) => members.filter(({ subscriber }) => subscriber.topicIds.has(topicId));
+  if ([...partitions.keys()].every((topicId) => subscribedTo(topicId).length === members.length)) {
+    assignPool(members, partitions);
+  } else {
+    for (const [topicId, indexes] of partitions) {
+      const leastLoadedFirst = subscribedTo(topicId).sort((a, b) => a.earlierCount - b.earlierCount);
+      assignPool(leastLoadedFirst, new Map([[topicId, indexes]]));
+    }
+  }
+  const changed = members.filter(({ subscriber, target }) => target !== subscriber.current);
+  return new Map(changed.map(({ subscriber, target }) => [subscriber.memberId, target]));
+}
+
+/**
+ * Assigns a pool of partitions that are balanced together. Each member gets its quota, and some get one extra
+ * partition.
+ */
+function assignPool(members: readonly MemberAssignmentBuilder[], pool: TopicPartitions): void {
+  const partitionCount = [...pool.values()].reduce((sum, { size }) => sum + size, 0);
+  if (partitionCount === 0 || members.length === 0) return;
+  const membersPerPartition = Math.ceil(members.length / partitionCount);
+  const quota = Math.floor((membersPerPartition * partitionCount) / members.length);
+  const topics = [...pool].map(([topicId, partitions]): TopicVacancies => {
+    const byPartition: number[] = new Array(partitions.size);
+    for (const partition of partitions) byPartition[partition] = membersPerPartition;
+    return { topicId, byPartition };
+  });
+  let extraCount = (membersPerPartition * partitionCount) % members.length;
+  for (const member of members) {
+    member.count = 0;
+    for (const topic of topics) keepCurrent(member, topic, extraCount > 0 ? quota + 1 : quota);
+    if (member.count > quota) extraCount--;
+  }
+  const slots: OpenSlot[] = [];
+  for (const { topicId, byPartition } of topics) {
+    byPartition.forEach((vacancies, partition) => {
+      if (vacancies > 0) slots.push({ topicId, partition, vacancies });
+    });
+  }
+  fill(members, slots, quota);
+  fill(members, slots, quota + 1);
+  for (const member of members) member.earlierCount += member.count;
+}
+
+function keepCurrent(member: MemberAssignmentBuilder, { topicId, byPartition }: TopicVacancies, limit: number): void {
+  const current = member.subscriber.current.get(topicId);
+  if (current === undefined) return;
+  for (const partition of current) {
+    const vacancies = byPartition[partition] ?? 0;
+    if (vacancies === 0 || member.count === limit) member.remove(topicId, partition);
+    else {
+      byPartition[partition] = vacancies - 1;
+      member.count++;
+    }
+  }
+}
+
+// Round-robin over both members and slots. This spreads each topic over the members, and the members over the
+// partitions.
+function fill(members: readonly MemberAssignmentBuilder[], slots: readonly OpenSlot[], limit: number): void {
+  const unfilledMembers = members.filter(({ count }) => count < limit);
+  const unfilledSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);
+  for (const slot of unfilledSlots) {
+    const index = unfilledMembers.findIndex(({ target }) => target.get(slot.topicId)?.has(slot.partition) !== true);
+    const member = unfilledMembers[index];
+    if (member === undefined) continue;
+    member.add(slot.topicId, slot.partition);
+    unfilledMembers.splice(index, 1);
+    if (++member.count < limit) unfilledMembers.push(member);
+    if (--slot.vacancies > 0) unfilledSlots.push(slot);
+  }
+}

@@ -1,0 +1,133 @@
+import { BatchBuilder } from '../../../common/records/batch-builder.ts';
+import { codecName } from '../../../common/records/compression.ts';
+import * as batch from '../../../common/records/record-batch.ts';
+import { RecordCursor } from '../../../common/records/record-cursor.ts';
+import type { LastRecord } from '../producers/producer-state.ts';
+import type { CleanedTransactions } from './cleaned-transactions.ts';
+import type { OffsetMap } from './offset-map.ts';
+
+/** The rules that decide what compaction keeps. */
+export interface FilterRules {
+  readonly offsets: OffsetMap;
+  readonly transactions: CleanedTransactions;
+  readonly lastRecords: ReadonlyMap<number, LastRecord>;
+  readonly nowMs: number;
+  readonly deleteRetentionMs: number;
+  /**
+   * The end of the compacted part. A batch that ends here is kept even when it is empty, so followers can fetch past it.
+   * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
+   */
+  readonly endOffset: number;
+  /** True when the pass has met damage. Tombstones then stay, because a repair may bring back the records that they delete. */
+  hasDamage: boolean;
+}
+
+const cursor = new RecordCursor();
+
+/**
+ * Returns what compaction leaves of a batch: a copy of the same bytes, a smaller batch, an empty batch (61 bytes) with the
+ * producer's last sequence, or nothing. Offsets do not change (Kafka's Cleaner and MemoryRecords.filterTo).
+ */
+export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buffer | undefined {
+  if (batch.baseOffset(bytes, at) >= rules.endOffset) return copyOf(bytes, at);
+  const canDiscard = rules.transactions.onBatch(bytes, at);
+  const isControl = batch.isControl(bytes, at);
+  const horizonMs = batch.deleteHorizonMs(bytes, at);
+  // A marker is kept for delete.retention.ms after the last record of its transaction is gone, like a tombstone.
+  const discards = isControl ? canDiscard && horizonMs !== undefined && horizonMs <= rules.nowMs : canDiscard;
+  const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
+  if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
+  const selection = selectRecords(bytes, at, rules, isControl, horizonMs);
+  if (selection.deltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
+  const needsHorizon = horizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
+  if (selection.keepsAll && !needsHorizon) return copyOf(bytes, at);
+  return rebuild(bytes, at, selection.deltas, needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs);
+}
+
+function copyOf(bytes: Buffer, at: number): Buffer {
+  return Buffer.from(bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)));
+}
+
+function isLastOfProducer(bytes: Buffer, at: number, rules: FilterRules): boolean {
+  if (!batch.hasProducerId(bytes, at)) return false;
+  const last = rules.lastRecords.get(batch.producerId(bytes, at));
+  if (last === undefined) return false;
+  if (last.lastDataOffset !== undefined) return batch.lastOffset(bytes, at) === last.lastDataOffset;
+  return batch.isControl(bytes, at) && batch.producerEpoch(bytes, at) === last.producerEpoch;
+}
+
+interface Selection {
+  readonly deltas: ReadonlySet<number>;
+  readonly keepsAll: boolean;
+  readonly hasTombstones: boolean;
+}
+
+function selectRecords(
+  bytes: Buffer,
+  at: number,
+  rules: FilterRules,
+  isControl: boolean,
+  horizonMs: number | undefined,
+): Selection {
+  const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs || rules.hasDamage;
+  const deltas = new Set<number>();
+  let keepsAll = true;
+  let hasTombstones = false;
+  cursor.open(bytes, at);
+  while (cursor.next()) {
+    if (isControl || isNewest(rules.offsets, keepsTombstones)) {
+      deltas.add(cursor.offsetDelta);
+      if (cursor.valueLength < 0) hasTombstones = true;
+    } else keepsAll = false;
+  }
+  cursor.release();
+  return { deltas, keepsAll, hasTombstones };
+}
+
+// True when the cursor's record is the newest of its key, and not an expired tombstone.
+function isNewest(offsets: OffsetMap, keepsTombstones: boolean): boolean {
+  if (cursor.offset > offsets.latestOffset) return true;
+  if (cursor.keyLength < 0) return false;
+  const newest = offsets.get(cursor.buffer, cursor.keyStart, cursor.keyLength);
+  return cursor.offset >= newest && (cursor.valueLength >= 0 || keepsTombstones);
+}
+
+function commonFields(bytes: Buffer, at: number) {
+  return {
+    baseOffset: batch.baseOffset(bytes, at),
+    partitionLeaderEpoch: batch.partitionLeaderEpoch(bytes, at),
+    lastOffsetDelta: batch.lastOffsetDelta(bytes, at),
+    producerId: batch.producerId(bytes, at),
+    producerEpoch: batch.producerEpoch(bytes, at),
+    baseSequence: batch.baseSequence(bytes, at),
+  };
+}
+
+function rebuild(bytes: Buffer, at: number, deltas: ReadonlySet<number>, horizonMs: number | undefined): Buffer {
+  const builder = new BatchBuilder(batch.batchSizeBytes(bytes, at));
+  if (horizonMs !== undefined) builder.setBaseTimestamp(horizonMs);
+  cursor.open(bytes, at);
+  while (cursor.next()) if (deltas.has(cursor.offsetDelta)) builder.appendRecord(cursor, cursor.offsetDelta);
+  cursor.release();
+  return builder.finish({
+    ...commonFields(bytes, at),
+    codec: codecName(batch.codecId(bytes, at)),
+    timestampType: batch.timestampType(bytes, at),
+    isTransactional: batch.isTransactional(bytes, at),
+    isControl: batch.isControl(bytes, at),
+    hasDeleteHorizon: horizonMs !== undefined,
+  });
+}
+
+function emptyBatch(bytes: Buffer, at: number): Buffer {
+  const empty = Buffer.alloc(batch.BATCH_HEADER_SIZE);
+  const keptFlags = batch.LOG_APPEND_TIME_FLAG | batch.TRANSACTIONAL_FLAG | batch.CONTROL_FLAG;
+  batch.writeBatchHeader(empty, 0, empty.length, {
+    ...commonFields(bytes, at),
+    attributes: batch.attributes(bytes, at) & keptFlags,
+    baseTimestamp: batch.NO_TIMESTAMP,
+    maxTimestamp: batch.maxTimestamp(bytes, at),
+    recordCount: 0,
+  });
+  return empty;
+}

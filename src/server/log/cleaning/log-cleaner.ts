@@ -1,0 +1,299 @@
+import type { Timer } from '../../../common/base/clock.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { systemErrorOf } from '../../../common/base/system/files/disk-error.ts';
+import { DueLogQueue } from '../maintenance/due-log-queue.ts';
+import { SLICE_MS } from '../maintenance/time-sliced-queue.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import {
+  awaitCallback,
+  BYTES_PER_STEP,
+  type CompactionPause,
+  compact,
+  type DirtyRange,
+  dirtyRange,
+  nextLagEndMs,
+} from './compaction.ts';
+import { firstOffsetSince } from './record-limits.ts';
+
+/** The options of the cleaner, named like the broker's options without `log.cleaner.`. */
+export interface LogCleanerOptions {
+  readonly environment: LogEnvironment;
+  /** True while a log must not be compacted. */
+  readonly isPaused: (log: PartitionLog) => boolean;
+  /** `backoff.ms`, default 15 s: the pause when there is nothing to do. */
+  readonly backoffMs?: number;
+  /** `dedupe.buffer.size`, default 128 MiB: the memory limit for the keys of one pass. */
+  readonly dedupeBufferBytes?: number;
+  /** `io.max.bytes.per.second`, default no limit. */
+  readonly bytesPerSecond?: (() => number) | undefined;
+  /** Called when the checkpoint of a log has moved. */
+  readonly onCheckpoint: (log: PartitionLog) => void;
+  /** Syncs the recovery point of a log to the disk before it returns. */
+  readonly syncRecoveryPoint: (log: PartitionLog) => void;
+}
+
+const DEFAULT_BACKOFF_MS = 15_000;
+const DEFAULT_DEDUPE_BUFFER_BYTES = 128 * 1024 * 1024;
+// The interval at which a compaction checks if the disk has finished.
+const DISK_POLL_MS = 10;
+
+// True for errors that may go away: a full disk may get free space again.
+function isDiskError(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.errorName === 'KAFKA_STORAGE_ERROR';
+  return systemErrorOf(error) !== undefined;
+}
+
+interface Candidate {
+  readonly log: PartitionLog;
+  readonly range: DirtyRange;
+}
+
+/**
+ * Compacts logs with `cleanup.policy=compact` in the background, the dirtiest log first (Kafka's LogCleaner). It works in
+ * slices of a few ms, so the broker can do other work in between. A log that fails is skipped until the next start, or
+ * only for some time when the disk is the reason.
+ */
+export class LogCleaner {
+  readonly #options: LogCleanerOptions;
+  /** The first offset that is not compacted yet, by `topic-partition`. */
+  readonly #checkpoints = new Map<string, number>();
+  /** The time until which a log is skipped, in monotonic ms. */
+  readonly #skippedUntilMs = new Map<string, number>();
+  readonly #due = new DueLogQueue<PartitionLog>();
+  /** The due logs that the current round has not examined yet, the next one last. */
+  #unexamined: PartitionLog[] = [];
+  /** The logs that need a compaction, with their dirty ratios. */
+  readonly #dirty = new Map<PartitionLog, number>();
+  #timer: Timer | undefined;
+  #isStopped = true;
+  #inProgress: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
+
+  constructor(options: LogCleanerOptions) {
+    this.#options = options;
+  }
+
+  /** Sets the checkpoints of earlier compactions, by `topic-partition`. */
+  loadCheckpoints(checkpoints: Iterable<readonly [string, number]>): void {
+    for (const [topicPartition, offset] of checkpoints) this.#checkpoints.set(topicPartition, offset);
+  }
+
+  /** The offset of a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
+  readonly checkpointOf = (log: PartitionLog): number | undefined => this.#checkpoints.get(log.topicPartition);
+
+  /** Must be called when a log or its checkpoint has changed. Other logs are not checked until they are due. */
+  changed(log: PartitionLog): void {
+    this.#due.add(log);
+  }
+
+  /** Makes a log dirty again from `offset` on; false when it is already. */
+  rewind(topicPartition: string, offset: number): boolean {
+    // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
+    const checkpoint = Math.max(1, offset);
+    if ((this.#checkpoints.get(topicPartition) ?? 0) <= checkpoint) return false;
+    this.#checkpoints.set(topicPartition, checkpoint);
+    return true;
+  }
+
+  remove(log: PartitionLog): void {
+    this.#checkpoints.delete(log.topicPartition);
+    this.#skippedUntilMs.delete(log.topicPartition);
+    this.#due.remove(log);
+    this.#dirty.delete(log);
+  }
+
+  /** Cancels the compaction of a log that is about to be removed. */
+  abortCleaning(log: PartitionLog): void {
+    if (this.#inProgress?.log === log) this.#inProgress.steps.return();
+  }
+
+  start(): void {
+    this.#isStopped = false;
+    this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#inProgress?.steps.return();
+    this.#inProgress = undefined;
+  }
+
+  #schedule(delayMs: number, run: () => void): void {
+    const guarded = (): void => {
+      if (!this.#isStopped) run();
+    };
+    this.#timer = this.#options.environment.clock.schedule(delayMs, guarded, true);
+  }
+
+  /** Compacts one log completely and without a pause, for a caller that needs it now. False when there was nothing to do. */
+  cleanNow(log: PartitionLog): boolean {
+    const range = dirtyRange(log.cleanable(), this.#checkpoints.get(log.topicPartition), this.#nowMs);
+    if (range.endOffset <= range.firstDirtyOffset) return false;
+    const steps = this.#compact({ log, range }, false);
+    while (steps.next().done !== true);
+    return true;
+  }
+
+  /**
+   * Gives a log the content that it would have after some time without new records, with a cleaner that runs all the time. It
+   * rolls the active segment, and does not pause.
+   */
+  cleanAfter(log: PartitionLog, elapsedMs: number): void {
+    this.abortCleaning(log);
+    log.roll();
+    const { deleteRetentionMs } = log.config;
+    // One pass gives tombstones their horizon, and only a later one removes them (KIP-534).
+    if (elapsedMs >= deleteRetentionMs) this.#cleanAll(log, elapsedMs - deleteRetentionMs, 0);
+    this.#cleanAll(log, elapsedMs, elapsedMs);
+  }
+
+  /** Compacts from the log start on. `agedMs` counts for min.compaction.lag.ms, and `elapsedMs` for tombstones. */
+  #cleanAll(log: PartitionLog, agedMs: number, elapsedMs: number): void {
+    const cleanable = log.cleanable();
+    const lagMs = log.config.minCompactionLagMs;
+    const tooYoung = lagMs > 0 ? firstOffsetSince(cleanable, this.#nowMs + agedMs - lagMs + 1) : Infinity;
+    const checkpoint = (): number => this.#checkpoints.get(log.topicPartition) ?? 0;
+    const endOffset = Math.min(cleanable.firstUncleanableOffset, Math.max(tooYoung, checkpoint()));
+    // A pass ends early when its keys fill the buffer.
+    for (let firstDirtyOffset = log.logStartOffset; firstDirtyOffset < endOffset; firstDirtyOffset = checkpoint()) {
+      const range = { firstDirtyOffset, endOffset, dirtyRatio: 1, isOverdue: true };
+      const steps = this.#compact({ log, range }, false, elapsedMs);
+      while (steps.next().done !== true);
+      if (checkpoint() <= firstDirtyOffset) return;
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#options.environment.clock.nowMs();
+  }
+
+  #next(): void {
+    const { clock } = this.#options.environment;
+    if (this.#unexamined.length === 0) this.#unexamined = this.#due.take(this.#nowMs).reverse();
+    const endMs = clock.monotonicMs() + SLICE_MS;
+    for (let log = this.#unexamined.pop(); log !== undefined; log = this.#unexamined.pop()) {
+      this.#examine(log);
+      if (this.#unexamined.length === 0 || clock.monotonicMs() < endMs) continue;
+      this.#schedule(0, () => this.#next());
+      return;
+    }
+    const candidate = this.#dirtiest();
+    if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+    else this.#run(candidate, this.#compact(candidate, true));
+  }
+
+  #dirtiest(): Candidate | undefined {
+    for (;;) {
+      let [log, highestRatio]: [PartitionLog | undefined, number] = [undefined, -1];
+      for (const [other, ratio] of this.#dirty) if (ratio > highestRatio) [log, highestRatio] = [other, ratio];
+      if (log === undefined) return undefined;
+      // The log may have changed since it was examined.
+      const range = this.#examine(log);
+      if (range === undefined) continue;
+      // A compaction may fail, or leave a part of the work.
+      this.#due.add(log);
+      return { log, range };
+    }
+  }
+
+  /**
+   * Returns the range to compact now. Without one, it schedules a check for when the log may have one even if it does
+   * not change.
+   */
+  #examine(log: PartitionLog): DirtyRange | undefined {
+    this.#dirty.delete(log);
+    if (log.isClosed) return undefined;
+    log.watchChanges();
+    // The active segment is never compacted.
+    if (!log.hasSealedSegments || !log.config.cleanupPolicy.includes('compact')) return undefined;
+    const nowMs = this.#nowMs;
+    const skippedUntilMs = this.#skippedUntilMs.get(log.topicPartition) ?? 0;
+    if (skippedUntilMs > this.#options.environment.clock.monotonicMs() || this.#options.isPaused(log)) {
+      if (skippedUntilMs < Number.POSITIVE_INFINITY) this.#due.add(log);
+      return undefined;
+    }
+    try {
+      const cleanable = log.cleanable();
+      const range = dirtyRange(cleanable, this.#checkpoints.get(log.topicPartition), nowMs);
+      const isDirty = range.dirtyRatio > log.config.minCleanableDirtyRatio || range.isOverdue;
+      if (isDirty && range.endOffset > range.firstDirtyOffset) {
+        this.#dirty.set(log, range.dirtyRatio);
+        return range;
+      }
+      this.#due.setDue(log, nextLagEndMs(cleanable, range.firstDirtyOffset, nowMs));
+    } catch (error) {
+      // The log's files cannot be read, or a wrong index cannot be rebuilt.
+      this.#failed(log.topicPartition, error);
+      this.#due.add(log);
+    }
+    return undefined;
+  }
+
+  #failed(topicPartition: string, error: unknown): void {
+    const isTemporary = isDiskError(error);
+    this.#options.environment.logger.error(
+      `${topicPartition} cannot be compacted ${isTemporary ? 'now' : 'and is skipped from now on'}`,
+      error,
+    );
+    this.#skip(topicPartition, isTemporary ? undefined : Number.POSITIVE_INFINITY);
+  }
+
+  *#compact(
+    { log, range }: Candidate,
+    waitsForDisk: boolean,
+    elapsedMs = 0,
+  ): Generator<CompactionPause, void, undefined> {
+    const checkpoint = this.#checkpoints.get(log.topicPartition);
+    yield* this.#moveRecoveryPoint(log, waitsForDisk);
+    const cleanable = log.cleanable();
+    // A repair or a truncation during that wait has made the range wrong. The next round finds the new one.
+    if (this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
+    if (range.endOffset > cleanable.firstUncleanableOffset) return;
+    const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
+    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, elapsedMs);
+    // Nothing was compacted, and an immediate second attempt would have the same result.
+    if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
+    if (cleanedUpTo === undefined) return;
+    this.#checkpoints.set(log.topicPartition, cleanedUpTo);
+    this.#options.onCheckpoint(log);
+  }
+
+  // Recovery takes a gap above the recovery point for lost records, so this point must move before a compaction. The epochs
+  // must be on the disk too, because the remaining records will not show where an epoch began.
+  *#moveRecoveryPoint(log: PartitionLog, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+    const endOffset = log.segmentBaseOffsets.at(-1) ?? 0;
+    if (log.recoveryPoint < endOffset) {
+      if (waitsForDisk) yield* awaitCallback((done) => log.flushInBackground(done, endOffset));
+      else log.flush();
+    }
+    this.#options.syncRecoveryPoint(log);
+    log.enableEpochFsync();
+  }
+
+  #skip(topicPartition: string, forMs = this.#options.backoffMs ?? DEFAULT_BACKOFF_MS): void {
+    this.#skippedUntilMs.set(topicPartition, this.#options.environment.clock.monotonicMs() + forMs);
+  }
+
+  #run(candidate: Candidate, steps: Generator<CompactionPause, void, undefined>): void {
+    const { clock } = this.#options.environment;
+    this.#inProgress = { log: candidate.log, steps };
+    const end = clock.monotonicMs() + SLICE_MS;
+    const pauseMs = Math.round(
+      (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
+    );
+    try {
+      for (;;) {
+        const step = steps.next();
+        if (step.done === true) break;
+        if (step.value === 'turn' && pauseMs === 0 && clock.monotonicMs() < end) continue;
+        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(candidate, steps));
+        return;
+      }
+    } catch (error) {
+      this.#failed(candidate.log.topicPartition, error);
+    }
+    this.#inProgress = undefined;
+    this.#schedule(0, () => this.#next());
+  }
+}

@@ -1,0 +1,238 @@
+import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { DirectoryLimits } from '../../../common/base/system/files/directory-limits.ts';
+import type { FileLock } from '../../../common/base/system/files/file-lock.ts';
+import { isUuid, type Uuid } from '../../../common/base/uuid.ts';
+import { decodeProperties } from '../../../common/configs/properties.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import {
+  CLEANER_OFFSET_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  type LogBlock,
+  OffsetCheckpoint,
+  type OffsetOf,
+  type OffsetsByPartition,
+  RECOVERY_POINT_CHECKPOINT,
+  REPLICATION_OFFSET_CHECKPOINT,
+  readOffsetCheckpoint,
+} from './checkpoint-files.ts';
+import { lockDirectory } from './directory-lock.ts';
+
+const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+const LOGS_PER_BLOCK = 64;
+
+/** The contents of a data directory's checkpoint files at startup. */
+export interface CheckpointedOffsets {
+  readonly recoveryPoints: OffsetsByPartition;
+  readonly logStartOffsets: OffsetsByPartition;
+  readonly highWatermarks: OffsetsByPartition;
+  readonly cleanerOffsets: OffsetsByPartition;
+}
+
+const recoveryPointOf: OffsetOf = (log) => log.recoveryPoint;
+const highWatermarkOf: OffsetOf = (log) => log.highWatermark;
+const advancedLogStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
+  logStartOffset > (segmentBaseOffsets[0] ?? 0) ? logStartOffset : undefined;
+
+/** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and clean shutdown file. */
+export class DataDirectory {
+  readonly path: string;
+  readonly directoryId: Uuid;
+  readonly limits: DirectoryLimits;
+  readonly hadCleanShutdown: boolean;
+  /** The broker epoch in the clean shutdown file; -1 after an unclean shutdown. */
+  readonly cleanShutdownEpoch: number;
+  readonly initialOffsets: CheckpointedOffsets;
+  /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
+  hasFailed = false;
+  /** The names of the logs whose directories were found renamed for deletion. */
+  readonly deletedLogs = new Set<string>();
+  readonly #logs = new Map<string, PartitionLog>();
+  readonly #blocks = new Map<PartitionLog, LogBlock>();
+  #newestBlock: LogBlock = new Set();
+  /** The offset up to which the metadata log is on the disk; 0 when there is no such log or no entry for it. */
+  metadataRecoveryPoint: () => number;
+  readonly #environment: LogEnvironment;
+  readonly #lock: FileLock;
+  readonly #recoveryPoints: OffsetCheckpoint;
+  readonly #logStartOffsets: OffsetCheckpoint;
+  readonly #highWatermarks: OffsetCheckpoint;
+  readonly #cleanerOffsets: OffsetCheckpoint;
+  readonly #checkpoints: readonly OffsetCheckpoint[];
+
+  /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
+  constructor(environment: LogEnvironment, limits: DirectoryLimits) {
+    const { path } = limits;
+    const { fileSystem, logger } = environment;
+    this.#environment = environment;
+    this.path = path;
+    this.limits = limits;
+    this.#lock = lockDirectory(fileSystem, path, logger);
+    try {
+      this.directoryId = this.#readDirectoryId();
+      const cleanShutdownEpoch = this.#readCleanShutdown();
+      this.hadCleanShutdown = cleanShutdownEpoch !== undefined;
+      this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
+      // A crash during log loading must count as an unclean shutdown.
+      fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
+      this.initialOffsets = {
+        recoveryPoints: readOffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, logger),
+        logStartOffsets: readOffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, logger),
+        highWatermarks: readOffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, logger),
+        cleanerOffsets: readOffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, logger),
+      };
+    } catch (error) {
+      this.#lock.release();
+      throw error;
+    }
+    const initialRecoveryPoint = this.initialOffsets.recoveryPoints.get(`${METADATA_TOPIC}-0`) ?? 0;
+    this.metadataRecoveryPoint = () => initialRecoveryPoint;
+    this.#recoveryPoints = new OffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, true);
+    this.#logStartOffsets = new OffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
+    this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
+    this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
+    this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
+    // Kafka also creates this file at once. A damaged file is emptied, so that it is not reported at each start.
+    if (this.initialOffsets.cleanerOffsets.size === 0) {
+      const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
+      file.truncate(0);
+      file.close();
+    }
+  }
+
+  #readDirectoryId(): Uuid {
+    const { fileSystem } = this.#environment;
+    const path = `${this.path}/meta.properties`;
+    const properties = fileSystem.exists(path) ? decodeProperties(fileSystem.readFile(path), path) : undefined;
+    const directoryId = properties?.get('directory.id');
+    if (directoryId !== undefined && isUuid(directoryId)) return directoryId;
+    throw new KafkaError(
+      'KAFKA_STORAGE_ERROR',
+      `No \`meta.properties\` with a directory.id found in ${this.path} (have you run \`kafka-storage.sh\` to format the directory?)`,
+    );
+  }
+
+  // Returns the broker epoch; undefined after an unclean shutdown.
+  #readCleanShutdown(): number | undefined {
+    const { fileSystem, logger } = this.#environment;
+    const path = `${this.path}/${CLEAN_SHUTDOWN}`;
+    if (!fileSystem.exists(path)) return undefined;
+    const text = fileSystem.readFile(path).toString();
+    const epoch = /^\s*\{\s*"version"\s*:\s*0\s*,\s*"brokerEpoch"\s*:\s*(-?\d+)\s*\}\s*$/.exec(text)?.[1];
+    if (epoch !== undefined) return Number(epoch);
+    logger.warn(`${path} is damaged: the last shutdown is treated as unclean`);
+    return undefined;
+  }
+
+  /**
+   * The high watermark of a log that was just opened. A power failure can keep the checkpoint and tear records below it. The high
+   * watermark then ends before them, so that a follower fetches them again before it joins the ISR.
+   */
+  initialHighWatermark({ topicPartition, damage }: PartitionLog): number {
+    const highWatermark = this.initialOffsets.highWatermarks.get(topicPartition) ?? 0;
+    if (this.hadCleanShutdown) return highWatermark;
+    const recoveryPoint = this.initialOffsets.recoveryPoints.get(topicPartition) ?? 0;
+    const torn = damage.find(({ nextOffset }) => nextOffset > recoveryPoint);
+    return Math.min(highWatermark, torn?.firstOffset ?? highWatermark);
+  }
+
+  /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
+  hadRecords(name: string): boolean {
+    return Object.values(this.initialOffsets).some((offsets: OffsetsByPartition) => offsets.has(name));
+  }
+
+  /** The end offset of the log `name` according to the checkpoints. `log` is undefined if it is missing on disk. */
+  checkpointedEndOffset(name: string, log: PartitionLog | undefined): number {
+    if (name === `${METADATA_TOPIC}-0`) return 0;
+    // A kill can come between the deletion of a log and the next checkpoint.
+    const isEmpty = (log?.sizeBytes ?? 0) === 0;
+    if (isEmpty && !this.hadCleanShutdown && this.deletedLogs.has(name)) return 0;
+    // It can also come after a truncation, which may go below the recovery point, but not below the high watermark.
+    const recoveryPoint = isEmpty ? (this.initialOffsets.recoveryPoints.get(name) ?? 0) : 0;
+    return Math.max(recoveryPoint, this.initialOffsets.highWatermarks.get(name) ?? 0);
+  }
+
+  /** The logs in this directory by `topic-partition`. */
+  get logs(): ReadonlyMap<string, PartitionLog> {
+    return this.#logs;
+  }
+
+  add(log: PartitionLog): void {
+    if (this.#blocks.has(log)) return;
+    if (this.#newestBlock.size >= LOGS_PER_BLOCK) this.#newestBlock = new Set();
+    this.#logs.set(log.topicPartition, log);
+    this.#blocks.set(log, this.#newestBlock.add(log));
+    for (const checkpoint of this.#checkpoints) checkpoint.changed(this.#newestBlock, log.logEndOffset > 0);
+  }
+
+  remove(log: PartitionLog): void {
+    this.markDirty(log);
+    this.#blocks.get(log)?.delete(log);
+    this.#blocks.delete(log);
+    this.#logs.delete(log.topicPartition);
+  }
+
+  /** Must be called when an offset of a log may have changed. Checkpoints do not look at other logs. */
+  markDirty(log: PartitionLog): void {
+    const block = this.#blocks.get(log);
+    if (block !== undefined) for (const checkpoint of this.#checkpoints) checkpoint.changed(block);
+  }
+
+  /** Writes the recovery-point and log-start checkpoints. */
+  checkpointOffsets(): void {
+    this.checkpointRecoveryPoints();
+    this.#logStartOffsets.write(advancedLogStartOf);
+  }
+
+  /** Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. */
+  checkpointRecoveryPoints(): void {
+    const metadata = this.metadataRecoveryPoint();
+    this.#recoveryPoints.write(recoveryPointOf, metadata > 0 ? `${METADATA_TOPIC} 0 ${metadata}\n` : '');
+  }
+
+  checkpointHighWatermarks(): void {
+    this.#highWatermarks.write(highWatermarkOf);
+  }
+
+  /** Tests the disk with a write; throws when it fails. */
+  probeWrite(): void {
+    this.#highWatermarks.invalidate();
+    this.#highWatermarks.write(highWatermarkOf, '', true);
+  }
+
+  checkpointAll(cleanedOffsetOf: OffsetOf): void {
+    this.checkpointOffsets();
+    this.checkpointHighWatermarks();
+    this.#cleanerOffsets.write(cleanedOffsetOf);
+  }
+
+  /**
+   * Writes the checkpoints and the clean shutdown file, then unlocks the directory. All logs must already be closed
+   * cleanly.
+   */
+  closeCleanly(brokerEpoch: number): void {
+    // Kafka leaves these files with a line for every log, even if all offsets are 0.
+    for (const checkpoint of this.#checkpoints) checkpoint.invalidate();
+    this.checkpointHighWatermarks();
+    this.checkpointOffsets();
+    const content = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
+    this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, content);
+    this.#unlock();
+  }
+
+  /** Unlocks the directory without writing the clean shutdown file, so the next startup recovers its logs. */
+  closeUncleanly(): void {
+    this.#unlock();
+  }
+
+  #unlock(): void {
+    try {
+      this.#lock.release();
+      // The directory may be removed next, which Windows rejects while a file is open.
+      this.#environment.filePool.closeAllUnder(this.path);
+    } catch {
+      // The lock file stays on a failed disk, but the lock itself has ended.
+    }
+  }
+}

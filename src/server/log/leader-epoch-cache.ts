@@ -1,0 +1,169 @@
+import type { FileSystem } from '../../common/base/system/files/file-system.ts';
+import { overwriteFile, parseCheckpointRows, replaceFile } from './directories/text-file.ts';
+import type { EpochAndOffset } from './partition-log-types.ts';
+
+/** A leader epoch, and the offset of its first record. */
+export interface EpochEntry {
+  readonly epoch: number;
+  readonly startOffset: number;
+}
+
+/**
+ * The `leader-epoch-checkpoint` file: the leader epochs and the offsets at which they start (KIP-101).
+ *
+ * From a log's first compaction on, the epochs are synced, and each starts right after the last record of the previous one. Its own
+ * first records may be compacted away, and a replica with other records at those offsets must still be truncated.
+ */
+export class LeaderEpochCache {
+  readonly #fileSystem: FileSystem;
+  #path: string;
+  #entries: EpochEntry[];
+  #isWritten = true;
+  #hasFailed = false;
+  #isSynced = false;
+  #correct: ((entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined) | undefined;
+
+  private constructor(fileSystem: FileSystem, path: string, entries: EpochEntry[]) {
+    this.#fileSystem = fileSystem;
+    this.#path = path;
+    this.#entries = entries;
+  }
+
+  static empty(fileSystem: FileSystem, path: string): LeaderEpochCache {
+    return new LeaderEpochCache(fileSystem, path, []);
+  }
+
+  /** Reads the file; undefined when its content is invalid. */
+  static read(fileSystem: FileSystem, path: string): LeaderEpochCache | undefined {
+    const rows = parseCheckpointRows(fileSystem.readFile(path).toString(), 2);
+    if (rows === undefined) return undefined;
+    const entries = rows.map((row) => ({ epoch: Number(row[0]), startOffset: Number(row[1]) }));
+    if (entries.some((entry) => !Number.isSafeInteger(entry.epoch) || !Number.isSafeInteger(entry.startOffset))) {
+      return undefined;
+    }
+    entries.sort((a, b) => a.epoch - b.epoch);
+    if (entries.some((entry, i) => entry.startOffset <= (entries[i - 1]?.startOffset ?? -1))) return undefined;
+    return new LeaderEpochCache(fileSystem, path, entries);
+  }
+
+  /**
+   * Sets a check for entries that were already on the disk. `correct` compares them with the records and returns new entries
+   * if they are wrong. It runs before the first result that depends on more than the newest entry.
+   */
+  validateLazily(correct: (entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined): void {
+    this.#correct = correct;
+  }
+
+  #validate(): void {
+    const correct = this.#correct;
+    this.#correct = undefined;
+    const entries = correct?.(this.#entries);
+    if (entries !== undefined) this.replace(entries);
+  }
+
+  moveTo(path: string): void {
+    this.#path = path;
+  }
+
+  get latestEpoch(): number | undefined {
+    return this.#entries.at(-1)?.epoch;
+  }
+
+  get earliest(): EpochEntry | undefined {
+    this.#validate();
+    return this.#entries[0];
+  }
+
+  /** Records that `epoch` starts at `startOffset`, and removes entries that contradict this. */
+  assign(epoch: number, startOffset: number): void {
+    this.assignInMemory(epoch, startOffset);
+    this.write();
+  }
+
+  /**
+   * Does the same as assign without writing the file, for an epoch that has no records yet. Until it has some ({@link write})
+   * the file does not need the entry: the next epoch would start at the same offset and replace it. This saves time,
+   * because a restart with thousands of logs starts thousands of epochs.
+   */
+  assignInMemory(epoch: number, startOffset: number): void {
+    const latest = this.#entries.at(-1);
+    if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return;
+    const earlier = this.#entries.filter((entry) => entry.epoch < epoch && entry.startOffset < startOffset);
+    this.#entries = earlier.concat({ epoch, startOffset });
+    this.#isWritten = false;
+  }
+
+  /** Adds an epoch whose records were recovered. Does nothing if the epoch is known or does not fit between the others. */
+  restore(epoch: number, startOffset: number): void {
+    const isBefore = (entry: EpochEntry): boolean => entry.epoch < epoch && entry.startOffset < startOffset;
+    const isAfter = (entry: EpochEntry): boolean => entry.epoch > epoch && entry.startOffset > startOffset;
+    if (epoch < 0 || !this.#entries.every((entry) => isBefore(entry) || isAfter(entry))) return;
+    this.replace([...this.#entries.filter(isBefore), { epoch, startOffset }, ...this.#entries.filter(isAfter)]);
+  }
+
+  /**
+   * Syncs the file to the disk, now and after each change. Compacted logs need this, because their records no longer show
+   * where an epoch began.
+   * @param isAlreadySynced true when an earlier process has already synced the file
+   */
+  enableFsync(isAlreadySynced = false): void {
+    if (this.#isSynced) return;
+    this.#isSynced = true;
+    if (!isAlreadySynced) this.replace(this.#entries);
+  }
+
+  /** Writes the file if it is out of date. */
+  write(): void {
+    if (!this.#isWritten) this.replace(this.#entries);
+  }
+
+  /** Returns the end of the largest epoch at or below `epoch`, like Kafka's endOffsetFor. */
+  endOffsetFor(epoch: number, logEndOffset: number): EpochAndOffset | undefined {
+    if (epoch < 0) return undefined;
+    if (this.latestEpoch === epoch) return { leaderEpoch: epoch, endOffset: logEndOffset };
+    this.#validate();
+    const higherIndex = this.#entries.findIndex((entry) => entry.epoch > epoch);
+    const higher = this.#entries[higherIndex];
+    if (higher === undefined) return undefined;
+    return { leaderEpoch: this.#entries[higherIndex - 1]?.epoch ?? epoch, endOffset: higher.startOffset };
+  }
+
+  epochForOffset(offset: number): number | undefined {
+    this.#validate();
+    return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch;
+  }
+
+  truncateFromEnd(endOffset: number): void {
+    const retained = this.#entries.filter((entry) => entry.startOffset < endOffset);
+    if (retained.length < this.#entries.length) this.replace(retained);
+  }
+
+  truncateFromStart(startOffset: number): void {
+    const at = this.#entries.findLastIndex((entry) => entry.startOffset <= startOffset);
+    const first = this.#entries[at];
+    if (first === undefined || (at === 0 && first.startOffset === startOffset)) return;
+    this.replace([{ epoch: first.epoch, startOffset }, ...this.#entries.slice(at + 1)]);
+  }
+
+  clear(): void {
+    if (this.#entries.length > 0) this.replace([]);
+  }
+
+  /** Replaces all entries, in memory and in the file. */
+  replace(entries: readonly EpochEntry[]): void {
+    this.#entries = [...entries];
+    this.#hasFailed = true;
+    const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('');
+    const text = `0\n${entries.length}\n${lines}`;
+    if (this.#fileSystem.isEphemeral) overwriteFile(this.#fileSystem, this.#path, text);
+    else if (this.#isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
+    else replaceFile(this.#fileSystem, this.#path, text);
+    this.#isWritten = true;
+    this.#hasFailed = false;
+  }
+
+  /** Writes the file if the last attempt has failed. */
+  writeIfFailed(): void {
+    if (this.#hasFailed) this.replace(this.#entries);
+  }
+}

@@ -1,0 +1,477 @@
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
+import { METADATA_TOPIC } from '../../common/base/internal-topics.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { type SystemError, systemErrorOf } from '../../common/base/system/files/disk-error.ts';
+import { isPartitionDirectory } from '../../common/base/system/files/safe-removal.ts';
+import type { Uuid } from '../../common/base/uuid.ts';
+import type { LogConfig } from '../../common/configs/topic-configs.ts';
+import { LogCleaner } from './cleaning/log-cleaner.ts';
+import { DataDirectories } from './directories/data-directories.ts';
+import type { DataDirectory } from './directories/data-directory.ts';
+import { removeLater, removeStaleDirectory } from './directories/directory-removal.ts';
+import { isDiskFailure } from './directories/disk-watch.ts';
+import { LostLogs } from './directories/lost-logs.ts';
+import { SyncQueue } from './directories/sync-queue.ts';
+import { withStorageErrors } from './log-core.ts';
+import type { LogManagerOptions } from './log-manager-options.ts';
+import { LogMaintenance } from './maintenance/log-maintenance.ts';
+import { flushForShutdown } from './maintenance/shutdown-flush.ts';
+import { FutureLogs } from './moves/future-logs.ts';
+import { PartitionLog } from './partition-log.ts';
+import type { LogEnvironment } from './partition-log-types.ts';
+import { DamageRegistry } from './recovery/damage-registry.ts';
+import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
+
+/**
+ * Manages a broker's partition logs across its data directories: loading, creation, deletion, checkpoints, retention
+ * and clean shutdown. The raft layer manages `__cluster_metadata-0` itself.
+ */
+export class LogManager {
+  readonly #options: LogManagerOptions;
+  readonly #directories: DataDirectories;
+  readonly #logs = new Map<string, { readonly log: PartitionLog; readonly dataDir: DataDirectory }>();
+  readonly #logsByTopic = new Map<string, Set<PartitionLog>>();
+  readonly #maintenance: LogMaintenance;
+  readonly #syncQueue: SyncQueue;
+  readonly #environment: LogEnvironment;
+  readonly #pendingCheckpoints = new Set<DataDirectory>();
+  #isClosed = false;
+  /** Compacts logs in the background after {@link LogManager.start}. */
+  readonly cleaner: LogCleaner;
+  readonly futureLogs: FutureLogs;
+  readonly lostLogs: LostLogs;
+  readonly damage: DamageRegistry;
+
+  /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
+  static open(options: LogManagerOptions): LogManager {
+    const manager = new LogManager(options);
+    const directories = manager.#directories;
+    try {
+      for (const path of options.directories) directories.open(path);
+      if (directories.first !== undefined) manager.damage.load(directories.first.path);
+      manager.cleaner.loadCheckpoints(
+        directories.online.flatMap((directory) => [...directory.initialOffsets.cleanerOffsets]),
+      );
+      for (const directory of [...directories.online]) manager.#loadLogsOrTakeOffline(directory);
+      manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
+      manager.#persistDataLoss();
+      return manager;
+    } catch (error) {
+      manager.damage.close();
+      for (const directory of directories.online) directory.closeUncleanly();
+      throw error;
+    }
+  }
+
+  private constructor(options: LogManagerOptions) {
+    this.#options = options;
+    this.#directories = new DataDirectories(options, (...failure) => this.#handleLogDirFailure(...failure));
+    this.#environment = this.#directories.environment;
+    const { clock, logger } = this.#environment;
+    this.damage = new DamageRegistry(this.#environment);
+    this.lostLogs = new LostLogs(this.#environment, options.directories[0] ?? '');
+    this.#syncQueue = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
+    this.#maintenance = new LogMaintenance(options, {
+      runLoggingErrors: (action, run) => this.#runLoggingErrors(action, run),
+      forEachDirectory: (run) => this.#forEachDirectory(run),
+    });
+    this.cleaner = new LogCleaner({
+      environment: this.#environment,
+      // Compaction would replace segments that a move has copied.
+      isPaused: (log) => this.futureLogs.get(log) !== undefined,
+      bytesPerSecond: options.cleanerBytesPerSecond,
+      onCheckpoint: (log) => {
+        this.#onLogChanged(log);
+        this.#scheduleCheckpoint(this.#logs.get(log.topicPartition)?.dataDir);
+      },
+      syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.dataDir.checkpointRecoveryPoints(),
+      ...(options.cleanerBackoffMs === undefined ? {} : { backoffMs: options.cleanerBackoffMs }),
+      ...(options.cleanerDedupeBufferBytes === undefined
+        ? {}
+        : { dedupeBufferBytes: options.cleanerDedupeBufferBytes }),
+    });
+    this.futureLogs = new FutureLogs({
+      directories: this.#directories,
+      cleaner: this.cleaner,
+      onMoved: (dataDir, log) => {
+        this.#scheduleCheckpoint(this.#logs.get(log.topicPartition)?.dataDir);
+        this.#register(dataDir, log);
+      },
+    });
+  }
+
+  #loadLogsOrTakeOffline(directory: DataDirectory): void {
+    try {
+      this.#loadLogs(directory);
+    } catch (error) {
+      if (directory === this.#directories.first || systemErrorOf(error) === undefined) throw error;
+      this.#takeOffline(directory, error);
+    }
+  }
+
+  #handleLogDirFailure(directory: DataDirectory, error: SystemError): void {
+    if (this.#isClosed) return;
+    const { path, directoryId } = directory;
+    const isFirst = directory === this.#directories.first;
+    this.#options.onDirectoryFailed?.({ path, directoryId, isFirst, error, logs: [...directory.logs.values()] });
+    if (!isFirst) this.#takeOffline(directory, error);
+  }
+
+  #takeOffline(directory: DataDirectory, error: unknown): void {
+    this.#directories.takeOffline(directory, error);
+    for (const log of [...directory.logs.values()]) {
+      this.cleaner.abortCleaning(log);
+      this.#unregister(log);
+      this.#runLoggingErrors(`closing ${log.topicPartition}`, () => log.close(false));
+    }
+    directory.closeUncleanly();
+  }
+
+  #loadLogs(directory: DataDirectory): void {
+    const environment = this.#environment;
+    const { fileSystem, logger } = environment;
+    const configs = new Map<string, LogConfig>();
+    for (const name of fileSystem.list(directory.path)) {
+      const recoveredName = this.futureLogs.recover(directory, name);
+      const path = `${directory.path}/${recoveredName ?? name}`;
+      if (isDeleteDirectory(name)) {
+        directory.deletedLogs.add(name.slice(0, name.lastIndexOf('.')));
+        removeLater(environment, path, this.#options.configOf('').fileDeleteDelayMs);
+        continue;
+      }
+      const found = topicPartitionOfDirectory(recoveredName ?? name);
+      if (found === undefined || found.topic === METADATA_TOPIC || !isPartitionDirectory(fileSystem, path)) continue;
+      const { topic, partition } = found;
+      const config = configs.get(topic) ?? this.#options.configOf(topic);
+      configs.set(topic, config);
+      const isClean = directory.hadCleanShutdown && recoveredName === undefined;
+      const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
+      log.updateHighWatermark(directory.initialHighWatermark(log));
+      const other = this.#logs.get(log.topicPartition);
+      if (other !== undefined) {
+        throw new KafkaError(
+          'KAFKA_STORAGE_ERROR',
+          `Duplicate log directories for ${log.topicPartition} are found in both ${other.log.directory} and ${log.directory}`,
+        );
+      }
+      this.#register(directory, log);
+    }
+    logger.info(`Loaded ${directory.logs.size} logs from ${directory.path}`);
+    if (!directory.hadCleanShutdown) this.#syncQueue.addRecovered(directory.logs.values());
+  }
+
+  #openLog(
+    directory: DataDirectory,
+    topic: string,
+    partition: number,
+    topicId: Uuid | undefined,
+    hadCleanShutdown: boolean,
+    config = this.#options.configOf(topic),
+  ): PartitionLog {
+    const name = `${topic}-${partition}`;
+    const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
+    const scheduleCheckpoint = (): void => this.#scheduleCheckpoint(this.#logs.get(name)?.dataDir ?? directory);
+    return PartitionLog.open({
+      directory: `${directory.path}/${name}`,
+      topic,
+      partition,
+      topicId,
+      config,
+      hadCleanShutdown,
+      defersDirectory: directory.logs.size >= maxEagerLogs && !directory.hadRecords(name),
+      recoveryPoint: directory.initialOffsets.recoveryPoints.get(name) ?? 0,
+      logStartOffset: directory.initialOffsets.logStartOffsets.get(name) ?? 0,
+      highWatermark: directory.initialOffsets.highWatermarks.get(name) ?? 0,
+      cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name) ?? 0,
+      onRecoveryPointLowered: scheduleCheckpoint,
+      onRecordsDeleted: scheduleCheckpoint,
+      syncRecoveryPoint: () => this.#logs.get(name)?.dataDir.checkpointRecoveryPoints(),
+      onRecordsReplaced: (offset) => {
+        const existing = this.#logs.get(name);
+        if (!this.cleaner.rewind(name, offset) || existing === undefined) return;
+        this.#onLogChanged(existing.log);
+        existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
+      },
+      environment: this.#environment,
+      damageRegistry: this.damage,
+      producerIdExpirationMs: this.#options.producerIdExpirationMs,
+      verifyTransactions: this.#options.verifyTransactions,
+    });
+  }
+
+  #register(dataDir: DataDirectory, log: PartitionLog): void {
+    dataDir.add(log);
+    this.#logs.set(log.topicPartition, { log, dataDir });
+    getOrInsert(this.#logsByTopic, log.topic, () => new Set()).add(log);
+    log.onChanged = () => this.#onLogChanged(log);
+    log.watchChanges();
+    // A log that has never had a record needs no maintenance.
+    if (log.logEndOffset > 0) this.#onLogChanged(log);
+  }
+
+  #onLogChanged(log: PartitionLog): void {
+    this.#logs.get(log.topicPartition)?.dataDir.markDirty(log);
+    this.#maintenance.onLogChanged(log);
+    this.cleaner.changed(log);
+  }
+
+  // Recovery trusts everything below the recovery point, and a new log must not find the offsets of a deleted one with the
+  // same name. One checkpoint serves many changes, because a change of leaders truncates many logs.
+  #scheduleCheckpoint(dataDir: DataDirectory | undefined): void {
+    if (dataDir === undefined || this.#pendingCheckpoints.has(dataDir)) return;
+    this.#pendingCheckpoints.add(dataDir);
+    this.#environment.clock.schedule(0, () => {
+      this.#pendingCheckpoints.delete(dataDir);
+      if (this.#isClosed || dataDir.hasFailed) return;
+      this.#persistDataLoss();
+      this.#runLoggingErrors(`checkpoint of ${dataDir.path}`, () => dataDir.checkpointAll(this.cleaner.checkpointOf));
+    });
+  }
+
+  /** Called when a log that has lost records may lead again, or is no longer needed. */
+  clearDataLoss(name: string): void {
+    if (!this.lostLogs.remove(name)) return;
+    // With the old checkpoints, the next startup would detect the same loss again.
+    for (const directory of this.#directories.online) this.#scheduleCheckpoint(directory);
+  }
+
+  #persistDataLoss(): void {
+    this.damage.save();
+    this.#runLoggingErrors('recording the lost logs', () => this.lostLogs.write());
+  }
+
+  #unregister(log: PartitionLog): void {
+    const { topicPartition } = log;
+    const dataDir = this.#logs.get(topicPartition)?.dataDir;
+    this.#logs.delete(topicPartition);
+    const siblings = this.#logsByTopic.get(log.topic);
+    if (siblings?.delete(log) && siblings.size === 0) this.#logsByTopic.delete(log.topic);
+    log.onChanged = undefined;
+    this.#maintenance.remove(log);
+    this.cleaner.remove(log);
+    dataDir?.remove(log);
+    this.futureLogs.unregister(log);
+    for (const { initialOffsets } of this.#directories.online) {
+      for (const offsets of Object.values(initialOffsets)) offsets.delete(topicPartition);
+    }
+    this.#scheduleCheckpoint(dataDir);
+  }
+
+  /**
+   * The broker epoch of the last clean shutdown; -1 when the directories disagree, or one was shut down uncleanly or is
+   * offline.
+   */
+  get previousBrokerEpoch(): number {
+    if (this.hasOfflineDirectories) return -1;
+    const epochs = new Set(this.#directories.online.map((directory) => directory.cleanShutdownEpoch));
+    const [epoch] = epochs;
+    return epochs.size === 1 && epoch !== undefined ? epoch : -1;
+  }
+
+  /** True when a data directory cannot be used. It may have logs that this broker does not know. */
+  get hasOfflineDirectories(): boolean {
+    return this.#directories.hasOffline;
+  }
+
+  /** For other files in the data directories: an I/O error on this file system takes its directory offline, as that of a log does. */
+  get fileSystem(): LogEnvironment['fileSystem'] {
+    return this.#environment.fileSystem;
+  }
+
+  /** The ids of the working data directories by path, from meta.properties. */
+  get directoryIds(): ReadonlyMap<string, Uuid> {
+    return this.#directories.ids;
+  }
+
+  /** The offset up to which the metadata log is on the disk, as far as it was recorded. */
+  get metadataRecoveryPoint(): number {
+    return this.#directories.first?.metadataRecoveryPoint() ?? 0;
+  }
+
+  /** Sets the function that returns the metadata log's recovery point. It is written together with those of the other logs. */
+  trackMetadataLog(recoveryPoint: () => number): void {
+    const { first } = this.#directories;
+    if (first !== undefined) first.metadataRecoveryPoint = recoveryPoint;
+  }
+
+  /** Writes the recovery point of the metadata log now. */
+  checkpointMetadataLog(): void {
+    this.#directories.first?.checkpointRecoveryPoints();
+  }
+
+  /** The state and the limits of the data directories. */
+  get disks(): Pick<DataDirectories, 'caseInsensitivePath' | 'directoryProblem' | 'isBusy' | 'renames'> {
+    return this.#directories;
+  }
+
+  get(topic: string, partition: number): PartitionLog | undefined {
+    return this.#logs.get(`${topic}-${partition}`)?.log;
+  }
+
+  *logs(): Iterable<PartitionLog> {
+    for (const { log } of this.#logs.values()) yield log;
+  }
+
+  /** The names of the topics that have logs. */
+  topics(): Iterable<string> {
+    return this.#logsByTopic.keys();
+  }
+
+  /** The path of the data directory that contains a log; undefined when there is no such log. */
+  directoryOf(topic: string, partition: number): string | undefined {
+    return this.#logs.get(`${topic}-${partition}`)?.dataDir.path;
+  }
+
+  /**
+   * Returns a log. A missing one is created in `directory`, or in the directory with the fewest logs. Throws
+   * INCONSISTENT_TOPIC_ID when the existing log has another topic id, and KAFKA_STORAGE_ERROR when it cannot get a directory.
+   */
+  getOrCreate(topic: string, partition: number, topicId: Uuid, directory?: string): PartitionLog {
+    this.lostLogs.logLoss(`${topic}-${partition}`);
+    const existing = this.get(topic, partition);
+    if (existing !== undefined) {
+      existing.assignTopicId(topicId);
+      return existing;
+    }
+    if (this.#directories.renames.isWaiting(`${topic}-${partition}`)) {
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `the former directory of ${topic}-${partition} is still in use`);
+    }
+    const dataDir = this.#chooseDataDir(topic, partition, directory);
+    const isInUse = (id: Uuid): boolean => [...this.logs()].some((log) => log.topicId === id);
+    withStorageErrors(`opening ${topic}-${partition}`, () =>
+      removeStaleDirectory(this.#environment, dataDir.path, { topic, partition, topicId }, isInUse),
+    );
+    // A new log needs no recovery.
+    const log = this.#openLog(dataDir, topic, partition, topicId, true);
+    this.#register(dataDir, log);
+    return log;
+  }
+
+  isCordoned(path: string): boolean {
+    return this.#options.isCordoned?.(path) === true;
+  }
+
+  #chooseDataDir(topic: string, partition: number, path: string | undefined): DataDirectory {
+    const candidates = this.#directories.forPartitions.filter(
+      (directory) => path === undefined || directory.path === path,
+    );
+    if (candidates.length === 0) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the log directories`);
+    const usable = this.#directories.eligibleFor(topic, partition, candidates);
+    const uncordoned = usable.filter((directory) => !this.isCordoned(directory.path));
+    return (uncordoned.length > 0 ? uncordoned : usable).reduce((least, next) =>
+      next.logs.size < least.logs.size ? next : least,
+    );
+  }
+
+  /** Renames a log's directory for deletion and unregisters the log; false when there is no such log. */
+  delete(topic: string, partition: number): boolean {
+    const log = this.get(topic, partition);
+    if (log !== undefined) this.#renameAndUnregister(log, 'delete');
+    this.clearDataLoss(`${topic}-${partition}`);
+    return log !== undefined;
+  }
+
+  /**
+   * Renames a log's directory to `…-stray` and unregisters the log. Its files are kept, but never loaded. Returns the
+   * new path.
+   */
+  markStray(log: PartitionLog): string {
+    return this.#renameAndUnregister(log, 'stray');
+  }
+
+  #renameAndUnregister(log: PartitionLog, kind: 'delete' | 'stray'): string {
+    this.cleaner.abortCleaning(log);
+    this.#runLoggingErrors(`ending the move of ${log.topicPartition}`, () => this.futureLogs.cancel(log));
+    const path = log.closeAndRenameDirectory(kind, this.#directories.renames);
+    this.#unregister(log);
+    this.damage.remove(log);
+    return path;
+  }
+
+  /** Applies the current result of `configOf` to a topic's logs. */
+  updateConfig(topic: string): void {
+    const logs = this.#logsByTopic.get(topic);
+    if (logs === undefined) return;
+    const config = this.#options.configOf(topic);
+    for (const log of logs) this.#runLoggingErrors(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
+  }
+
+  // ---- periodic work ----
+
+  start(): void {
+    this.#maintenance.start();
+    if (this.#options.isCleanerEnabled !== false) this.cleaner.start();
+  }
+
+  #forEachDirectory(run: (directory: DataDirectory) => void): void {
+    for (const directory of this.#directories.online)
+      this.#runLoggingErrors(`checkpoint of ${directory.path}`, () => run(directory));
+  }
+
+  // Background work must continue after a disk error, because the next attempt may succeed.
+  #runLoggingErrors(action: string, run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      if (!isDiskFailure(error)) this.#environment.logger.error(`Error during ${action}`, error);
+    }
+  }
+
+  /** Writes all checkpoints now. An error is logged, and the periodic work tries again. */
+  checkpoint(): void {
+    this.#forEachDirectory((directory) => {
+      directory.checkpointOffsets();
+      directory.checkpointHighWatermarks();
+    });
+  }
+
+  // ---- closing ----
+
+  #stopTimers(): void {
+    // The next start removes the files of an unfinished compaction.
+    this.#runLoggingErrors('stopping the cleaner', () => this.cleaner.stop());
+    this.#isClosed = true;
+    this.#syncQueue.stop();
+    this.#directories.renames.stop();
+    this.#maintenance.stop();
+  }
+
+  /** Flushes the logs concurrently, so that {@link close} need not flush them one by one. */
+  async prepareClose(): Promise<void> {
+    this.#stopTimers();
+    const { fileSystem, logger } = this.#environment;
+    if (fileSystem.isEphemeral !== true)
+      await Promise.all(this.#directories.online.map((directory) => flushForShutdown(directory, logger)));
+  }
+
+  /** Clean shutdown: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
+  close(brokerEpoch: number): void {
+    this.#stopTimers();
+    this.#persistDataLoss();
+    this.damage.close();
+    for (const directory of this.#directories.online) {
+      try {
+        for (const log of directory.logs.values()) log.close(!directory.hasFailed);
+        // A directory that waits for its rename holds a log that was not closed cleanly.
+        if (directory.hasFailed || this.#directories.renames.isWaitingIn(directory.path)) directory.closeUncleanly();
+        else directory.closeCleanly(brokerEpoch);
+      } catch (error) {
+        this.#environment.logger.error(`Error while closing ${directory.path}; it will be recovered`, error);
+        directory.closeUncleanly();
+      }
+    }
+    this.#logs.clear();
+  }
+
+  /** Closes everything without writing, as if the process was killed. This is for simulated crashes. */
+  abandon(): void {
+    this.damage.close();
+    this.#stopTimers();
+    for (const directory of this.#directories.online) {
+      for (const log of directory.logs.values())
+        this.#runLoggingErrors(`closing ${log.topicPartition}`, () => log.close(false));
+      directory.closeUncleanly();
+    }
+    this.#logs.clear();
+  }
+}

@@ -1,0 +1,158 @@
+import { attempt } from '../../../common/base/errors.ts';
+import type { Uuid } from '../../../common/base/uuid.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+
+/** It exists only while it has an entry. Apache Kafka ignores it. */
+const DAMAGE_FILE = 'ottla-damage.json';
+/** The other kinds are detected again at startup, or have no lasting effect. */
+const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 'truncated', 'deleted'];
+
+/**
+ * - `damaged`, `missing`: a part of a segment that cannot be read
+ * - `undecided`: a transaction whose marker is lost, and whose outcome is unknown
+ * - `truncated`, `deleted`: the log has lost its newest or its oldest records
+ * - `removed`: segment files were deleted or shortened while the log is open
+ * - `skipped`: a coordinator cannot decode records
+ * - `unopened`: the log cannot be opened
+ * - `rebuilt`: an index was wrong
+ */
+type DamageKind =
+  | 'damaged'
+  | 'missing'
+  | 'undecided'
+  | 'truncated'
+  | 'deleted'
+  | 'removed'
+  | 'skipped'
+  | 'unopened'
+  | 'rebuilt';
+
+/** Damage in one log. */
+export interface DamageReport {
+  readonly kind: DamageKind;
+  readonly firstOffset: number;
+  /** Exclusive; undefined when the end is unknown. */
+  readonly nextOffset?: number | undefined;
+  /** The line for the broker's log. It names the file. */
+  readonly message: string;
+}
+
+interface LogName {
+  readonly topic: string;
+  readonly partition: number;
+  readonly topicId?: Uuid | undefined;
+}
+
+export interface DamageEntry extends DamageReport, LogName {
+  readonly foundMs: number;
+}
+
+type Environment = Pick<LogEnvironment, 'fileSystem' | 'clock' | 'logger'>;
+
+const NONE: readonly DamageEntry[] = [];
+const keyOf = ({ topic, partition }: LogName): string => `${topic}-${partition}`;
+
+/**
+ * Records and logs the storage damage that a node has detected; `ottla doctor` reads it. It is persisted, because a
+ * clean startup reads almost no records, and recovery removes the evidence of data loss.
+ */
+export class DamageRegistry {
+  readonly #environment: Environment;
+  readonly #entries = new Map<string, readonly DamageEntry[]>();
+  #path: string | undefined;
+  #savedText = '[]';
+  #isSaveScheduled = false;
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  /** Reads the entries of earlier runs from a locked data directory, and stores changes there. */
+  load(directory: string): void {
+    const { fileSystem, logger } = this.#environment;
+    this.#path = `${directory}/${DAMAGE_FILE}`;
+    if (!fileSystem.exists(this.#path)) return;
+    this.#savedText = fileSystem.readFile(this.#path).toString();
+    const parsed: unknown = attempt(() => JSON.parse(this.#savedText));
+    if (!Array.isArray(parsed)) logger.warn(`${this.#path} is malformed and is ignored`);
+    else for (const entry of parsed.filter(isEntry)) this.#entries.set(keyOf(entry), [...this.entriesOf(entry), entry]);
+  }
+
+  get all(): DamageEntry[] {
+    return [...this.#entries.values()].flat();
+  }
+
+  entriesOf(log: LogName): readonly DamageEntry[] {
+    return this.#entries.size === 0 ? NONE : (this.#entries.get(keyOf(log)) ?? NONE);
+  }
+
+  /** Logs and records damage. */
+  report(log: LogName, report: DamageReport, level: 'warn' | 'error' = 'error'): void {
+    this.#environment.logger[level](report.message);
+    this.record(log, report);
+  }
+
+  /** Records damage that the caller logs. It replaces an entry of the same kind at the same offset. */
+  record(log: LogName, report: DamageReport): void {
+    const { topic, partition, topicId } = log;
+    const entries = this.entriesOf(log);
+    const existing = entries.find(
+      ({ kind, firstOffset }) => kind === report.kind && firstOffset === report.firstOffset,
+    );
+    const foundMs = existing?.foundMs ?? this.#environment.clock.nowMs();
+    const entry = {
+      topic,
+      partition,
+      topicId,
+      ...report,
+      nextOffset: report.nextOffset ?? existing?.nextOffset,
+      foundMs,
+    };
+    this.#entries.set(keyOf(log), [...entries.filter((other) => other !== existing), entry]);
+    // Coalesces everything that a recovery finds into one write.
+    if (this.#path === undefined || this.#isSaveScheduled) return;
+    this.#isSaveScheduled = true;
+    this.#environment.clock.schedule(0, () => this.save(), true);
+  }
+
+  /** Removes entries of a log; by default all. */
+  remove(log: LogName, isObsolete: (entry: DamageEntry) => boolean = () => true): void {
+    const remaining = this.entriesOf(log).filter((entry) => !isObsolete(entry));
+    if (remaining.length === this.entriesOf(log).length) return;
+    if (remaining.length === 0) this.#entries.delete(keyOf(log));
+    else this.#entries.set(keyOf(log), remaining);
+    this.save();
+  }
+
+  /** Writes the file if it has changed. Returns false after a disk error. */
+  save(): boolean {
+    const { fileSystem, logger } = this.#environment;
+    this.#isSaveScheduled = false;
+    const stored = this.all.filter(({ kind }) => STORED_KINDS.includes(kind));
+    const text = JSON.stringify(stored);
+    if (this.#path === undefined || text === this.#savedText) return true;
+    try {
+      if (stored.length === 0) fileSystem.remove(this.#path);
+      else fileSystem.writeFileAtomically(this.#path, text);
+      this.#savedText = text;
+      return true;
+    } catch (error) {
+      logger.warn(`${this.#path} cannot be written: ${String(error)}`);
+      return false;
+    }
+  }
+
+  /** Stops writing, because the directory is about to be unlocked. */
+  close(): void {
+    this.#path = undefined;
+  }
+}
+
+function isEntry(value: Partial<DamageEntry> | null): value is DamageEntry {
+  const { topic, partition, kind, firstOffset, nextOffset = 0, message, foundMs } = value ?? {};
+  return (
+    STORED_KINDS.some((stored) => stored === kind) &&
+    [topic, message].every((text) => typeof text === 'string') &&
+    [partition, firstOffset, nextOffset, foundMs].every(Number.isFinite)
+  );
+}

@@ -1,0 +1,448 @@
+import { dirname } from 'node:path';
+import * as batch from '../../../common/records/record-batch.ts';
+import { LeaderEpochCache } from '../leader-epoch-cache.ts';
+import type { LogEnvironment, OpenLogOptions } from '../partition-log-types.ts';
+import type { ProducerAppendContext } from '../producers/producer-append.ts';
+import { rebuildProducers, rebuildTransactionIndex, replayBatch } from '../producers/producer-replay.ts';
+import { ProducerStateManager } from '../producers/producer-state.ts';
+import {
+  CLEANED_SUFFIX,
+  DELETED_SUFFIX,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_SUFFIX,
+  logDirNameWithSuffix,
+  OFFSET_INDEX_SUFFIX,
+  offsetFileName,
+  offsetOfFileName,
+  SNAPSHOT_SUFFIX,
+  SWAP_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TRANSACTION_INDEX_SUFFIX,
+} from '../segments/log-files.ts';
+import { LogSegment } from '../segments/log-segment.ts';
+import { createSegment, emptySegment, randomJitterMs } from '../segments/new-segment.ts';
+import type { SegmentScanner } from '../segments/segment-scanner.ts';
+import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
+import type { DamageReport } from './damage-registry.ts';
+import { type EpochSource, epochsInRecords } from './epoch-check.ts';
+import { areIndexesWellFormed, isTransactionIndexValid, isTruncated } from './index-check.ts';
+import { appearsCompacted } from './missing-ranges.ts';
+import { hasPreallocatedTail, markDamagedFrom, markTailMissing } from './segment-tail.ts';
+
+export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
+const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
+
+/** The content of a partition's directory after cleanup and recovery. */
+export interface LoadedLog {
+  /** Sorted by base offset, at least one; the last one is the active segment. */
+  readonly segments: LogSegment[];
+  readonly epochs: LeaderEpochCache;
+  readonly producers: ProducerStateManager;
+  readonly logStartOffset: number;
+  readonly logEndOffset: number;
+  readonly recoveryPoint: number;
+  /** The damage that the segments no longer show. */
+  readonly damage: readonly DamageReport[];
+}
+
+/**
+ * Cleans up a partition's directory, recovers it if needed and loads it, like Kafka's LogLoader.
+ *
+ * Logs open before the metadata is read, so their cleanup.policy is unknown. The cleaner writes the recovery point before it replaces
+ * a segment, and only an offset gap above that point counts as lost records. After a crash, the high watermark starts before any
+ * corruption in unsynced records, so that a follower fetches them again before it joins the ISR.
+ */
+export class LogLoader {
+  readonly #options: OpenLogOptions;
+  readonly #environment: LogEnvironment;
+  readonly #context: ProducerAppendContext;
+  #segments: LogSegment[] = [];
+  #epochs: LeaderEpochCache;
+  readonly #withCorruptIndexes = new Set<LogSegment>();
+  /** Segments that have lost records at their end, as the indexes show. */
+  readonly #truncatedSegments = new Set<LogSegment>();
+  #appearsCompacted = false;
+  readonly #damage: DamageReport[] = [];
+  /** The names of the files that were being deleted or replaced. */
+  #tempFiles: readonly string[] = [];
+
+  constructor(options: OpenLogOptions) {
+    this.#options = options;
+    this.#environment = options.environment;
+    this.#context = {
+      topicPartition: `${options.topic}-${options.partition}`,
+      origin: 'replication',
+      transactionVersion: 0,
+    };
+    this.#epochs = LeaderEpochCache.empty(
+      options.environment.fileSystem,
+      `${options.directory}/${LEADER_EPOCH_CHECKPOINT}`,
+    );
+  }
+
+  /** @param isNew true when the directory was created just now */
+  load(isNew = false): LoadedLog {
+    const { clock } = this.#environment;
+    const names = isNew ? [] : this.#cleanUpTempFiles();
+    this.#loadEpochs(names);
+    if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(true);
+    this.#loadSegments(names);
+    const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
+    const producers = this.#newProducers(snapshots);
+    const checkpointedStart = this.#checkpointedStart();
+    const logEndOffset = this.#recover(producers, checkpointedStart);
+    const logStartOffset = Math.max(checkpointedStart, this.#segments[0]?.baseOffset ?? 0);
+    this.#epochs.truncateFromEnd(logEndOffset);
+    this.#correctEpochs({ segments: this.#segments, logStartOffset, logEndOffset });
+    this.#epochs.truncateFromStart(logStartOffset);
+    producers.removeStraySnapshots(this.#segments.map((segment) => segment.baseOffset));
+    this.#replayProducers(producers, logStartOffset, logEndOffset, clock.nowMs());
+    return {
+      segments: this.#segments,
+      epochs: this.#epochs,
+      producers,
+      logStartOffset,
+      logEndOffset,
+      damage: this.#damage,
+      recoveryPoint: this.#options.hadCleanShutdown
+        ? logEndOffset
+        : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
+    };
+  }
+
+  /** Returns an empty log without touching the disk. */
+  emptyLog(): LoadedLog {
+    const segments = [emptySegment(this.#environment, this.#options.directory, 0, this.#options.config)];
+    const producers = this.#newProducers([]);
+    return {
+      segments,
+      epochs: this.#epochs,
+      producers,
+      logStartOffset: 0,
+      logEndOffset: 0,
+      recoveryPoint: 0,
+      damage: [],
+    };
+  }
+
+  #newProducers(snapshotOffsets: readonly number[]): ProducerStateManager {
+    const { fileSystem, logger } = this.#environment;
+    const expirationMs = this.#options.producerIdExpirationMs ?? (() => DEFAULT_PRODUCER_ID_EXPIRATION_MS);
+    return new ProducerStateManager(fileSystem, logger, this.#options.directory, snapshotOffsets, expirationMs);
+  }
+
+  #remove(name: string): void {
+    this.#environment.fileSystem.remove(`${this.#options.directory}/${name}`);
+  }
+
+  // Removes temporary files and completes interrupted swaps. Returns the names of the remaining files.
+  #cleanUpTempFiles(): string[] {
+    const { fileSystem } = this.#environment;
+    const { directory } = this.#options;
+    const names = fileSystem.list(directory);
+    const isTempFile = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
+    if (!names.some(isTempFile)) return names;
+    this.#tempFiles = names.filter(isTempFile);
+    for (const name of names) if (name.endsWith(DELETED_SUFFIX) || name.endsWith('.tmp')) this.#remove(name);
+    const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
+    const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
+    for (const name of cleaned) this.#remove(name);
+    const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX));
+    const isValid = (name: string): boolean => (offsetOfFileName(name) ?? -1) < minCleaned;
+    for (const name of swaps) if (!isValid(name)) this.#remove(name);
+    this.#finishSwaps(swaps.filter(isValid));
+    return fileSystem.list(directory);
+  }
+
+  #finishSwaps(swaps: readonly string[]): void {
+    const { fileSystem } = this.#environment;
+    const { directory } = this.#options;
+    for (const name of swaps.filter((swap) => swap.endsWith(LOG_SUFFIX + SWAP_SUFFIX))) {
+      const start = offsetOfFileName(name);
+      if (start === undefined) continue;
+      const end = this.#endOfSwap(name, start);
+      for (const other of fileSystem.list(directory)) {
+        const offset = offsetOfFileName(other);
+        if (offset !== undefined && !other.endsWith(SWAP_SUFFIX) && offset >= start && offset < end) {
+          this.#remove(other);
+        }
+      }
+    }
+    for (const name of swaps) {
+      fileSystem.rename(`${directory}/${name}`, `${directory}/${name.slice(0, -SWAP_SUFFIX.length)}`);
+    }
+  }
+
+  #endOfSwap(name: string, start: number): number {
+    const { fileSystem, filePool, clock } = this.#environment;
+    const path = `${this.#options.directory}/${name}`;
+    const files = {
+      logBytes: fileSystem.fileSizeBytes(path),
+      offsetIndexBytes: undefined,
+      timeIndexBytes: undefined,
+      hasTransactionIndex: false,
+    };
+    const segment = new LogSegment(filePool, this.#options.directory, start, files, clock.nowMs(), 0, SWAP_SUFFIX);
+    const end = segment.readNextOffset();
+    segment.release();
+    return end;
+  }
+
+  #loadEpochs(names: readonly string[]): void {
+    if (!names.includes(LEADER_EPOCH_CHECKPOINT)) return;
+    const path = `${this.#options.directory}/${LEADER_EPOCH_CHECKPOINT}`;
+    this.#epochs = LeaderEpochCache.read(this.#environment.fileSystem, path) ?? this.#epochs;
+  }
+
+  // The newest epoch matters most: leader and followers find their common records with it. The others are checked later.
+  #correctEpochs(source: EpochSource): void {
+    const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
+    if (last === undefined || last.health.damagedRanges.length > 0) return;
+    if (last.lastEpoch === undefined) last.readNextOffset();
+    const { latestEpoch = -1 } = this.#epochs;
+    if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
+    const epochs = epochsInRecords(source);
+    // Deleted records stay in the file until their segment is removed, but they have no epochs any more.
+    if (epochs.length === 0 && latestEpoch < 0) return;
+    const text = `${this.#options.directory}/${LEADER_EPOCH_CHECKPOINT} is broken; the epochs are taken from the records`;
+    // A process that was killed may have written this file before it changed the records.
+    if (this.#options.hadCleanShutdown) this.#environment.logger.warn(text);
+    else this.#environment.logger.info(text);
+    this.#epochs.replace(epochs);
+  }
+
+  #loadSegments(names: readonly string[]): void {
+    const { fileSystem, filePool, clock } = this.#environment;
+    const { directory, config } = this.#options;
+    const present = new Set(names);
+    const sizeOf = (name: string): number | undefined =>
+      present.has(name) ? fileSystem.fileSizeBytes(`${directory}/${name}`) : undefined;
+    for (const name of names) {
+      const baseOffset = offsetOfFileName(name);
+      if (baseOffset === undefined) continue;
+      if (INDEX_SUFFIXES.some((s) => name.endsWith(s)) && !present.has(offsetFileName(baseOffset, LOG_SUFFIX))) {
+        this.#remove(name);
+        if (name.endsWith(OFFSET_INDEX_SUFFIX)) this.#handleOrphanedIndex(baseOffset, names);
+      }
+      if (!name.endsWith(LOG_SUFFIX)) continue;
+      const files = {
+        logBytes: sizeOf(name) ?? 0,
+        offsetIndexBytes: sizeOf(offsetFileName(baseOffset, OFFSET_INDEX_SUFFIX)),
+        timeIndexBytes: sizeOf(offsetFileName(baseOffset, TIME_INDEX_SUFFIX)),
+        hasTransactionIndex: present.has(offsetFileName(baseOffset, TRANSACTION_INDEX_SUFFIX)),
+      };
+      const jitterMs = randomJitterMs(this.#environment, config);
+      const segment = new LogSegment(filePool, directory, baseOffset, files, clock.nowMs(), jitterMs);
+      if (!areIndexesWellFormed(segment, files)) this.#withCorruptIndexes.add(segment);
+      if (isTruncated(segment)) this.#truncatedSegments.add(segment);
+      const previous = this.#segments.at(-1);
+      if (previous !== undefined) previous.nextSegment = segment;
+      this.#segments.push(segment);
+    }
+  }
+
+  // A kill during a deletion can leave an index beside its renamed log. If both are renamed, they are from an earlier compaction.
+  #wasBeingDeleted(baseOffset: number): boolean {
+    const isRenamed = (suffix: string): boolean =>
+      this.#tempFiles.includes(offsetFileName(baseOffset, suffix + DELETED_SUFFIX));
+    const wasSwapping = this.#tempFiles.some((name) => name.endsWith(SWAP_SUFFIX));
+    return isRenamed(LOG_SUFFIX) && (wasSwapping || !isRenamed(OFFSET_INDEX_SUFFIX));
+  }
+
+  #handleOrphanedIndex(firstOffset: number, names: readonly string[]): void {
+    const { hadCleanShutdown, directory, logStartOffset = 0 } = this.#options;
+    if (!hadCleanShutdown && this.#wasBeingDeleted(firstOffset)) return;
+    const name = offsetFileName(firstOffset, LOG_SUFFIX);
+    const message = `${directory}/${name} is missing, though its index was there: its records are lost`;
+    const nextOffset = offsetOfFileName(names.find((other) => other > name && other.endsWith(LOG_SUFFIX)) ?? '');
+    const previous = this.#segments.at(-1);
+    if (previous !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
+      this.#environment.logger.warn(message);
+      this.#truncatedSegments.add(previous);
+    } else if (nextOffset === undefined) this.#damage.push({ kind: 'truncated', firstOffset, message });
+    else if (nextOffset > logStartOffset && this.#damage.length === 0)
+      this.#damage.push({ kind: 'deleted', firstOffset, nextOffset, message });
+  }
+
+  // Scans the segments that may be damaged. Returns the log end offset.
+  #recover(producers: ProducerStateManager, logStartOffset: number): number {
+    const { recoveryPoint = 0, hadCleanShutdown } = this.#options;
+    const firstUnflushedIndex = Math.max(
+      0,
+      this.#segments.findLastIndex((segment) => segment.baseOffset <= recoveryPoint),
+    );
+    // After a clean shutdown the recovery point is the log end offset, unless records were missing before.
+    const hasRecoveryPoint = !hadCleanShutdown || recoveryPoint > 0;
+    for (const [i, segment] of this.#segments.entries()) {
+      const isUnflushed = i >= firstUnflushedIndex && hasRecoveryPoint;
+      const needsRecovery = (isUnflushed && !hadCleanShutdown) || this.#hasInvalidIndex(segment);
+      if (needsRecovery && !isEmptySegment(segment)) {
+        this.#truncateOverlap(segment, this.#segments[i + 1]);
+        this.#recoverSegment(segment, producers, logStartOffset);
+      }
+      if (isUnflushed || this.#truncatedSegments.has(segment)) this.#detectMissingTail(segment, this.#segments[i + 1]);
+    }
+    return this.#endOffset(producers, logStartOffset);
+  }
+
+  // A power failure may undo a truncation that was not synced, but not the creation of the next segment. Then the truncated
+  // records are back, in front of the records that replaced them.
+  #truncateOverlap(segment: LogSegment, next: LogSegment | undefined): void {
+    if (next === undefined) return;
+    for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
+      if (batch.lastOffset(scanner.buffer, scanner.at) < next.baseOffset) continue;
+      this.#environment.logger.warn(
+        `${segment.path} overlaps the start of ${next.path}; the overlapping records are removed`,
+      );
+      segment.truncateTo(next.baseOffset, this.#environment.clock.nowMs());
+      return;
+    }
+  }
+
+  #hasInvalidIndex(segment: LogSegment): boolean {
+    const isValid =
+      !this.#withCorruptIndexes.has(segment) &&
+      (!segment.transactionIndex.isPreexisting || isTransactionIndexValid(segment, this.#segments));
+    if (isValid) return false;
+    const message = `an index of ${segment.path} is wrong; all its indexes are rebuilt`;
+    this.#damage.push({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
+    return true;
+  }
+
+  // After a power failure the next segment's file may exist although earlier records are missing. Compaction leaves such
+  // gaps too, but only below the recovery point, or in directories of Apache Kafka below the cleaner's offset.
+  #detectMissingTail(segment: LogSegment, next: LogSegment | undefined): void {
+    if (next === undefined) return;
+    const { recoveryPoint = 0, cleanedOffset = 0 } = this.#options;
+    const isCompacted =
+      next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#truncatedSegments.has(segment);
+    const nextOffset = segment.readNextOffset();
+    if (nextOffset >= next.baseOffset || isCompacted) return;
+    const isUnproven = recoveryPoint === 0 && !this.#truncatedSegments.has(segment);
+    this.#appearsCompacted ||= isUnproven && appearsCompacted(this.#segments);
+    markTailMissing(segment, nextOffset, isUnproven && this.#appearsCompacted);
+  }
+
+  #endOffset(producers: ProducerStateManager, logStartOffset: number): number {
+    const last = this.#segments.at(-1);
+    if (last === undefined) return this.#startAt(logStartOffset);
+    const scannedEnd = last.readNextOffset();
+    const end = this.#cleanShutdownEndOffset(producers) ?? scannedEnd;
+    if (end !== scannedEnd) {
+      // The records there must be rejected, and their offsets must not be given to other records.
+      if (end > scannedEnd) markTailMissing(last, scannedEnd);
+      else markDamagedFrom(last, end);
+      last.seal();
+      this.#startAt(end);
+    } else if (this.#options.mayTruncateAt?.(end) !== false) this.#truncateDamagedTail(last, end);
+    if (!this.#options.hadCleanShutdown && end < (this.#options.recoveryPoint ?? 0)) {
+      const message = `${last.path} ends at byte ${last.sizeBytes} with offset ${end}, but was synced up to ${this.#options.recoveryPoint}`;
+      this.#damage.push({ kind: 'truncated', firstOffset: end, message });
+    }
+    if (end >= logStartOffset) return end;
+    this.#environment.logger.warn(
+      `Deleting all segments because logEndOffset (${end}) is smaller than logStartOffset ${logStartOffset}.`,
+    );
+    this.#dropSegments(logStartOffset);
+    this.#epochs.clear();
+    producers.truncateFullyAndStartAt(logStartOffset);
+    return this.#startAt(logStartOffset);
+  }
+
+  #truncateDamagedTail(last: LogSegment, endOffset: number): void {
+    const isPadding = hasPreallocatedTail(last);
+    if (last.truncateDamagedTail() === 0) return;
+    const message = `Corruption found in segment ${last.path}, truncating to offset ${endOffset} at byte ${last.sizeBytes}`;
+    if (isPadding) this.#environment.logger.warn(message);
+    else this.#damage.push({ kind: 'truncated', firstOffset: endOffset, message });
+  }
+
+  // Returns the log end offset at a clean shutdown. Two files must agree on it, because one of them may be corrupt.
+  #cleanShutdownEndOffset(producers: ProducerStateManager): number | undefined {
+    const { recoveryPoint = 0, highWatermark = 0, hadCleanShutdown } = this.#options;
+    if (!hadCleanShutdown || this.#segments.length === 0) return undefined;
+    const isConfirmed = recoveryPoint === highWatermark || recoveryPoint === producers.snapshotOffsets.at(-1);
+    return isConfirmed && recoveryPoint > 0 ? recoveryPoint : undefined;
+  }
+
+  #startAt(offset: number): number {
+    this.#segments.push(createSegment(this.#environment, this.#options.directory, offset, this.#options.config));
+    return offset;
+  }
+
+  // Records below the start offset were deleted on purpose if the high watermark confirms that offset. Other records are
+  // moved to a directory that neither this broker nor Apache Kafka reads.
+  #dropSegments(logStartOffset: number): void {
+    const { fileSystem, random, logger } = this.#environment;
+    const { directory, topic, partition, highWatermark = 0 } = this.#options;
+    const hasRecords = this.#segments.some(({ sizeBytes }) => sizeBytes > 0);
+    const name = logDirNameWithSuffix(topic, partition, random.bytes(16).toString('hex'), 'stray');
+    const stray = `${dirname(directory)}/${name}`;
+    const movesToStray = hasRecords && logStartOffset > highWatermark;
+    if (movesToStray) {
+      fileSystem.makeDirectory(stray);
+      logger.warn(`the segments of ${directory} were moved to ${stray}`);
+    }
+    for (const path of this.#segments.splice(0).flatMap((segment) => segment.renameForDeletion())) {
+      const original = path.slice(path.lastIndexOf('/') + 1, -DELETED_SUFFIX.length);
+      if (movesToStray) fileSystem.rename(path, `${stray}/${original}`);
+      else fileSystem.remove(path);
+    }
+  }
+
+  // A wrong start offset would delete records. The high watermark is never below it, and the first leader epoch starts there.
+  #checkpointedStart(): number {
+    const { logStartOffset = 0, highWatermark = 0, recoveryPoint = 0, directory } = this.#options;
+    const firstOffset = this.#segments[0]?.baseOffset ?? 0;
+    if (logStartOffset <= firstOffset) return firstOffset;
+    const highest = Math.max(highWatermark, recoveryPoint);
+    const epochStart = this.#epochs.earliest?.startOffset ?? logStartOffset;
+    const trusted = highest > 0 && logStartOffset > highest ? 0 : Math.min(logStartOffset, epochStart);
+    if (trusted !== logStartOffset) {
+      this.#environment.logger.warn(
+        `${directory} does not start at ${logStartOffset}, although log-start-offset-checkpoint says so`,
+      );
+    }
+    return trusted;
+  }
+
+  #recoverSegment(segment: LogSegment, producers: ProducerStateManager, logStartOffset: number): void {
+    const { clock, logger } = this.#environment;
+    logger.info(`Recovering unflushed segment ${segment.baseOffset} for ${this.#context.topicPartition}.`);
+    this.#replayProducers(producers, logStartOffset, segment.baseOffset, clock.nowMs());
+    let startOffset = this.#segments[this.#segments.indexOf(segment) - 1]?.readNextOffset() ?? segment.baseOffset;
+    const oldAborts = segment.transactionIndex.preexistingEntries;
+    const aborts: AbortedTransactionEntry[] = [];
+    segment.recover(this.#options.config.indexIntervalBytes, (scanner) => {
+      this.#maybeAssignEpoch(scanner, startOffset);
+      startOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
+      producers.mapEndOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
+      const aborted = replayBatch(producers, this.#context, scanner.buffer, scanner.at);
+      if (aborted !== undefined) aborts.push(aborted);
+    });
+    rebuildTransactionIndex(this.#segments, segment, oldAborts, aborts);
+    // The file is written once per segment, because a single broker's metadata log has a new epoch for every start.
+    this.#epochs.write();
+    producers.takeSnapshot();
+    segment.seal();
+  }
+
+  #maybeAssignEpoch(scanner: SegmentScanner, startOffset: number): void {
+    const epoch = batch.partitionLeaderEpoch(scanner.buffer, scanner.at);
+    const latest = this.#epochs.latestEpoch;
+    if (epoch >= 0 && (latest === undefined || epoch > latest)) {
+      this.#epochs.assignInMemory(epoch, startOffset);
+    }
+  }
+
+  // Restores the producers as they were at `logEndOffset`: the newest snapshot, then the batches after it.
+  #replayProducers(producers: ProducerStateManager, logStartOffset: number, logEndOffset: number, nowMs: number): void {
+    rebuildProducers(this.#segments, producers, this.#context, { logStartOffset, logEndOffset, nowMs });
+  }
+}
+
+// A power failure can lose all records of a segment and keep any of its indexes.
+function isEmptySegment({ sizeBytes, offsetIndex, timeIndex, transactionIndex }: LogSegment): boolean {
+  const hasEntries = offsetIndex.entries.count > 0 || timeIndex.entries.count > 0 || transactionIndex.isPreexisting;
+  return sizeBytes === 0 && !hasEntries;
+}

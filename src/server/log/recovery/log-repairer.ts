@@ -1,0 +1,237 @@
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import * as batch from '../../../common/records/record-batch.ts';
+import { CleanedWriter, createCleanedSegment, discardUnused } from '../cleaning/cleaned-segment.ts';
+import type { LogCore } from '../log-core.ts';
+import { rebuildTransactionIndex, replayBatch, replayUpTo } from '../producers/producer-replay.ts';
+import type { ProducerStateManager } from '../producers/producer-state.ts';
+import { parseBatchHeader } from '../segments/batch-search.ts';
+import type { LogSegment } from '../segments/log-segment.ts';
+import type { DamagedRange } from '../segments/segment-health.ts';
+import type { InDoubtRange, LogDamage } from './log-damage.ts';
+import { markTailMissing } from './segment-tail.ts';
+import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
+
+/**
+ * Knows the damaged parts of a log, and replaces them with batches from other replicas.
+ *
+ * A follower outside the ISR truncates at the corruption; other replicas are repaired in place. A repair stops a running compaction,
+ * which may have copied the corrupt bytes. The other replica may be less compacted, so later tombstones are kept and the cleaner's
+ * checkpoint moves back. A deleted key can still return if its tombstone had expired before. If a repair restores transactional
+ * batches, the log is replayed from there.
+ */
+export class LogRepairer {
+  readonly outcomes: TransactionOutcomeChecker;
+  readonly #core: LogCore;
+  /** The first offset of each in-doubt range by the offset of its damage, for one generation of the log. */
+  #inDoubtCache: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
+
+  constructor(core: LogCore) {
+    this.#core = core;
+    this.outcomes = new TransactionOutcomeChecker(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
+  }
+
+  /** The damaged parts of the log in ascending order. */
+  get damage(): readonly LogDamage[] {
+    const { segments, logEndOffset } = this.#core;
+    return segments.damage.map((damage) => ({ ...damage, nextOffset: Math.min(damage.nextOffset, logEndOffset) }));
+  }
+
+  /** The ranges in which the outcome of transactions is not certain. */
+  get inDoubtRanges(): readonly InDoubtRange[] {
+    const ranges = this.#rangesBeforeDamage();
+    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.damageRegistry.entriesOf(this.#core))
+      if (kind === 'undecided') ranges.push({ firstOffset, endOffset: nextOffset });
+    return ranges;
+  }
+
+  #rangesBeforeDamage(): InDoubtRange[] {
+    const { segments, generation } = this.#core;
+    if (segments.all.every(({ health }) => health.damagedRanges.length === 0) || !this.#core.hasTransactions) return [];
+    if (this.#inDoubtCache?.generation !== generation) this.#inDoubtCache = { generation, starts: new Map() };
+    const { starts } = this.#inDoubtCache;
+    const isCompacted = this.#core.config.cleanupPolicy.includes('compact');
+    return this.damage
+      .filter(({ mayBeCompacted }) => !(mayBeCompacted && isCompacted))
+      .map((damage) => {
+        const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
+        return {
+          firstOffset: getOrInsert(starts, damage.firstOffset, () =>
+            this.#core.withStorageErrors('reading', findStart),
+          ),
+          endOffset: damage.firstOffset,
+        };
+      });
+  }
+
+  /** See {@link PartitionLog.readCommittedEndOffset}. */
+  readCommittedEndOffset(fetchOffset: number, maxBytes: number): number {
+    const { lastStableOffset, logStartOffset, directory } = this.#core;
+    let stableEnd = lastStableOffset;
+    if (fetchOffset < stableEnd) stableEnd = Math.min(stableEnd, this.outcomes.check(fetchOffset, maxBytes));
+    for (const { firstOffset, endOffset } of this.inDoubtRanges) {
+      if (fetchOffset >= endOffset || fetchOffset < logStartOffset) continue;
+      if (fetchOffset >= firstOffset)
+        throw new KafkaError(
+          'CORRUPT_MESSAGE',
+          `The end of the transaction at offset ${firstOffset} may be damaged: ${directory}`,
+        );
+      if (firstOffset < endOffset) stableEnd = Math.min(stableEnd, firstOffset);
+    }
+    return stableEnd;
+  }
+
+  /** The offset at which readable records continue after damage at `offset`; undefined when `offset` is readable. */
+  nextReadableOffset(offset: number): number | undefined {
+    return this.damage.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset < nextOffset)?.nextOffset;
+  }
+
+  /** Replaces damage with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
+  replace(reported: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
+    // A compaction may have moved the damage since it was found, or joined it with the next one.
+    const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === reported.firstOffset);
+    const damage =
+      sameOffset.find(({ path, position }) => path === reported.path && position === reported.position) ??
+      sameOffset[0];
+    const segment = this.#core.segments.all.find(({ path }) => path === damage?.path);
+    const range = segment?.health.damagedRanges.find(({ position, firstOffset }) => {
+      return position === damage?.position && firstOffset === damage.firstOffset;
+    });
+    if (damage === undefined || segment === undefined || range === undefined) return false;
+    checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
+    const isAtEnd = range.endPosition === segment.sizeBytes;
+    this.#core.withStorageErrors('repairing the log', () => {
+      // A running compaction must stop: it may have copied the damage already, and would bring it back.
+      this.#core.generation++;
+      this.#core.onRewrite?.(segment.baseOffset);
+      // The batches may also decide transactions that began before them.
+      this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : damage.firstOffset);
+      // Compaction and repair never change the active segment.
+      if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
+      const remainingDamageStart = endOffset < damage.nextOffset ? endOffset : undefined;
+      const sizeBytes = batches.reduce((sum, bytes) => sum + bytes.length, 0);
+      if (isAtEnd || (remainingDamageStart === undefined && sizeBytes === damage.sizeBytes)) {
+        segment.repair(range, batches);
+        if (isAtEnd && remainingDamageStart !== undefined) markTailMissing(segment, remainingDamageStart);
+      } else this.#rewrite(segment, range, batches, remainingDamageStart);
+      this.#restoreState(segment, batches);
+    });
+    this.#core.reader.reset();
+    this.#core.clearObsoleteDamage();
+    this.#core.isDirty = true;
+    this.#core.reportChange();
+    const last = batches.at(-1);
+    const filledEnd = last === undefined ? damage.firstOffset : batch.lastOffset(last, 0) + 1;
+    if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#persistCompactionGap();
+    return true;
+  }
+
+  // The other replica has compacted the end of the segment. Recovery treats a gap above the recovery point as lost
+  // records.
+  #persistCompactionGap(): void {
+    this.#core.withStorageErrors('repairing the log', () => {
+      this.#core.flusher.flush(this.#core.logEndOffset);
+      this.#core.syncRecoveryPoint?.();
+    });
+  }
+
+  // Writes a new file that replaces the old one, like a compaction.
+  #rewrite(
+    segment: LogSegment,
+    damage: DamagedRange,
+    batches: readonly Buffer[],
+    remainingDamageStart: number | undefined,
+  ): void {
+    const { environment, directory, config, segments } = this.#core;
+    const repaired = createCleanedSegment(environment, directory, segment.baseOffset);
+    try {
+      const writer = new CleanedWriter(repaired, config.indexIntervalBytes);
+      const next = segments.all[segments.all.indexOf(segment) + 1]?.baseOffset ?? this.#core.logEndOffset;
+      const scanner = segment.scan(0, 'whole');
+      for (;;) {
+        const hasBatch = scanner.next();
+        for (const skipped of scanner.skipped) {
+          if (skipped === damage) for (const bytes of batches) writer.add(bytes);
+          if (skipped !== damage) writer.addDamage(segment, skipped, next);
+          else if (remainingDamageStart !== undefined)
+            writer.addDamage(segment, { ...damage, firstOffset: remainingDamageStart }, next);
+        }
+        if (!hasBatch) break;
+        writer.add(Buffer.from(scanner.buffer.subarray(scanner.at, scanner.at + scanner.sizeBytes)));
+      }
+      writer.flush();
+      repaired.transactionIndex.replace(segment.transactionIndex.entries);
+      repaired.seal();
+      repaired.sync(true);
+      segments.replace([segment], repaired, config.fileDeleteDelayMs);
+      this.#core.flusher.markDirectoryDirty();
+      // A power failure must not bring the damage back: the other replicas count on this one again.
+      environment.fileSystem.syncDirectory(directory);
+    } finally {
+      discardUnused(environment, repaired);
+    }
+  }
+
+  // If a recovery found the damage, epochs and producers were built without these batches.
+  #restoreState(damaged: LogSegment, batches: readonly Buffer[]): void {
+    const { producers, epochs } = this.#core;
+    for (const bytes of batches) epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));
+    if (batches.some((bytes) => batch.isTransactional(bytes, 0))) this.#replayFrom(damaged.baseOffset);
+    else for (const bytes of batches) this.#restoreSequence(bytes);
+    producers.onHighWatermark(this.#core.highWatermark);
+    this.#core.firstUnstableOffset = producers.firstUnstableOffset;
+  }
+
+  #restoreSequence(bytes: Buffer): void {
+    const { producers, replication } = this.#core;
+    const entry = producers.get(batch.producerId(bytes, 0));
+    const isOlder = entry !== undefined && batch.producerEpoch(bytes, 0) < entry.producerEpoch;
+    if (isOlder || (entry?.batches.at(-1)?.lastOffset ?? -1) >= batch.lastOffset(bytes, 0)) return;
+    replayBatch(producers, replication, bytes, 0);
+  }
+
+  // A transactional batch changes the meaning of later markers, so everything after it is replayed. The producer state
+  // is replaced only afterwards, so that a disk error cannot leave it outdated.
+  #replayFrom(baseOffset: number): void {
+    this.#core.producers.replaceFrom(baseOffset, this.#rebuildAbortedFrom(baseOffset));
+    this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
+  }
+
+  /** Rebuilds the transaction indexes from a segment on. Returns the producers at the end of the log. */
+  #rebuildAbortedFrom(baseOffset: number): ProducerStateManager {
+    const { replication, segments, logEndOffset } = this.#core;
+    const replayed = this.#producersAt(baseOffset);
+    const aborts = segments.all.slice(segments.floorIndex(baseOffset)).map((segment) => {
+      const endOffset = segment.nextSegment?.baseOffset ?? logEndOffset;
+      return { segment, entries: replayUpTo([segment], replayed, replication, endOffset) };
+    });
+    for (const { segment, entries } of aborts) {
+      rebuildTransactionIndex(segments.all, segment, segment.transactionIndex.entries, entries);
+      if (!segment.transactionIndex.isEmpty) segment.transactionIndex.file.handle().sync();
+    }
+    return replayed;
+  }
+
+  #producersAt(offset: number): ProducerStateManager {
+    const { producers, replication, segments, logStartOffset, environment } = this.#core;
+    const earlier = producers.snapshotBefore(offset, logStartOffset, environment.clock.nowMs());
+    replayUpTo(segments.all, earlier, replication, offset);
+    earlier.onHighWatermark(offset);
+    return earlier;
+  }
+}
+
+function checkBatches(batches: readonly Buffer[], firstOffset: number, endOffset: number): void {
+  let next = firstOffset;
+  for (const bytes of batches) {
+    const header = parseBatchHeader(bytes, 0, bytes.length, 0);
+    const isValid = header !== undefined && header.sizeBytes === bytes.length && batch.hasValidCrc(bytes, 0);
+    if (!isValid || header.firstOffset < next || header.lastOffset >= endOffset) {
+      throw new KafkaError(
+        'CORRUPT_MESSAGE',
+        `a batch does not fit into the damage between offsets ${firstOffset} and ${endOffset}`,
+      );
+    }
+    next = header.lastOffset + 1;
+  }
+}

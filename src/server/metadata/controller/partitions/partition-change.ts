@@ -1,0 +1,242 @@
+import type { Uuid } from '../../../../common/base/uuid.ts';
+import type { TopicImage } from '../../metadata-image.ts';
+import { type MetadataRecordBody, type MetadataRecordOf, metadataRecord } from '../../metadata-record.ts';
+import {
+  NO_LEADER,
+  NO_LEADER_CHANGE,
+  type PartitionRegistration,
+  RECOVERING,
+  sameList,
+} from '../../partition-registration.ts';
+import { partitionChangeRecordVersion, supportsDirectoryAssignment } from '../../record-versions.ts';
+import { hasOnlineDirectory } from '../../registrations.ts';
+import {
+  type ControllerState,
+  defaultDirectory,
+  effectiveMinIsr,
+  isBrokerActive,
+  isElrEnabled,
+  isUncleanElectionEnabled,
+} from '../controller-state.ts';
+
+/**
+ * `preferred`: elects the first replica if it is in the ISR. `online`: elects any online replica of ISR or ELR.
+ * `unclean`: like `online`, but if there is none, elects a replica that is not in sync.
+ */
+type Election = 'preferred' | 'online' | 'unclean';
+
+/** The requested state of a partition. Missing fields keep their current value. */
+export interface PartitionTarget {
+  readonly election?: Election;
+  readonly isr?: readonly number[];
+  readonly replicas?: readonly number[];
+  readonly removingReplicas?: readonly number[];
+  readonly addingReplicas?: readonly number[];
+  readonly leaderRecoveryState?: number;
+  /** Replicas that came back after a crash. They may have lost acknowledged records. */
+  readonly uncleanShutdownReplicas?: readonly number[];
+  /** Moves the replica of a broker to one of its directories. */
+  readonly directory?: { readonly brokerId: number; readonly directoryId: Uuid };
+  /** Decides whether a broker may lead; default: it must be active. Its directory must always be online. */
+  readonly isAcceptableLeader?: (brokerId: number) => boolean;
+}
+
+type Change = MetadataRecordBody<'PartitionChangeRecord'>;
+
+/** The new state of the partition while it is being computed. */
+interface Plan {
+  isr: readonly number[];
+  replicas: readonly number[];
+  removing: readonly number[];
+  adding: readonly number[];
+  elr: readonly number[];
+}
+
+/** The values that all partition changes of one topic need, computed once. */
+export interface TopicRules {
+  readonly topic: TopicImage;
+  readonly minIsr: number;
+  readonly uncleanElection: boolean;
+}
+
+export function topicRules(state: ControllerState, topic: TopicImage): TopicRules {
+  return {
+    topic,
+    minIsr: effectiveMinIsr(state, topic),
+    uncleanElection: isUncleanElectionEnabled(state, topic.name),
+  };
+}
+
+/**
+ * The record that changes a partition to the requested state; undefined when nothing changes. Completes a reassignment
+ * whose new replicas are in sync, updates the eligible leader replicas (KIP-966), and elects a leader if one is missing
+ * or requested. Behaves like Kafka's PartitionChangeBuilder.
+ */
+export function decidePartitionChange(
+  state: ControllerState,
+  rules: TopicRules,
+  partitionId: number,
+  partition: PartitionRegistration,
+  target: PartitionTarget,
+): MetadataRecordOf<'PartitionChangeRecord'> | undefined {
+  const metadataVersion = state.image.metadataVersion;
+  const elrEnabled = isElrEnabled(state.image);
+  const record = metadataRecord(
+    'PartitionChangeRecord',
+    { topicId: rules.topic.id, partitionId },
+    partitionChangeRecordVersion(metadataVersion),
+  );
+  const change = record.body;
+  const plan: Plan = {
+    isr: target.isr ?? partition.isr,
+    replicas: target.replicas ?? partition.replicas,
+    removing: target.removingReplicas ?? partition.removingReplicas,
+    adding: target.addingReplicas ?? partition.addingReplicas,
+    elr: partition.elr,
+  };
+  completeReassignment(plan);
+  if (elrEnabled) updateElr(plan, partition, rules.minIsr, target.uncleanShutdownReplicas ?? []);
+  const isAcceptable = leaderAcceptor(state, partition, target.isAcceptableLeader);
+  elect(change, plan, partition, target.election ?? 'online', elrEnabled, isAcceptable);
+  // A new leader epoch tells the leader that replicas were removed.
+  if (change.leader === NO_LEADER_CHANGE && !partition.replicas.every((id) => plan.replicas.includes(id))) {
+    change.leader = partition.leader;
+  }
+  const isUnclean = change.isr !== null;
+  if (isUnclean || !elrEnabled) plan.elr = [];
+  if (!sameList(plan.elr, partition.elr)) change.eligibleLeaderReplicas = [...plan.elr];
+  if (change.isr === null && (plan.isr.length > 0 || elrEnabled) && !sameList(plan.isr, partition.isr)) {
+    change.isr = [...plan.isr];
+  }
+  if (elrEnabled) updateLastKnownLeader(change, partition);
+  if (supportsDirectoryAssignment(metadataVersion)) updateDirectories(state, change, plan, partition, target);
+  if (plan.replicas.length > 0 && !sameList(plan.replicas, partition.replicas)) change.replicas = [...plan.replicas];
+  if (!sameList(plan.removing, partition.removingReplicas)) change.removingReplicas = [...plan.removing];
+  if (!sameList(plan.adding, partition.addingReplicas)) change.addingReplicas = [...plan.adding];
+  const recoveryState = target.leaderRecoveryState ?? partition.leaderRecoveryState;
+  if (recoveryState !== partition.leaderRecoveryState) change.leaderRecoveryState = recoveryState;
+  return isNoChange(change) ? undefined : record;
+}
+
+function leaderAcceptor(
+  state: ControllerState,
+  partition: PartitionRegistration,
+  isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId),
+): (brokerId: number) => boolean {
+  return (brokerId) => {
+    if (!isAcceptable(brokerId)) return false;
+    const broker = state.image.brokers.get(brokerId);
+    const directory = partition.directories[partition.replicas.indexOf(brokerId)];
+    return broker !== undefined && (directory === undefined || hasOnlineDirectory(broker, directory));
+  };
+}
+
+/** Completes the reassignment when all new replicas are in sync; if the number of replicas shrinks, all must be in sync. */
+function completeReassignment(plan: Plan): void {
+  if (plan.removing.length === 0 && plan.adding.length === 0) return;
+  const isr = plan.isr.filter((id) => !plan.removing.includes(id));
+  const replicas = plan.replicas.filter((id) => !plan.removing.includes(id));
+  if (plan.removing.length > 0 && (isr.length === 0 || replicas.length === 0)) return;
+  if (!plan.adding.every((id) => isr.includes(id))) return;
+  const isShrinking = plan.adding.length < plan.removing.length;
+  if (isShrinking && !replicas.every((id) => isr.includes(id))) return;
+  plan.isr = isr;
+  plan.replicas = replicas;
+  plan.removing = [];
+  plan.adding = [];
+}
+
+/** Replicas that leave an ISR below min ISR stay eligible, unless they crashed or are no longer replicas. */
+function updateElr(plan: Plan, partition: PartitionRegistration, minIsr: number, unclean: readonly number[]): void {
+  if (plan.isr.length >= minIsr) {
+    plan.elr = [];
+    return;
+  }
+  const candidates = new Set([...plan.elr, ...partition.isr]);
+  plan.elr = [...candidates]
+    .filter((id) => plan.replicas.includes(id) && !plan.isr.includes(id) && !unclean.includes(id))
+    .sort((a, b) => a - b);
+}
+
+interface ElectionResult {
+  readonly id: number;
+  readonly isUnclean: boolean;
+}
+
+function elect(
+  change: Change,
+  plan: Plan,
+  partition: PartitionRegistration,
+  election: Election,
+  elrEnabled: boolean,
+  isAcceptable: (id: number) => boolean,
+): void {
+  const elected = chooseLeader(plan, partition, election, elrEnabled, isAcceptable);
+  if (elected.id === partition.leader) return;
+  if (plan.elr.includes(elected.id)) {
+    plan.isr = [elected.id];
+    plan.elr = plan.elr.filter((id) => id !== elected.id);
+  }
+  change.leader = elected.id;
+  if (!elected.isUnclean) return;
+  change.isr = [elected.id];
+  if (partition.leaderRecoveryState !== RECOVERING) change.leaderRecoveryState = RECOVERING;
+}
+
+function chooseLeader(
+  plan: Plan,
+  partition: PartitionRegistration,
+  election: Election,
+  elrEnabled: boolean,
+  isAcceptable: (id: number) => boolean,
+): ElectionResult {
+  const isValid = (id: number): boolean =>
+    (plan.isr.includes(id) || (plan.isr.length === 0 && plan.elr.includes(id))) && isAcceptable(id);
+  const preferred = plan.replicas[0] ?? NO_LEADER;
+  if (election === 'preferred' && isValid(preferred)) return { id: preferred, isUnclean: false };
+  if (isValid(partition.leader)) return { id: partition.leader, isUnclean: false };
+  const online = plan.replicas.find(isValid);
+  if (online !== undefined) return { id: online, isUnclean: false };
+  const [lastKnown] = partition.lastKnownElr;
+  const mayUseLastKnown = elrEnabled && plan.isr.length === 0 && plan.elr.length === 0;
+  if (mayUseLastKnown && partition.lastKnownElr.length === 1 && lastKnown !== undefined && isAcceptable(lastKnown)) {
+    return { id: lastKnown, isUnclean: true };
+  }
+  const unclean = election === 'unclean' ? plan.replicas.find(isAcceptable) : undefined;
+  return unclean === undefined ? { id: NO_LEADER, isUnclean: false } : { id: unclean, isUnclean: true };
+}
+
+/** Stores the last known leader when the partition becomes leaderless, and clears it when a new leader is elected. */
+function updateLastKnownLeader(change: Change, partition: PartitionRegistration): void {
+  if (change.leader === NO_LEADER && partition.lastKnownElr.length === 0) change.lastKnownElr = [partition.leader];
+  else if (change.leader >= 0 && partition.lastKnownElr.length > 0) change.lastKnownElr = [];
+}
+
+function updateDirectories(
+  state: ControllerState,
+  change: Change,
+  plan: Plan,
+  partition: PartitionRegistration,
+  target: PartitionTarget,
+): void {
+  if (plan.replicas.length === 0) return;
+  const directories = plan.replicas.map((id) => {
+    if (target.directory?.brokerId === id) return target.directory.directoryId;
+    return partition.directories[partition.replicas.indexOf(id)] ?? defaultDirectory(state.image, id);
+  });
+  if (!sameList(directories, partition.directories)) change.directories = directories;
+}
+
+function isNoChange(change: Change): boolean {
+  return (
+    change.isr === null &&
+    change.leader === NO_LEADER_CHANGE &&
+    change.replicas === null &&
+    change.removingReplicas === null &&
+    change.addingReplicas === null &&
+    change.leaderRecoveryState === -1 &&
+    change.directories === null &&
+    change.eligibleLeaderReplicas === null &&
+    change.lastKnownElr === null
+  );
+}

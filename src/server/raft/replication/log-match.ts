@@ -1,0 +1,84 @@
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
+import type { FetchResponse } from '../../../common/protocol/messages/01-fetch.ts';
+import * as batch from '../../../common/records/record-batch.ts';
+import type { RaftCore } from '../raft-core.ts';
+import type { RaftDestination } from '../raft-types.ts';
+
+/** @param directory the path of `__cluster_metadata-0` */
+export function logMismatchError(directory: string): KafkaError {
+  return new KafkaError(
+    'KAFKA_STORAGE_ERROR',
+    `${directory} does not match the controllers' metadata log: they have lost their data, or cluster.id was edited. Restore the controllers' data. Or move ${directory} away to join them: topics that they do not know are set aside`,
+  );
+}
+
+/**
+ * Checks at the start of a broker that its metadata log is a copy of the controllers' log. Raft compares only offsets and epochs,
+ * which repeat when controllers are formatted again. So the broker first fetches its last batch once more, and compares the bytes.
+ * The methods throw {@link logMismatchError}.
+ */
+export class LogMatchCheck {
+  readonly #core: Pick<RaftCore, 'log' | 'controlState' | 'options'>;
+  /** The latest epoch that is known to have had a leader. A majority of the voters has reached it. */
+  readonly #electedEpoch: number;
+  readonly #votersBehind = new Set<number>();
+  #isPending: boolean;
+  /** The log end whose last batch the leader does not have. The next ordinary fetch truncates or replaces it. */
+  #unmatchedEnd = -1;
+
+  constructor(core: Pick<RaftCore, 'log' | 'controlState' | 'options' | 'state'>) {
+    this.#core = core;
+    // In a dynamic quorum, voters that this log does not name yet may have elected a later leader.
+    const isElectedByKnownVoters = core.state.leaderId !== undefined && !core.controlState.isReconfigurable;
+    this.#electedEpoch = isElectedByKnownVoters ? core.state.epoch : core.log.lastEpoch;
+    this.#isPending = !core.options.canBecomeVoter;
+  }
+
+  /** The batch to fetch again; undefined for an ordinary fetch. */
+  get probe(): Buffer | undefined {
+    const { log } = this.#core;
+    if (!this.#isPending || log.endOffset === log.startOffset || log.endOffset === this.#unmatchedEnd) return undefined;
+    return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
+  }
+
+  /** Called for every Fetch response. */
+  checkEpoch({ host, port }: RaftDestination, response: FetchResponse): void {
+    const partition = response.responses[0]?.partitions[0];
+    if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
+    const { leaderId, leaderEpoch } = partition.currentLeader;
+    if (leaderId < 0 || leaderEpoch >= this.#electedEpoch) return;
+    const { voters } = this.#core.controlState;
+    const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
+    if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
+  }
+
+  /** Called before the leader truncates the log. The records of a snapshot were committed. */
+  checkTruncation(offset: number): void {
+    if (this.#isPending && offset < (this.#core.log.snapshots.latest?.offset ?? 0)) this.#fail();
+  }
+
+  /**
+   * Called with the leader's records. Returns true when they are the response to a {@link probe}, and must not be
+   * appended.
+   */
+  compare(records: Buffer | null): boolean {
+    const localBatch = this.probe;
+    if (localBatch === undefined) {
+      this.#isPending = false;
+      return false;
+    }
+    const isSameEpoch =
+      records !== null &&
+      records.length >= batch.BATCH_HEADER_SIZE &&
+      batch.partitionLeaderEpoch(records, 0) === batch.partitionLeaderEpoch(localBatch, 0);
+    if (!isSameEpoch) this.#unmatchedEnd = this.#core.log.endOffset;
+    else if (batch.storedCrc(records, 0) === batch.storedCrc(localBatch, 0)) this.#isPending = false;
+    else this.#fail();
+    return true;
+  }
+
+  #fail(): never {
+    throw logMismatchError(this.#core.options.directory);
+  }
+}

@@ -1,0 +1,142 @@
+import { nameText } from '../../admin/inspect/format.ts';
+import { byTopic } from '../../client/admin/by-topic.ts';
+import { listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
+import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import type { TopicPartition } from '../../client/types.ts';
+import { withTimeout } from '../../common/base/async/deadline.ts';
+import type { TimeSlicer } from '../../common/base/async/time-slicer.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import type { Logger } from '../../common/base/logger.ts';
+import type { BrokerView, CommittedOffsets } from '../../server/broker/broker-view.ts';
+import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
+
+/** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */
+const LOOKUP_TIMEOUT_MS = 500;
+/** A share group whose state cannot be read must not hold up the next lookup for long. */
+const SHARE_TIMEOUT_MS = 5000;
+/** The number of offsets between checks whether to yield to the event loop. */
+const OFFSETS_PER_CHECK = 64;
+
+export interface MetricsContext {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** A client of the cluster, for the offsets that only other brokers know. */
+  admin(): Promise<KafkaClient>;
+  onClose(run: () => void): void;
+}
+
+interface GroupTopic extends CommittedOffsets {
+  /** A share group has start offsets, and a `lag` of its own, because records are acknowledged in any order. */
+  readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
+}
+
+/** The progress of the groups that this broker coordinates, with the names of kafka_exporter. */
+export class GroupMetrics {
+  readonly #context: MetricsContext;
+  readonly #broker: BrokerView;
+  /** The end offsets of partitions without a replica on this broker, by topic and partition. */
+  #remoteEndOffsets: ReadonlyMap<string, number> = new Map();
+  #lookup: Promise<void> | undefined;
+  /** The positions of share groups by group id. The share coordinators have them. */
+  readonly #sharePositions = new Map<string, GroupTopic[]>();
+  #shareLookup: Promise<unknown> | undefined;
+
+  constructor(context: MetricsContext, broker: BrokerView) {
+    this.#context = context;
+    this.#broker = broker;
+  }
+
+  async write(exposition: Exposition, timeSlicer: TimeSlicer): Promise<void> {
+    const broker = this.#broker;
+    const members = exposition.gauge('kafka_consumergroup_members', 'Members of a group');
+    const positions: GroupTopic[] = broker.committedOffsets();
+    const shareGroupIds = new Set<string>();
+    for (const { groupId, type, memberCount } of broker.groups()) {
+      members.add(memberCount, labelsOf({ consumergroup: groupId }));
+      if (type === 'share') shareGroupIds.add(groupId);
+    }
+    await Promise.all([this.#lookUpEndOffsets(positions), this.#lookUpShareGroups(shareGroupIds)]);
+    for (const groupId of shareGroupIds) positions.push(...(this.#sharePositions.get(groupId) ?? []));
+    const current = exposition.gauge('kafka_consumergroup_current_offset', 'The committed offset');
+    const lag = exposition.gauge('kafka_consumergroup_lag', 'Consumer lag');
+    const currentSum = exposition.gauge('kafka_consumergroup_current_offset_sum', 'The sum of the committed offsets');
+    const lagSum = exposition.gauge('kafka_consumergroup_lag_sum', 'Consumer lag, summed over a topic');
+    let written = 0;
+    for (const { groupId, topic, offsets } of positions) {
+      const prefix = `{consumergroup="${escapeLabel(groupId)}",topic="${topic}"`;
+      let offsetTotal = 0;
+      let lagTotal = 0;
+      for (const { partition, offset, lag: shareLag } of offsets) {
+        if (++written % OFFSETS_PER_CHECK === 0 && timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
+        const labels = `${prefix},partition="${partition}"}`;
+        const end =
+          broker.replica(topic, partition)?.log.highWatermark ?? this.#remoteEndOffsets.get(`${topic}-${partition}`);
+        current.add(offset, labels);
+        offsetTotal += offset;
+        const partitionLag = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
+        if (partitionLag !== undefined) lag.add(partitionLag, labels);
+        lagTotal += partitionLag ?? Number.NaN;
+      }
+      currentSum.add(offsetTotal, `${prefix}}`);
+      // A sum over some of the partitions would show too little lag.
+      if (!Number.isNaN(lagTotal)) lagSum.add(lagTotal, `${prefix}}`);
+    }
+  }
+
+  // Sends ListOffsets to the leaders of partitions that have no local replica.
+  async #lookUpEndOffsets(positions: readonly GroupTopic[]): Promise<void> {
+    const missing = new Map<string, TopicPartition>();
+    for (const { topic, offsets } of positions) {
+      for (const { partition } of offsets) {
+        if (this.#broker.replica(topic, partition) === undefined)
+          missing.set(`${topic}-${partition}`, { topic, partition });
+      }
+    }
+    if (missing.size === 0) return;
+    this.#lookup ??= this.#fetchEndOffsets([...missing.values()]).finally(() => {
+      this.#lookup = undefined;
+    });
+    await this.#waitBriefly(this.#lookup);
+  }
+
+  async #lookUpShareGroups(groupIds: ReadonlySet<string>): Promise<void> {
+    for (const groupId of this.#sharePositions.keys()) if (!groupIds.has(groupId)) this.#sharePositions.delete(groupId);
+    if (groupIds.size === 0) return;
+    this.#shareLookup ??= Promise.all([...groupIds].map((groupId) => this.#fetchShareOffsets(groupId))).finally(() => {
+      this.#shareLookup = undefined;
+    });
+    await this.#waitBriefly(this.#shareLookup);
+  }
+
+  async #fetchShareOffsets(groupId: string): Promise<void> {
+    try {
+      const found = await listShareGroupOffsets(await this.#context.admin(), groupId, {
+        timeoutMs: SHARE_TIMEOUT_MS,
+      });
+      const started = found.flatMap(({ topic, partition, startOffset: offset, lag }) =>
+        offset === undefined || lag === undefined ? [] : [{ topic, partition, offset, lag }],
+      );
+      const positions = [...byTopic(started)].map(([topic, offsets]) => ({ groupId, topic, offsets }));
+      this.#sharePositions.set(groupId, positions);
+    } catch (error) {
+      this.#sharePositions.delete(groupId);
+      this.#context.logger.warn(`the metrics have no lag of share group ${nameText(groupId)}: ${error}`);
+    }
+  }
+
+  async #waitBriefly(lookup: Promise<unknown>): Promise<void> {
+    await withTimeout(this.#context.clock, LOOKUP_TIMEOUT_MS, lookup, true);
+  }
+
+  async #fetchEndOffsets(partitions: readonly TopicPartition[]): Promise<void> {
+    try {
+      const found = await listOffsetsAt(await this.#context.admin(), partitions, OffsetSpec.LATEST);
+      const ends = new Map<string, number>();
+      for (const [name, result] of found) if (!(result instanceof Error)) ends.set(name, result.offset);
+      this.#remoteEndOffsets = ends;
+    } catch (error) {
+      this.#context.logger.warn(`the metrics have no lag of partitions on other brokers: ${error}`);
+    }
+  }
+}

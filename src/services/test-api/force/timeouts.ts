@@ -1,0 +1,54 @@
+/** Runs operations on group and transaction coordinators, and forces transaction and record lock timeouts. */
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { safeLine } from '../../../common/base/text/escape.ts';
+import type { Session } from '../session.ts';
+import type { AsyncOperations } from '../test-cluster.ts';
+import { atCoordinator, callBroker, type TopicTopology } from './brokers.ts';
+import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
+
+export function atGroupCoordinator<T>(
+  session: Session,
+  groupId: string,
+  operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
+): Promise<T> {
+  const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
+  return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, operation);
+}
+
+export function atTransactionCoordinator<T>(
+  session: Session,
+  transactionalId: string,
+  operation: (coordinator: AsyncOperations, topology: TopicTopology) => Promise<T>,
+): Promise<T> {
+  const notFound = new KafkaError(
+    'TRANSACTIONAL_ID_NOT_FOUND',
+    `there is no transactional id ${safeLine(transactionalId)}`,
+  );
+  return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, operation);
+}
+
+export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
+  const partitions = await atTransactionCoordinator(session, transactionalId, (broker) =>
+    broker.expireTransaction(transactionalId),
+  );
+  return { partitions: sorted(partitions) };
+}
+
+/** Partition leaders hold the locks, so the operation goes to every broker. */
+export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
+  const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, topology) => {
+    const type = await coordinator.groupType(groupId);
+    if (type === 'share') return topology;
+    throw new KafkaError('GROUP_ID_NOT_FOUND', `${safeLine(groupId)} is a ${type} group; only share groups have locks`);
+  });
+  const expireAt = (broker: AsyncOperations) => callBroker(session, () => broker.expireLocks(groupId));
+  const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
+  if (partitions.length === 0)
+    throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${safeLine(groupId)} holds a record`);
+  return { records: partitions.reduce((sum, { records }) => sum + records, 0), partitions: sorted(partitions) };
+}
+
+function sorted<T extends { readonly topic: string; readonly partition: number }>(partitions: T[]): T[] {
+  return partitions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}

@@ -1,0 +1,133 @@
+/**
+ * Dispatches operations to brokers, over HTTP when they run in another process. `http/routes.ts` is the server side.
+ */
+
+import type { Diagnosis } from '../../admin/doctor/types.ts';
+import type { DiagnosticsSource } from '../../admin/inspect/diagnostics.ts';
+import { messageOf } from '../../common/base/errors.ts';
+import { parseObject } from '../../common/base/json-object.ts';
+import { KafkaError } from '../../common/base/kafka-error.ts';
+import { hasReason } from '../../common/network/errors.ts';
+import { getJson, type HttpTarget, sendRequest } from '../../http/client.ts';
+import type { BrokerOperations } from '../../server/broker/operations.ts';
+import type { AsyncOperations, BrokerHandle } from './test-cluster.ts';
+
+export const OPERATIONS_PATH = '/_/steer/';
+/** The header with which a cluster's launcher authenticates. */
+export const KEY_HEADER = 'x-ottla-key';
+/** The hidden member of the library's `Broker` that holds its {@link BrokerHandle}, for the setups of test runners. */
+export const BROKER_HANDLE = Symbol('ottla.broker-handle');
+const OPERATION_TIMEOUT_MS = 60_000;
+const DOCTOR_TIMEOUT_MS = 10_000;
+/** Short, because a group's status can be computed without the diagnostics of a paused broker. */
+const DIAGNOSTICS_TIMEOUT_MS = 2000;
+
+/**
+ * All broker operations, by wire name; BrokerOperations documents them. Those that disrupt clients or expose secrets
+ * need `--allow-control`.
+ */
+export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guarded'>> = {
+  // Broker diagnostics.
+  account: 'open',
+  clientProblems: 'open',
+  faults: 'open',
+  awaitFault: 'open',
+  requests: 'open',
+  addFault: 'guarded',
+  failRequests: 'guarded',
+  removeFaults: 'guarded',
+  // Clears faults, recorded requests and diagnostics.
+  forget: 'guarded',
+  viewState: 'guarded',
+  viewTopic: 'guarded',
+  compact: 'guarded',
+  applyRetention: 'guarded',
+  followLogStart: 'guarded',
+  startLogsAt: 'guarded',
+  emptyReplicas: 'guarded',
+  condition: 'guarded',
+  groupType: 'guarded',
+  rebalance: 'guarded',
+  expireMember: 'guarded',
+  // These three handle stale group members left by an earlier test.
+  letMembersYield: 'guarded',
+  doubtMembers: 'guarded',
+  trustMembers: 'guarded',
+  deleteGroups: 'guarded',
+  expireTransaction: 'guarded',
+  expireLocks: 'guarded',
+};
+
+/** Builds a proxy that passes each operation's name and input to `send`. */
+export function createOperationsProxy(
+  send: (name: keyof BrokerOperations, input: never) => Promise<unknown>,
+): AsyncOperations {
+  const names = Object.keys(OPERATIONS) as (keyof BrokerOperations)[];
+  return Object.fromEntries(names.map((name) => [name, (input: never) => send(name, input)])) as AsyncOperations;
+}
+
+/** Gives a broker in this process the same asynchronous methods. */
+export function localOperations(operations: BrokerOperations): AsyncOperations {
+  return createOperationsProxy(async (operation, input) =>
+    Reflect.apply(operations[operation as keyof BrokerOperations], operations, [input]),
+  );
+}
+
+/** Queries brokers for their diagnostics. Skips a broker that is down, too old, or denies access. */
+export function diagnosticsSourceOf(
+  brokers: readonly Pick<BrokerHandle, 'operations'>[],
+  onMissing: (error: unknown) => [] = () => [],
+): DiagnosticsSource {
+  return async (query) =>
+    (await Promise.all(brokers.map(({ operations }) => operations.account(query).catch(onMissing)))).flat();
+}
+
+/** Parses the error response of `/ottla/v1` or of an operation. */
+export function parseErrorResponse(body: string): KafkaError {
+  const { errorName = 'UNKNOWN_SERVER_ERROR', message, error, outcome } = parseObject(body) ?? {};
+  const failure = new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
+  return outcome === undefined ? failure : Object.assign(failure, { outcome });
+}
+
+/** The process that an operation goes to. */
+interface Receiver {
+  /** Its name in an error. */
+  readonly name: string;
+  readonly target: HttpTarget;
+  readonly key: string;
+  readonly timeoutMs: number;
+}
+
+/** Runs an operation in another process; `path` is its name, with a query if it needs one. Throws KafkaError. */
+export async function sendOperation(receiver: Receiver, path: string, input: unknown): Promise<unknown> {
+  const { name, target, key, timeoutMs } = receiver;
+  const body = Buffer.from(JSON.stringify({ input }));
+  const call = { method: 'POST', path: OPERATIONS_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
+  // The open operations only read.
+  const isReadOnly = OPERATIONS[path as keyof BrokerOperations] === 'open';
+  const response = await sendRequest(target, { ...call, isReadOnly }).catch((error) => {
+    if (hasReason(error, 'read-only')) throw error;
+    const failure = new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not respond over HTTP: ${messageOf(error)}`);
+    throw Object.assign(failure, { cause: error });
+  });
+  if (response.status !== 200) throw parseErrorResponse(response.body);
+  return parseObject(response.body)?.['output'];
+}
+
+/** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
+export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
+  const send = async (operation: string, input: unknown): Promise<unknown> => {
+    const timeoutMs = operation === 'account' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
+    return sendOperation({ name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs }, operation, input);
+  };
+  return {
+    id,
+    operations: createOperationsProxy(send),
+    async findings() {
+      const { json } = await getJson(await resolveEndpoint(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
+      if (json === undefined)
+        throw new KafkaError('BROKER_NOT_AVAILABLE', `the doctor of broker ${id} does not respond`);
+      return (json as Diagnosis).findings;
+    },
+  };
+}

@@ -1,0 +1,119 @@
+/**
+ * Keeps `waitForGroup` from counting a stale member: one that an earlier test left unclosed. A suspected member may
+ * also be a long-lived application that joined late, so the wait gives a new consumer time to replace it, and probes
+ * whether it is still polled.
+ */
+
+import type { GroupInfo } from '../../../admin/inspect/groups.ts';
+import { readLogOffsets } from '../../../admin/inspect/topics.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { successfulResults } from '../../../client/results.ts';
+import { partitionName } from '../../../client/types.ts';
+import { withTimeout } from '../../../common/base/async/deadline.ts';
+import type { SuspectMembers } from '../../../server/broker/operations.ts';
+import type { Session } from '../session.ts';
+import type { AsyncOperations } from '../test-cluster.ts';
+
+/** The time that the test's own consumer gets to join, even when the old member is known to be polled. */
+const GRACE_MS = 2000;
+/** The time that it gets when no probe is possible. A client that commits every 5 s has shown by then that it is polled. */
+const UNPROBED_GRACE_MS = 6000;
+/** A probe starts only while this much of the wait remains for its result. */
+const PROBE_RESULT_MS = 700;
+/** How long the coordinator keeps a probe armed. */
+const ARM_MS = 300;
+/** A poll that ends this close to the deadline may be the last one. */
+const FINAL_POLL_MS = 300;
+
+export class StaleMemberGuard {
+  readonly #session: Session;
+  readonly #client: KafkaClient;
+  readonly #deadlineMs: number;
+  /** When suspected members were first and last seen, on the monotonic clock. */
+  #suspected: { readonly firstMs: number; readonly lastMs: number } | undefined;
+
+  constructor(session: Session, client: KafkaClient, timeoutMs: number) {
+    this.#session = session;
+    this.#client = client;
+    this.#deadlineMs = session.clock.monotonicMs() + timeoutMs;
+  }
+
+  /** A suffix for the wait's timeout error; empty when no member was suspected. */
+  get errorSuffix(): string {
+    return this.#suspected === undefined
+      ? ''
+      : '. A member that an earlier test has left in the group does not count, because no program seems to poll it';
+  }
+
+  /**
+   * True when a group is in the expected state only because of possibly stale members.
+   * @param needsExactCount true when the wait is for an exact number of members; otherwise one unsuspected member is
+   *   enough
+   */
+  async shouldKeepWaiting(group: GroupInfo | undefined, needsExactCount: boolean): Promise<boolean> {
+    if (group === undefined) return false;
+    const { clock } = this.#session;
+    const { groupId } = group;
+    const memberIds = group.members.map(({ memberId }) => memberId);
+    // A probe takes a member of the consumer protocol out of its group for a moment.
+    if (memberIds.length === 0)
+      return (
+        this.#suspected !== undefined &&
+        clock.monotonicMs() - this.#suspected.lastMs < PROBE_RESULT_MS &&
+        !this.#isFinalPoll()
+      );
+    const query = (armMs: number) => this.#atCoordinator(group, (it) => it.doubtMembers({ groupId, memberIds, armMs }));
+    const suspects = await query(0);
+    if (suspects === undefined || suspects.memberIds.length < (needsExactCount ? 1 : memberIds.length)) return false;
+    const nowMs = clock.monotonicMs();
+    this.#suspected = { firstMs: this.#suspected?.firstMs ?? nowMs, lastMs: nowMs };
+    const waitedMs = nowMs - this.#suspected.firstMs;
+    const mayProbe = suspects.sign === 'unasked' && !suspects.wereStarting && (await this.#isIdle(group));
+    if (suspects.sign !== 'unpolled' && (waitedMs >= gracePeriodMs(suspects, mayProbe) || this.#isFinalPoll())) {
+      if (waitedMs >= GRACE_MS) await this.#atCoordinator(group, (it) => it.trustMembers({ groupId, memberIds }));
+      return false;
+    }
+    if (mayProbe) await query(Math.min(ARM_MS, this.#deadlineMs - clock.monotonicMs() - PROBE_RESULT_MS));
+    return true;
+  }
+
+  #isFinalPoll(): boolean {
+    return this.#deadlineMs - this.#session.clock.monotonicMs() <= FINAL_POLL_MS;
+  }
+
+  /** True when the group has partitions, and has committed all their records. A probe then repeats no record, and loses none. */
+  async #isIdle({ partitions }: GroupInfo): Promise<boolean> {
+    const assigned = partitions.filter(({ member }) => member !== undefined);
+    const logs = successfulResults(await readLogOffsets(this.#client, assigned));
+    return (
+      assigned.length > 0 &&
+      assigned.every(({ topic, partition, committed }) => {
+        const log = logs.get(partitionName(topic, partition));
+        return log !== undefined && log.endOffset <= Math.max(log.startOffset, committed ?? 0);
+      })
+    );
+  }
+
+  /**
+   * Undefined when the coordinator is not ottla's, rejects the operation, or does not respond; no restore can have
+   * marked members there.
+   */
+  async #atCoordinator<T>(
+    group: GroupInfo,
+    query: (operations: AsyncOperations) => Promise<T>,
+  ): Promise<T | undefined> {
+    const { target, clock } = this.#session;
+    const attempt = async (): Promise<T | undefined> => {
+      const broker = target.brokers().find(({ id }) => target.kind === 'broker' || id === group.coordinator?.id);
+      return broker && query(broker.operations);
+    };
+    const timeoutMs = Math.max(FINAL_POLL_MS, this.#deadlineMs - clock.monotonicMs() - FINAL_POLL_MS);
+    return withTimeout(clock, Math.min(UNPROBED_GRACE_MS, timeoutMs), attempt()).catch(() => undefined);
+  }
+}
+
+/** How long until suspected members count, unless a probe shows that they are not polled. */
+function gracePeriodMs({ sign, wereStarting }: SuspectMembers, mayProbe: boolean): number {
+  if (sign === 'polled' || wereStarting) return GRACE_MS;
+  return mayProbe ? Number.POSITIVE_INFINITY : UNPROBED_GRACE_MS;
+}

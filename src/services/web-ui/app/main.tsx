@@ -1,0 +1,166 @@
+import { useSignal } from '@preact/signals';
+import { type ComponentType, type JSX, render } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { messageOf } from '../../../common/base/errors.ts';
+import type { Diagnosis, ServerInfo } from '../api.ts';
+import { Dialog } from './components/basics.tsx';
+import { useDialog } from './components/hooks.ts';
+import { bindings, listenToKeys, useKeys } from './keys.ts';
+import { interceptLinkClicks, navigate, pathSegments, query } from './route.ts';
+import { FaultBadge } from './screens/faults.tsx';
+import { prefetchRecords } from './screens/records/state.ts';
+import { SCREENS, screenPath } from './screens.ts';
+import { closePrefetchedStream, otherWebUis, readOnlyReason, request, testApiDisabledReason } from './server.ts';
+
+const BADGE_REFRESH_MS = 15_000;
+const CONNECTING_MESSAGE_DELAY_MS = 1000;
+
+/** The number of problems that the doctor has found, shown on every screen. */
+function useProblemCount(): number {
+  const problems = useSignal(0);
+  useEffect(() => {
+    const poll = async (): Promise<void> => {
+      if (document.hidden) return;
+      const diagnosis = await request<Diagnosis>('GET', '/_/doctor?display').catch(() => undefined);
+      if (diagnosis !== undefined) {
+        problems.value = diagnosis.findings.filter(({ severity }) => severity === 'problem').length;
+      }
+    };
+    // The first screen comes before the badge.
+    const first = setTimeout(poll, 1500);
+    const timer = setInterval(poll, BADGE_REFRESH_MS);
+    return () => {
+      clearTimeout(first);
+      clearInterval(timer);
+    };
+  }, []);
+  return problems.value;
+}
+
+function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
+  const seen = new Set<string>();
+  const active = bindings.value.filter(({ keys }) => !seen.has(keys) && seen.add(keys));
+  return (
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
+      <dl class="keys">
+        {active.map(({ keys, description }) => (
+          <div key={keys}>
+            <dt>
+              <kbd>{keys}</kbd>
+            </dt>
+            <dd>{description}</dd>
+          </div>
+        ))}
+      </dl>
+    </Dialog>
+  );
+}
+
+function Brand({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  return (
+    <p class="brand">
+      <svg viewBox="0 0 16 16" aria-hidden="true">
+        <path d="M2.5 3.5h11M2.5 8h7M2.5 12.5h3" />
+      </svg>
+      <strong title={`ottla ${serverInfo.version}`}>ottla</strong>
+      {serverInfo.name !== null && (
+        <span class="instance-name" title={serverInfo.name}>
+          {serverInfo.name}
+        </span>
+      )}
+      {serverInfo.readOnlyProfile !== null && (
+        <span class="badge neutral" title={readOnlyReason.value}>
+          read-only
+        </span>
+      )}
+    </p>
+  );
+}
+
+function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
+  const dialog = useDialog<'keys'>();
+  const problems = useProblemCount();
+  const screens = SCREENS.filter(({ isShown }) => isShown(serverInfo));
+  const name = screenPath(pathSegments.value);
+  const currentScreen = screens.find((screen) => screen.path === name) ?? screens[0];
+  useKeys([
+    { keys: '/', description: 'Search', run: () => document.querySelector<HTMLInputElement>('[data-search]')?.focus() },
+    { keys: '?', description: 'Show the shortcuts', run: dialog.opener('keys') },
+    ...screens.map(({ path, title, key }) => ({
+      keys: `g ${key}`,
+      description: `Go to ${title}`,
+      run: () => navigate(`/${path}`),
+    })),
+  ]);
+  const Screen = currentScreen?.component as ComponentType<{ readonly serverInfo: ServerInfo }>;
+  useEffect(() => {
+    // A connection id is meaningless in the title.
+    const names = currentScreen?.path === 'clients' ? [] : pathSegments.value.slice(1).filter((part) => part !== '');
+    const instance =
+      (serverInfo.name ?? serverInfo.bootstrapServers) + (serverInfo.readOnlyProfile === null ? '' : ' (read-only)');
+    document.title = [...names.reverse(), currentScreen?.title, instance, 'ottla'].join(' · ');
+  }, [pathSegments.value.join('/')]);
+  return (
+    <>
+      <header class="bar">
+        <Brand serverInfo={serverInfo} />
+        <nav aria-label="Screens">
+          {screens.map(({ path, title }) => (
+            <a
+              key={path}
+              href={`/${path === 'records' ? '' : path}`}
+              aria-current={path === currentScreen?.path ? 'page' : undefined}
+            >
+              {title}
+              {path === 'doctor' && problems > 0 && <span class="badge">{problems}</span>}
+            </a>
+          ))}
+        </nav>
+        {serverInfo.isInside && <FaultBadge />}
+
+        <p class="where" title={`Bootstrap servers: ${serverInfo.bootstrapServers}`}>
+          {serverInfo.bootstrapServers}
+        </p>
+      </header>
+      <main>
+        {(pathSegments.value[1] ?? '') === '' && <h1 class="unseen">{currentScreen?.title}</h1>}
+        <Screen serverInfo={serverInfo} />
+      </main>
+      {dialog.name === 'keys' && <KeysHelp onClose={dialog.close} />}
+    </>
+  );
+}
+
+async function start(): Promise<void> {
+  if (screenPath(pathSegments.value) === 'records') prefetchRecords(query.value.get('q') ?? '');
+  // `ottla ui` needs a few seconds to detect that its cluster is unreachable.
+  const connectingTimer = setTimeout(
+    () => render(<p class="empty faint">Connecting to the broker…</p>, document.body),
+    CONNECTING_MESSAGE_DELAY_MS,
+  );
+  for (;;) {
+    try {
+      const serverInfo = await request<ServerInfo>('GET', '/_/hello');
+      clearTimeout(connectingTimer);
+      otherWebUis.value = serverInfo.otherPages;
+      if (serverInfo.readOnlyProfile !== null)
+        readOnlyReason.value = `The profile ${serverInfo.readOnlyProfile} is read-only.`;
+      if (!serverInfo.allowsControl) testApiDisabledReason.value = 'Requires --allow-control at broker start.';
+      interceptLinkClicks();
+      listenToKeys();
+      render(<App serverInfo={serverInfo} />, document.body);
+      return;
+    } catch (error) {
+      clearTimeout(connectingTimer);
+      render(<p class="lost">{messageOf(error)}</p>, document.body);
+    } finally {
+      closePrefetchedStream();
+    }
+    await new Promise((resolve) => setTimeout(resolve, 2000));
+  }
+}
+
+// With credentials in the URL, browsers reject fetch and pushState. They cache the credentials, so reload without them.
+const pageUrl = new URL(document.URL);
+if (pageUrl.username === '' && pageUrl.password === '') void start();
+else location.replace(pageUrl.origin + pageUrl.pathname + pageUrl.search);

@@ -1,0 +1,212 @@
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type { HttpResult } from '../../../http/route.ts';
+import type { FaultState } from '../api.ts';
+import type { TopicActivity, TopicFetchActivity } from '../clients/api.ts';
+import { type Application, distinctNames, programsOf } from '../clients/applications.ts';
+import { ClientCollector } from '../clients/client-collector.ts';
+import type { RouteFactory, WebUiContext } from '../context.ts';
+import { type LiveLoop, liveEvent } from '../live-loop.ts';
+import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
+import { faultsOfApplication, faultsOfEdge, isDisruptive } from './fault-matching.ts';
+import type { GroupTopicProgress, LagSnapshot, MonitoredGroup } from './lag-monitor.ts';
+
+/** A consumer without a group has no status. It is stuck when its fetch offset has not advanced for this long. */
+const STUCK_MS = 10_000;
+const MAX_NAMES = 20;
+const STATE_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
+
+type Edge = Omit<FlowEdge, 'application' | 'faults'>;
+type Rate = Pick<FlowEdge, 'recordsPerSecond' | 'isRateUnknown'>;
+
+/** The fetches of an application from one topic. */
+interface Fetches extends Rate {
+  readonly lag: number;
+  readonly isLagEstimate: boolean;
+  readonly stalledMs: number;
+}
+
+const roundRate = (rate: number): number => (rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
+
+function totalRate(rates: readonly Rate[]): Rate {
+  const recordsPerSecond = rates.reduce((sum, rate) => sum + rate.recordsPerSecond, 0);
+  const isRateUnknown = recordsPerSecond === 0 && rates.some((rate) => rate.isRateUnknown);
+  return { recordsPerSecond, isRateUnknown: isRateUnknown || undefined };
+}
+
+/** The rate of a group's commits, else that of its fetches. */
+function groupRate({ members }: MonitoredGroup, read: GroupTopicProgress, fetches: Fetches | undefined): Rate {
+  if (read.recordsPerSecond !== null) return { recordsPerSecond: read.recordsPerSecond };
+  if (fetches !== undefined) return totalRate([fetches]);
+  return { recordsPerSecond: 0, isRateUnknown: (members.length > 0 && !read.isRateKnown) || undefined };
+}
+
+function fetchesOf({ clients }: Application): Map<string, Fetches> {
+  const byTopic = new Map<string, TopicFetchActivity[]>();
+  for (const read of clients.flatMap(({ reads }) => reads)) getOrInsert(byTopic, read.topic, () => []).push(read);
+  const sumUp = (reads: readonly TopicFetchActivity[]): Fetches => {
+    // After a new leader or a rebalance, only the latest fetch from a partition has its position.
+    const oldestFirst = reads.flatMap(({ partitions }) => partitions).sort((a, b) => b.idleMs - a.idleMs);
+    const latest = [...new Map(oldestFirst.map((entry) => [entry.partition, entry])).values()];
+    return {
+      ...totalRate(reads),
+      lag: latest.reduce((sum, { lag }) => sum + lag, 0),
+      isLagEstimate: latest.some(({ isLagEstimate }) => isLagEstimate),
+      stalledMs: latest.reduce((max, { stalledMs }) => Math.max(max, stalledMs), 0),
+    };
+  };
+  return new Map([...byTopic].map(([topic, reads]) => [topic, sumUp(reads)]));
+}
+
+function edgeStatusOf({ status }: MonitoredGroup, topic: string): Pick<Edge, 'stuck' | 'verdict'> {
+  if (status === undefined || (status.topics.length > 0 && !status.topics.includes(topic))) return { stuck: null };
+  const { kind, severity, label, sentence, lagMs } = status;
+  const isStuck = severity !== 'note' && kind !== 'falling-behind' && kind !== 'working';
+  return { stuck: isStuck ? label : null, verdict: { kind, severity, label, sentence, lagMs } };
+}
+
+function blocksConsumers({ clients }: Application, { kind, topic }: Edge, { groups }: LagSnapshot): true | undefined {
+  const isOwn = (id: string | null): boolean =>
+    id !== null && clients.some(({ transactionalId }) => transactionalId === id);
+  const isBlocking =
+    kind === 'write' && groups.some(({ status }) => status?.topics.includes(topic) && isOwn(status.transactionalId));
+  return isBlocking || undefined;
+}
+
+function stallLabel(fetches: Fetches | undefined): string | null {
+  return fetches !== undefined && fetches.stalledMs >= STUCK_MS ? 'stalled' : null;
+}
+
+function edgesOf(application: Application, groups: readonly MonitoredGroup[]): Edge[] {
+  const produced = new Map<string, TopicActivity[]>();
+  for (const write of application.clients.flatMap(({ writes }) => writes))
+    getOrInsert(produced, write.topic, () => []).push(write);
+  const defaults = { group: null, lag: null, stuck: null };
+  const edges = [...produced].map(
+    ([topic, writes]): Edge => ({ ...defaults, kind: 'write', topic, ...totalRate(writes) }),
+  );
+  const fetched = fetchesOf(application);
+  const ungrouped = new Map(fetched);
+  for (const group of groups) {
+    for (const read of group.reads) {
+      const { topic } = read;
+      const fetches = fetched.get(topic);
+      ungrouped.delete(topic);
+      edges.push({
+        kind: 'read',
+        topic,
+        group: group.groupId,
+        ...groupRate(group, read, fetches),
+        lag: read.lag ?? fetches?.lag ?? null,
+        isLagEstimate: (read.lag === null ? fetches : read)?.isLagEstimate || undefined,
+        ...edgeStatusOf(group, topic),
+      });
+    }
+  }
+  for (const [topic, fetches] of ungrouped) {
+    const { recordsPerSecond, isRateUnknown, lag } = fetches;
+    const isLagEstimate = fetches.isLagEstimate || undefined;
+    // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
+    if (!STATE_TOPIC.test(topic) || groups.length === 0)
+      edges.push({
+        ...defaults,
+        kind: 'read',
+        topic,
+        recordsPerSecond,
+        isRateUnknown,
+        lag,
+        isLagEstimate,
+        stuck: stallLabel(fetches),
+      });
+    else if (recordsPerSecond > 0) edges.push({ ...defaults, kind: 'read', topic, recordsPerSecond });
+  }
+  return edges;
+}
+
+function describe(
+  application: Application,
+  groups: readonly MonitoredGroup[],
+  faults: readonly FaultState[],
+): FlowApplication {
+  const { id, name, clients } = application;
+  const open = clients.filter(({ isClosed }) => !isClosed);
+  const processes = distinctNames(open.map(({ process }) => process?.key ?? ''));
+  const hosts = distinctNames(open.map(({ host }) => host));
+  const members = groups.flatMap((group) => group.members);
+  return {
+    id,
+    name,
+    groups: application.groups,
+    clientIds: distinctNames([
+      ...clients.map(({ summary }) => summary.clientId),
+      ...members.map(({ clientId }) => clientId),
+    ]).slice(0, MAX_NAMES),
+    programs: programsOf(open).slice(0, MAX_NAMES),
+    instanceCount: Math.max(processes.length, hosts.length, ...groups.map((group) => group.members.length)),
+    isConnected: open.length > 0,
+    faults: faultsOfApplication(faults, application.groups, clients),
+  };
+}
+
+function graphOf(
+  observed: readonly Application[],
+  lagSnapshot: LagSnapshot,
+  allFaults: readonly FaultState[],
+): Omit<FlowEvent, 'silentBrokers' | 'isOutdated'> {
+  const faults = allFaults.filter(isDisruptive);
+  const groups = new Map(lagSnapshot.groups.map((group) => [group.groupId, group]));
+  const claimedGroups = new Set(observed.flatMap((application) => application.groups));
+  const others = [...groups.keys()]
+    .filter((groupId) => !claimedGroups.has(groupId))
+    .map((groupId): Application => ({ id: `group:${groupId}`, name: groupId, groups: [groupId], clients: [] }));
+  const names = new Set(lagSnapshot.topics.map(({ name }) => name));
+  const applications: FlowApplication[] = [];
+  const edges: FlowEdge[] = [];
+  for (const application of [...observed, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+    const applicationGroups = application.groups.flatMap((groupId) => groups.get(groupId) ?? []);
+    const found = edgesOf(application, applicationGroups).filter(({ topic }) => names.has(topic));
+    if (found.length > 0) applications.push(describe(application, applicationGroups, faults));
+    for (const edge of found.sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic))) {
+      const faultIds = faultsOfEdge(faults, edge, application.clients);
+      edges.push({
+        ...edge,
+        application: application.id,
+        recordsPerSecond: roundRate(edge.recordsPerSecond),
+        holdsReaders: blocksConsumers(application, edge, lagSnapshot),
+        faults: faultIds,
+      });
+    }
+  }
+  const streams = lagSnapshot.groups.filter(({ isStreams }) => isStreams);
+  const isStateTopic = (name: string): boolean =>
+    STATE_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
+  const topics = lagSnapshot.topics.map(
+    ({ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline, isInternal }) => ({
+      ...{ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline },
+      isInternal: isInternal || isStateTopic(name),
+      faults: faults.filter(({ topic }) => topic === name).map(({ id }) => id),
+    }),
+  );
+  topics.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return { topics, applications, edges, faults: faults.map(({ id, description }) => ({ id, description })) };
+}
+
+/** The routes of the Flow screen: the producers and consumers of each topic. */
+export const flowRoutes: RouteFactory = (context) => {
+  let loop: LiveLoop | undefined;
+  const handle = async (): Promise<HttpResult> => {
+    await ClientCollector.of(context).prepare();
+    loop ??= liveEvent(context, 'flow', () => readFlow(context));
+    return { events: (stream) => loop?.add(stream) };
+  };
+  return [{ method: 'GET', path: '/_/flow/live', handle }];
+};
+
+/** null until topics and groups are known. */
+async function readFlow(context: WebUiContext): Promise<FlowEvent | null> {
+  const { applications, lagSnapshot, error, unresponsiveBrokers } = await ClientCollector.of(context).collect();
+  // A broker still knows its clients while a coordinator or a leader is gone.
+  if (error !== undefined && (context.broker === undefined || lagSnapshot === undefined)) throw error;
+  if (lagSnapshot === undefined) return null;
+  const graph = graphOf(applications, lagSnapshot, context.localBroker?.operations.faults() ?? []);
+  return { ...graph, silentBrokers: unresponsiveBrokers, isOutdated: error !== undefined };
+}

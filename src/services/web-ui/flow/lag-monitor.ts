@@ -1,0 +1,156 @@
+import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts';
+import { totalsOf } from '../../../admin/inspect/consumption/totals.ts';
+import type { GroupInfo, GroupPartitionInfo } from '../../../admin/inspect/groups.ts';
+import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
+import type { GroupStatus } from '../../../admin/inspect/status/types.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type { TopicSummary } from '../api.ts';
+import type { MemberInfo } from '../clients/applications.ts';
+import type { WebUiContext } from '../context.ts';
+import { observeGroups } from '../group-status.ts';
+import { readGroups } from '../groups/group-summary.ts';
+import { RateTracker } from '../rates.ts';
+import { recordCounterOf } from '../record-counts.ts';
+import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
+
+const RATE_WINDOW_MS = 5000;
+/** The rate of a group is averaged over its commits in this window. */
+const COMMIT_WINDOW_MS = 10_000;
+
+export interface GroupTopicProgress {
+  readonly topic: string;
+  /** null when the group's position is unknown. */
+  readonly lag: number | null;
+  readonly isLagEstimate: boolean;
+  /** The commit rate; null until two commits were observed, and when the next one is overdue. */
+  readonly recordsPerSecond: number | null;
+  /** False while there is no rate, and the group was watched too briefly to have committed twice. */
+  readonly isRateKnown: boolean;
+}
+
+export interface MonitoredGroup {
+  readonly groupId: string;
+  readonly isStreams: boolean;
+  readonly status: GroupStatus | undefined;
+  readonly members: readonly MemberInfo[];
+  readonly reads: readonly GroupTopicProgress[];
+}
+
+/** The flow data that any Kafka cluster provides. */
+export interface LagSnapshot {
+  readonly topics: readonly TopicSummary[];
+  readonly groups: readonly MonitoredGroup[];
+}
+
+/** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
+export class CommitRateTracker {
+  readonly #positions = new Map<number, number | null>();
+  /** The samples at which the offsets had advanced, with the cumulative record count. */
+  #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
+  #lastSampleMs = Number.NEGATIVE_INFINITY;
+  #sampledSinceMs = 0;
+  readonly #counter: RecordCounter;
+
+  constructor(counter = new RecordCounter()) {
+    this.#counter = counter;
+  }
+
+  sample(topic: string, partitions: readonly GroupPartitionInfo[], nowMs: number): GroupTopicProgress {
+    let added = 0;
+    for (const { partition, committed } of partitions) {
+      const last = this.#positions.get(partition);
+      this.#positions.set(partition, committed);
+      if (committed !== null)
+        added += this.#counter.count({
+          topic,
+          partition,
+          offset: last ?? committed,
+          endOffset: committed,
+        }).count;
+    }
+    const { lag, isLagEstimate = false } = totalsOf(partitions);
+    const recordsPerSecond = this.#rate(added, nowMs);
+    const isRateKnown = recordsPerSecond !== null || nowMs - this.#sampledSinceMs >= COMMIT_WINDOW_MS;
+    return { topic, lag, isLagEstimate, recordsPerSecond, isRateKnown };
+  }
+
+  // Consumers commit in steps, so a rate is measured from one commit to another.
+  #rate(added: number, nowMs: number): number | null {
+    const hasSamplingGap = nowMs - this.#lastSampleMs > COMMIT_WINDOW_MS;
+    this.#lastSampleMs = nowMs;
+    if (hasSamplingGap) this.#sampledSinceMs = nowMs;
+    // The time of these commits is not known.
+    if (hasSamplingGap) this.#commits = [];
+    else if (added > 0) {
+      const recordCount = (this.#commits.at(-1)?.recordCount ?? 0) + added;
+      const recent = this.#commits.filter(
+        ({ atMs }, i, all) => nowMs - atMs <= COMMIT_WINDOW_MS || i === all.length - 1,
+      );
+      this.#commits = [...recent, { atMs: nowMs, recordCount }];
+    }
+    const [first] = this.#commits;
+    const last = this.#commits.at(-1);
+    if (first === undefined || last === undefined || last.atMs === first.atMs) return null;
+    const spanMs = last.atMs - first.atMs;
+    if (nowMs - last.atMs > RATE_WINDOW_MS / 2 + spanMs / (this.#commits.length - 1)) return null;
+    return ((last.recordCount - first.recordCount) * 1000) / spanMs;
+  }
+}
+
+/** Reads topics and groups, and derives rates from the previous samples. */
+export class LagMonitor {
+  readonly #context: WebUiContext;
+  readonly #rates = new RateTracker(RATE_WINDOW_MS);
+  #progress = new Map<string, CommitRateTracker>();
+
+  constructor(context: WebUiContext) {
+    this.#context = context;
+  }
+
+  async read(): Promise<LagSnapshot> {
+    const client = await this.#context.admin();
+    const found = await readGroups(client);
+    const states = await readTopicStates(this.#context);
+    const nowMs = this.#context.clock.monotonicMs();
+    const topics = states.map((state) => summarizeTopic(this.#context, state, [], this.#rates));
+    this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
+    const progress = new Map<string, CommitRateTracker>();
+    const { groups: groupInfos, statuses } = await observeGroups(this.#context, found, states);
+    const groups = groupInfos.map((group) => this.#sampleGroup(group, statuses.get(group.groupId), progress, nowMs));
+    this.#progress = progress;
+    return { topics, groups };
+  }
+
+  #sampleGroup(
+    group: GroupInfo,
+    status: GroupStatus | undefined,
+    progress: Map<string, CommitRateTracker>,
+    nowMs: number,
+  ): MonitoredGroup {
+    const { groupId, groupType, partitionAssignor, members } = group;
+    const names = [...topicsOfGroup(group), ...group.partitions.map(({ topic }) => topic)];
+    const byTopic = new Map<string, GroupPartitionInfo[]>(names.map((topic) => [topic, []]));
+    for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
+    const reads = [...byTopic].map(([topic, partitions]) => {
+      const key = `${topic} ${groupId}`;
+      const tracker = getOrInsert(
+        progress,
+        key,
+        () => this.#progress.get(key) ?? new CommitRateTracker(recordCounterOf(this.#context)),
+      );
+      return tracker.sample(topic, partitions, nowMs);
+    });
+    return {
+      groupId,
+      status,
+      isStreams: groupType === 'streams' || partitionAssignor === 'stream',
+      members: members.map(({ clientId, host, assignment }) => ({
+        groupId,
+        clientId,
+        host: host.replace(/^\//, ''),
+        partitions: new Set(assignment.map(({ topic, partition }) => `${topic} ${partition}`)),
+      })),
+      reads,
+    };
+  }
+}

@@ -1,0 +1,85 @@
+import { isRetriable } from '../../client/index.ts';
+import type { Timer } from '../../common/base/clock.ts';
+import { messageOf } from '../../common/base/errors.ts';
+import type { EventStream } from '../../http/route.ts';
+import type { WebUiContext } from './context.ts';
+
+const UPDATE_INTERVAL_MS = 1000;
+/** The fraction of time that updates may take. In large clusters they run less often. */
+const MAX_LOAD = 0.1;
+/** An update that takes seconds has mostly waited for a broker. The screen must not freeze for ten times as long. */
+const MAX_PAUSE_MS = 4000;
+
+/** Runs an update periodically while browsers are subscribed to its server-sent events. */
+export class LiveLoop {
+  readonly streams = new Set<EventStream>();
+  readonly #context: WebUiContext;
+  readonly #update: () => Promise<void>;
+  #timer: Timer | undefined;
+  #isUpdating = false;
+  /** True when a browser subscribed during an update. */
+  #hasNewSubscriber = false;
+  /** True while updates fail. */
+  #isFailing = false;
+
+  /** @param update sends the changes to `streams`. The loop continues after an error. */
+  constructor(context: WebUiContext, update: () => Promise<void>) {
+    this.#context = context;
+    this.#update = update;
+  }
+
+  /** Adds a browser. It gets its first event at once. */
+  add(stream: EventStream): void {
+    this.streams.add(stream);
+    stream.onClose(() => {
+      this.streams.delete(stream);
+      if (this.streams.size === 0) this.#timer?.cancel();
+    });
+    this.#timer?.cancel();
+    void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    this.#hasNewSubscriber = this.#isUpdating;
+    if (this.#isUpdating) return;
+    this.#isUpdating = true;
+    const { clock, logger } = this.#context;
+    const startMs = clock.monotonicMs();
+    try {
+      await this.#update();
+      // An update sends nothing when nothing has changed.
+      if (this.#isFailing) this.#broadcast('back');
+      this.#isFailing = false;
+    } catch (error) {
+      if (isRetriable(error)) this.#broadcast('lost');
+      if (!this.#isFailing) {
+        logger.warn(`the web UI could not update its data: ${messageOf(error)}`);
+      }
+      this.#isFailing = true;
+    }
+    this.#isUpdating = false;
+    if (this.streams.size === 0) return;
+    // A failed update has only waited.
+    const elapsedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
+    const delayMs = this.#hasNewSubscriber
+      ? 0
+      : Math.max(UPDATE_INTERVAL_MS, Math.min(MAX_PAUSE_MS, elapsedMs / MAX_LOAD));
+    this.#timer = clock.schedule(delayMs, () => void this.#run(), true);
+  }
+
+  #broadcast(event: 'lost' | 'back'): void {
+    for (const stream of this.streams) stream.send(event, {});
+  }
+}
+
+/** A loop for one event that has the whole state of a screen. A browser gets the event whenever it has changed. */
+export function liveEvent<T>(context: WebUiContext, name: string, read: () => T | Promise<T>): LiveLoop {
+  const sent = new WeakMap<EventStream, string>();
+  const loop = new LiveLoop(context, async () => {
+    const event = await read();
+    const text = JSON.stringify(event);
+    for (const stream of loop.streams)
+      if (sent.get(stream) !== text && stream.send(name, event)) sent.set(stream, text);
+  });
+  return loop;
+}

@@ -1,0 +1,200 @@
+/** The API types of the Records screen; see ../api.ts. */
+
+import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
+
+/** One line in a list of records. */
+export interface RecordSummary {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  /** The beginning of the decoded key and value; null when there is none (a tombstone). */
+  readonly key: string | null;
+  readonly value: string | null;
+  /** The format of the value. */
+  readonly format: ContentFormat;
+  readonly keyFormat: ContentFormat;
+  /** The size of key, value and headers. */
+  readonly sizeBytes: number;
+  readonly headerCount: number;
+  /** null when the record was written without a transaction. */
+  readonly transaction: { readonly producerId: ExactInt64; readonly state: TransactionState } | null;
+}
+
+/** `unknown`: the web UI has not found the end of the transaction, or cannot read the partition. */
+export type TransactionState = 'open' | 'committed' | 'aborted' | 'unknown';
+
+/** POST /_/records/transactions with { records: a list of these } returns their current {@link TransactionState}s. */
+export interface TransactionalRecord extends RecordLocation {
+  readonly producerId: ExactInt64;
+}
+
+/** GET /_/records/TOPIC/PARTITION/OFFSET/transaction; null for a non-transactional record. */
+export interface RecordTransaction {
+  readonly state: TransactionState;
+  /** Known only for an open transaction whose coordinator responds. */
+  readonly transactionalId: string | null;
+}
+
+export type ContentFormat = 'json' | 'text' | 'binary' | 'avro' | 'protobuf' | 'json-schema' | 'null';
+
+/** Event `records` of GET /_/records/live?q=QUERY (new records as they arrive) and of GET /_/records/search. */
+export interface RecordsEvent {
+  /** Newest first. */
+  readonly records: readonly RecordSummary[];
+  /** Records that arrived and are not listed, because there were too many to show or to compare with the query. */
+  readonly skipped: number;
+}
+
+/** Event `history` of GET /_/records/live, the first one: the newest existing records. A short search finds them. */
+export interface RecordsHistory {
+  /** Newest first. */
+  readonly records: readonly RecordSummary[];
+  /** The cursor for GET /_/records/search, which continues with older records; null when there are none. */
+  readonly nextCursor: string | null;
+  readonly scanned: number;
+  /** The number of records that the query may have to scan. */
+  readonly total: number;
+}
+
+/** Event `problem` of GET /_/records/live and /search: the query has an error. No other event follows. */
+export interface QueryProblem {
+  readonly text: string;
+  /** The position of the character in the query where the error was found. */
+  readonly at: number;
+}
+
+/** Event `status` of GET /_/records/live, once a second. */
+export interface LiveStatus {
+  readonly recordsPerSecond: number;
+  /** All records that the topics hold, without internal topics. */
+  readonly recordCount: number;
+  /** Set when `recordCount` may include offsets without a record, because they were not read. */
+  readonly isEstimate?: true | undefined;
+  readonly topicCount: number;
+  /** The topics that the user may describe but not read. They are not counted. */
+  readonly unreadableTopics: readonly string[];
+}
+
+/**
+ * Event `progress` of GET /_/records/search?q=QUERY&before=CURSOR, which searches existing records, newest first. It ends when it
+ * has found enough, and stops when its connection closes.
+ */
+export interface SearchProgress {
+  readonly scanned: number;
+  /** The number of records that the query may have to scan. */
+  readonly total: number;
+  readonly isFinished: boolean;
+  /** Set in the last event when there is more to search. It can be used once. */
+  readonly nextCursor: string | null;
+}
+
+/** A key, a value or a header value. */
+export interface Content {
+  readonly format: ContentFormat;
+  readonly sizeBytes: number;
+  /** The decoded text, for JSON in its original form with all digits of numbers; null when the bytes are no text. */
+  readonly text: string | null;
+  /** The first bytes as base64, for the hexadecimal view. */
+  readonly base64: string;
+  /** True when `text` or `base64` is truncated. */
+  readonly isCut: boolean;
+  readonly schema: { readonly id: number; readonly subject: string | null; readonly version: number | null } | null;
+  /** The full name of a Protobuf message. */
+  readonly message?: string | undefined;
+  /** The reason why a content with a schema could not be decoded. */
+  readonly problem: string | null;
+}
+
+/** GET /_/records/TOPIC/PARTITION/OFFSET */
+export interface RecordDetail {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly timestampType: 'CreateTime' | 'LogAppendTime';
+  readonly key: Content | null;
+  readonly value: Content | null;
+  readonly headers: readonly { readonly name: string; readonly value: Content | null }[];
+  readonly batch: {
+    readonly baseOffset: number;
+    readonly recordCount: number;
+    readonly sizeBytes: number;
+    readonly codec: string;
+    /** -1 without idempotence. */
+    readonly producerId: ExactInt64;
+    readonly producerEpoch: number;
+    /** The sequence number of this record; -1 without idempotence. */
+    readonly sequence: number;
+    readonly isTransactional: boolean;
+    readonly leaderEpoch: number;
+  };
+  /** The producer of the record; null when it is unknown, with the reason in `writerUnknown`. */
+  readonly writer: ProducerInfo | null;
+  readonly writerUnknown: string | null;
+  /** The leader of the partition, when the producer is unknown and the leader is another broker. */
+  readonly writerKnownBy?: number;
+  /** The neighbours in the partition; null at its ends. */
+  readonly previousOffset: number | null;
+  readonly nextOffset: number | null;
+  /** A shell command that produces the same record. */
+  readonly command: string;
+}
+
+interface ProducerInfo {
+  readonly clientId: string;
+  /** The library and its version; `unknown` for old clients. */
+  readonly software: string;
+  readonly softwareVersion: string;
+  readonly address: string;
+  /** The connection, for a link to the screen Clients; null when it is closed. */
+  readonly connectionId: string | null;
+}
+
+/**
+ * GET /_/records/TOPIC/PARTITION/OFFSET/readers returns a list of these: the groups that have committed offsets in the
+ * topic.
+ */
+export interface RecordGroup {
+  readonly groupId: string;
+  /** null when the group has committed no offset in this partition. */
+  readonly committedOffset: number | null;
+  readonly hasRead: boolean;
+  /** The number of offsets that the group reads before this record; 0 when it has read it. */
+  readonly behind: number;
+}
+
+/** POST /_/records; returns the {@link RecordLocation} of the new record. */
+export interface NewRecord {
+  readonly topic: string;
+  /** null = by key. */
+  readonly partition: number | null;
+  readonly key: NewContent | null;
+  readonly value: NewContent | null;
+  readonly headers: readonly { readonly name: string; readonly value: NewContent | null }[];
+  /** The record that unchanged contents are copied from. */
+  readonly original: RecordLocation | null;
+}
+
+/**
+ * A text, bytes, or the bytes of the original record, which a browser may not have completely. With `schemaId`, the text is JSON that is
+ * encoded with this schema; only keys and values can have one. `message` names a Protobuf message.
+ */
+export type NewContent =
+  | { readonly text: string; readonly schemaId?: number; readonly message?: string }
+  | { readonly base64: string }
+  | UnchangedContent;
+
+interface UnchangedContent {
+  readonly isUnchanged: true;
+  /** For the value of a header: its position in the original record. */
+  readonly originalIndex?: number;
+}
+
+export interface RecordLocation {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+// GET /_/records/export?q=QUERY downloads the matching records as NDJSON, the format of `ottla consume --output json`.

@@ -1,0 +1,112 @@
+import { isUtf8 } from 'node:buffer';
+import type { QueriedRecord } from '../../../admin/inspect/search/conditions.ts';
+import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
+import type { RecordCursor, RecordHeader } from '../../../common/records/record-cursor.ts';
+import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
+import { type DecodedContent, formatOf, type LazyDecoder } from './schema-decoding.ts';
+
+/** The length of a key or value in a list. */
+const PREVIEW_BYTES = 240;
+const PREVIEW_HEX_BYTES = 24;
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+/** A record that was read from a log. Its key and value are converted to text lazily. */
+export class LogRecord implements QueriedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  readonly timestampType: 'CreateTime' | 'LogAppendTime';
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: readonly RecordHeader[];
+  readonly sizeBytes: number;
+  /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
+  transactionalProducerId: ExactInt64 | undefined;
+  /** The content of a key or value that was written with a schema. */
+  decodedKey: DecodedContent | undefined;
+  decodedValue: DecodedContent | undefined;
+
+  constructor(topic: string, partition: number, cursor: RecordCursor) {
+    this.topic = topic;
+    this.partition = partition;
+    this.offset = cursor.offset;
+    this.timestampMs = cursor.timestamp;
+    this.timestampType = cursor.timestampType;
+    this.key = cursor.key();
+    this.value = cursor.value();
+    this.headers = cursor.headerCount === 0 ? NO_HEADERS : cursor.headers();
+    this.sizeBytes = Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0) + cursor.end - cursor.headersStart;
+  }
+
+  get keyText(): string | null {
+    return this.decodedKey?.json ?? this.key?.toString() ?? null;
+  }
+
+  get valueText(): string | null {
+    return this.decodedValue?.json ?? this.value?.toString() ?? null;
+  }
+
+  protobufJson(part: 'key' | 'value'): string | undefined {
+    const decoded = part === 'key' ? this.decodedKey : this.decodedValue;
+    return decoded?.json === undefined ? undefined : decoded.withDefaults?.();
+  }
+
+  isDecoded(part: 'key' | 'value'): boolean {
+    return (part === 'key' ? this.decodedKey : this.decodedValue)?.json !== undefined;
+  }
+
+  /** Decodes key and value if they were written with a schema. Returns undefined when there is nothing to wait for. */
+  decode(decoder: LazyDecoder): Promise<void> | undefined {
+    const key = decoder.decode(this, 'key');
+    const value = decoder.decode(this, 'value');
+    if (key === undefined && value === undefined) return undefined;
+    return Promise.all([key, value]).then(([decodedKey, decodedValue]) => {
+      this.decodedKey = decodedKey;
+      this.decodedValue = decodedValue;
+    });
+  }
+
+  summary(state: TransactionState = 'unknown'): RecordSummary {
+    const { topic, partition, offset, timestampMs, sizeBytes, headers } = this;
+    const key = preview(this.key, this.decodedKey);
+    const value = preview(this.value, this.decodedValue);
+    const formats = { format: value.format, keyFormat: key.format };
+    const headerCount = headers.length;
+    const producerId = this.transactionalProducerId;
+    const transaction = producerId === undefined ? null : { producerId, state };
+    const location = { topic, partition, offset, timestampMs };
+    return { ...location, key: key.text, value: value.text, ...formats, sizeBytes, headerCount, transaction };
+  }
+}
+
+function preview(
+  bytes: Buffer | null,
+  decoded: DecodedContent | undefined,
+): { readonly text: string | null; readonly format: ContentFormat } {
+  if (bytes === null) return { text: null, format: 'null' };
+  if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: formatOf(decoded) };
+  if (decoded !== undefined && decoded.subject === undefined)
+    return { text: `not decoded: ${decoded.error}`.slice(0, PREVIEW_BYTES), format: 'binary' };
+  const head = truncateUtf8(bytes, PREVIEW_BYTES);
+  if (!isText(head)) {
+    const hex = bytes.toString('hex', 0, PREVIEW_HEX_BYTES).replaceAll(/../g, '$& ').trimEnd();
+    return { text: bytes.length > PREVIEW_HEX_BYTES ? `${hex} …` : hex, format: 'binary' };
+  }
+  const text = head.toString().replaceAll(/\s+/g, ' ');
+  return { text, format: /^ ?[{[]/.test(text) ? 'json' : 'text' };
+}
+
+/** Truncates at a character boundary. */
+export function truncateUtf8(bytes: Buffer, maxBytes: number): Buffer {
+  if (bytes.length <= maxBytes) return bytes;
+  let end = maxBytes;
+  while (end > maxBytes - 4 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
+  return bytes.subarray(0, end);
+}
+
+/** True for UTF-8 without control characters, except tabs and line ends. */
+export function isText(bytes: Buffer): boolean {
+  for (const byte of bytes) if (byte < 32 && byte !== 9 && byte !== 10 && byte !== 13) return false;
+  return isUtf8(bytes);
+}

@@ -1,0 +1,237 @@
+import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { fetchReplicas, type ReplicaRecords } from '../../../client/consumer/replica-fetch.ts';
+import { isRetriable, type KafkaClient, partitionName } from '../../../client/index.ts';
+import { successfulResults } from '../../../client/results.ts';
+import { isInternalTopic } from '../../../common/base/internal-topics.ts';
+import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import type { BrokerView, ReplicaView } from '../../../server/broker/broker-view.ts';
+import type { TransactionState } from '../api.ts';
+import type { WebUiContext } from '../context.ts';
+
+/** A record of a transaction in a log. */
+export interface TransactionalOffset {
+  readonly producerId: ExactInt64;
+  readonly offset: number;
+}
+
+/** A partition whose records can be read. Its offsets are up to date after {@link ClusterLogs.refresh}. */
+export interface ReadableLog {
+  readonly topic: string;
+  readonly partition: number;
+  readonly startOffset: number;
+  /** The offset after the last record that consumers may read. */
+  readonly endOffset: number;
+  /** The time of the newest record; undefined when it is not known without reading. */
+  readonly newestMs: number | undefined;
+  /** Reads whole batches, from the one that contains `offset` or the next one: `maxBytes`, but at least one batch. */
+  read(offset: number, maxBytes: number): Buffer | Promise<Buffer>;
+  /** The first offset whose record is not older than `timeMs`; undefined when there is none. */
+  offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
+  /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
+  transactionStates?(records: readonly TransactionalOffset[]): Map<number, TransactionState>;
+}
+
+/** A partition with a replica in this process. It is read from the page cache, without a request. */
+class LocalLog implements ReadableLog {
+  readonly topic: string;
+  readonly partition: number;
+  readonly #log: ReplicaView['log'];
+
+  constructor({ topic, partition, log }: ReplicaView) {
+    this.topic = topic;
+    this.partition = partition;
+    this.#log = log;
+  }
+
+  get startOffset(): number {
+    return this.#log.logStartOffset;
+  }
+
+  get endOffset(): number {
+    return this.#log.highWatermark;
+  }
+
+  get newestMs(): number | undefined {
+    const { newestTimestamp } = this.#log;
+    return newestTimestamp < 0 ? undefined : newestTimestamp;
+  }
+
+  read(offset: number, maxBytes: number): Buffer {
+    const { chunks } = this.#log.read(offset, maxBytes, this.endOffset, true);
+    return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
+  }
+
+  offsetAt(timeMs: number): number | undefined {
+    return this.#log.offsetForTimestamp(timeMs)?.offset;
+  }
+
+  transactionStates(records: readonly TransactionalOffset[]): Map<number, TransactionState> {
+    const log = this.#log;
+    const producers = records.some(({ offset }) => offset >= log.lastStableOffset) ? log.activeProducers() : [];
+    const starts = new Map<ExactInt64, number>(
+      producers.map((producer) => [producer.producerId, producer.currentTransactionStartOffset]),
+    );
+    const stateOf = ({ producerId, offset }: TransactionalOffset): TransactionState => {
+      const startOffset = starts.get(producerId) ?? -1;
+      if (startOffset >= 0 && startOffset <= offset) return 'open';
+      const isAborted = log.abortedTransactions(offset, offset + 1).some((entry) => entry.producerId === producerId);
+      return isAborted ? 'aborted' : 'committed';
+    };
+    return new Map(records.map((record) => [record.offset, stateOf(record)]));
+  }
+}
+
+const FETCH_TIMEOUT_MS = 10_000;
+const FETCH_ATTEMPTS = 3;
+/** The refresh interval for the topic list and the log start offsets of remote partitions. */
+const METADATA_MAX_AGE_MS = 3000;
+
+const timeoutMs = ({ config }: KafkaClient): number => Math.min(FETCH_TIMEOUT_MS, config.defaultApiTimeoutMs);
+
+/** A partition that only other brokers have. */
+class RemoteLog implements ReadableLog {
+  readonly topic: string;
+  readonly partition: number;
+  startOffset = 0;
+  endOffset = 0;
+  newestMs: number | undefined;
+  readonly #client: KafkaClient;
+  readonly #fetchClient: KafkaClient;
+
+  constructor(client: KafkaClient, fetchClient: KafkaClient, topic: string, partition: number) {
+    this.topic = topic;
+    this.partition = partition;
+    this.#client = client;
+    this.#fetchClient = fetchClient;
+  }
+
+  async read(offset: number, maxBytes: number): Promise<Buffer> {
+    const { topic, partition } = this;
+    const { metadata } = this.#client;
+    const leader = metadata.leader(topic, partition);
+    const topicId = metadata.topics.get(topic)?.topicId;
+    const name = partitionName(topic, partition);
+    if (leader === undefined || topicId === undefined) {
+      throw new KafkaError('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment`);
+    }
+    const limits = { partitionMaxBytes: maxBytes, maxWaitMs: 0, timeoutMs: FETCH_TIMEOUT_MS };
+    const target = { topic, partition, topicId, fetchOffset: offset };
+    let found: ReplicaRecords | undefined;
+    // Over a quota, the broker responds without the partition and throttles the connection.
+    for (let attempt = 0; found === undefined && attempt < FETCH_ATTEMPTS; attempt++) {
+      const pauseMs = this.#fetchClient.network.ready(leader)?.throttleDelayMs ?? 0;
+      if (pauseMs > 0) await this.#fetchClient.sleep(pauseMs);
+      found = (await fetchReplicas(this.#fetchClient, leader.id, [target], limits)).get(name);
+    }
+    if (found === undefined || found.highWatermark < 0) {
+      throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${leader.id} cannot read ${name} at offset ${offset}`);
+    }
+    return found.records ?? Buffer.alloc(0);
+  }
+
+  async offsetAt(timeMs: number): Promise<number | undefined> {
+    const [found] = successfulResults(await listOffsetsAt(this.#client, [this], timeMs)).values();
+    return found === undefined || found.offset < 0 ? undefined : found.offset;
+  }
+}
+
+/** All partitions of the cluster: those of this process directly, the others through the Kafka protocol. */
+export class ClusterLogs {
+  readonly #context: WebUiContext;
+  readonly #local = new WeakMap<ReplicaView, LocalLog>();
+  #remote = new Map<string, RemoteLog>();
+  #topicsReadMs = Number.NEGATIVE_INFINITY;
+  /** The topics that are left out, because the user may not read them. */
+  unreadableTopics: readonly string[] = [];
+
+  constructor(context: WebUiContext) {
+    this.#context = context;
+  }
+
+  /** True when offsets cost a request. */
+  get isRemote(): boolean {
+    return this.#remote.size > 0 || this.#context.broker === undefined;
+  }
+
+  /** Brings all offsets up to date, and with `withTimes` also the times of the newest records. */
+  async refresh(withTimes = false): Promise<readonly ReadableLog[]> {
+    const { broker } = this.#context;
+    const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker);
+    if (broker !== undefined && broker.metadata.brokers.size <= 1) return logs;
+    await this.#refreshRemote(broker, withTimes);
+    return [...logs, ...this.#remote.values()];
+  }
+
+  async find(topic: string, partition: number): Promise<ReadableLog | undefined> {
+    const local = this.#context.broker?.replica(topic, partition);
+    if (local !== undefined) return new LocalLog(local);
+    await this.refresh();
+    return this.#remote.get(partitionName(topic, partition));
+  }
+
+  #localLogs(broker: BrokerView): LocalLog[] {
+    const logs: LocalLog[] = [];
+    for (const partition of broker.replicas()) {
+      let log = this.#local.get(partition);
+      if (log === undefined) {
+        log = new LocalLog(partition);
+        this.#local.set(partition, log);
+      }
+      logs.push(log);
+    }
+    return logs;
+  }
+
+  async #refreshRemote(broker: BrokerView | undefined, withTimes: boolean): Promise<void> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const isStale = nowMs - this.#topicsReadMs > METADATA_MAX_AGE_MS;
+    if (!isStale && this.#remote.size === 0) return;
+    const client = await this.#context.admin();
+    if (isStale) {
+      await this.#refreshTopics(client, broker);
+      await this.#refreshOffsets(client, OffsetSpec.EARLIEST);
+      this.#topicsReadMs = nowMs;
+    }
+    await this.#refreshOffsets(client, OffsetSpec.LATEST);
+    // Brokers before Kafka 3.0 do not know this. Then each log is read to find the time.
+    if (withTimes) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
+  }
+
+  async #refreshTopics(client: KafkaClient, broker: BrokerView | undefined): Promise<void> {
+    const deadlineMs = this.#context.clock.nowMs() + timeoutMs(client);
+    const { topics } = await client.fetchMetadata(null, deadlineMs);
+    const { onTopic } = await this.#context.permissions();
+    this.unreadableTopics = topics
+      .flatMap(({ name }) => (name === null || isInternalTopic(name) || onTopic('READ', name) ? [] : name))
+      .sort();
+    const fetchClient = await this.#context.fetchClient();
+    const before = this.#remote;
+    this.#remote = new Map();
+    for (const { name: topic, partitions } of topics) {
+      for (const { partitionIndex: partition, leaderId } of partitions) {
+        if (topic === null || leaderId < 0 || !onTopic('READ', topic)) continue;
+        if (broker?.replica(topic, partition) !== undefined) continue;
+        const name = partitionName(topic, partition);
+        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, fetchClient, topic, partition));
+      }
+    }
+  }
+
+  async #refreshOffsets(client: KafkaClient, timestamp: number): Promise<void> {
+    if (this.#remote.size === 0) return;
+    const results = await listOffsetsAt(client, [...this.#remote.values()], timestamp, {
+      timeoutMs: timeoutMs(client),
+    });
+    const errors = [...results.values()].filter(isRetriable);
+    // Some partitions may have no leader. When all partitions of an external cluster fail, it is unreachable.
+    if (errors.length === results.size && this.#context.broker === undefined) throw errors[0];
+    for (const [name, result] of results) {
+      const log = this.#remote.get(name);
+      if (log === undefined || result instanceof KafkaError) continue;
+      if (timestamp === OffsetSpec.EARLIEST) log.startOffset = result.offset;
+      else if (timestamp === OffsetSpec.MAX_TIMESTAMP) log.newestMs = result.timestamp;
+      else log.endOffset = result.offset;
+    }
+  }
+}

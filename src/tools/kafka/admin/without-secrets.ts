@@ -1,6 +1,0 @@
-import { maskSecrets } from '../../../base/text/secret-names.ts';
-
-/** Hides the secrets in an argument that an error message repeats. Kafka's tools print them, and so they get into logs. */
-export function withoutSecrets(argument: string): string {
-  return maskSecrets(argument, '[hidden]');
-}

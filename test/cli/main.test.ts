@@ -1,0 +1,149 @@
+/** Goal: `ottla --help` fits a screen, `ottla help --all` lists every command, and an unknown command is answered with the right one. */
+import { describe, expect, test } from 'vitest';
+import { COMMANDS } from '../../src/cli/commands.ts';
+import { examplesText } from '../../src/cli/framework/options/examples.ts';
+import { loadTool } from '../support/commands.ts';
+import { ottla } from '../support/ottla.ts';
+
+describe('the list of commands', () => {
+  test('names only tools that load, each under its name', async () => {
+    for (const name of COMMANDS.keys()) expect((await loadTool(name))?.tool.name).toBe(name);
+  });
+
+  test('is grouped, with examples first', async () => {
+    const { code, stdout, stderr } = await ottla('help --all');
+    expect([code, stderr]).toEqual([0, '']);
+    expect(stdout).toMatch(/^Examples:\n {2}# .*\n {2}ottla exec .*\n[\s\S]*\nLocal brokers:\n {2}serve +Run a /);
+    expect(stdout).toMatch(/\n {2}topics +[A-Z].*topics/);
+    expect(stdout).toMatch(/\n {2}cluster +Run [\s\S]*\n {2}kafka-cluster +Show the /);
+  });
+
+  test('fits the window', async () => {
+    const { stdout } = await ottla('help --all', { columns: 60 });
+    const table = stdout.split('Local brokers:')[1]?.split("Kafka's tools are")[0] ?? '';
+    expect(table.split('\n').filter((line) => line.length > 60)).toEqual([]);
+  });
+});
+
+describe('the first help', () => {
+  test.each(['--help', '-h', 'help'])(
+    '%s fits a screen with two prompts, and teaches the daily commands',
+    async (word) => {
+      const { code, stdout } = await ottla(word);
+      const lines = stdout.trimEnd().split('\n');
+      expect([code, lines[0], lines.filter((line) => line.length >= 80)]).toEqual([0, 'Examples:', []]);
+      expect(lines.length).toBeLessThanOrEqual(22);
+      for (const command of ['serve', 'topics', 'produce', 'consume', 'groups', 'cluster', 'help --all'])
+        expect(stdout).toContain(`\n  ottla ${command} `);
+    },
+  );
+
+  test('goes to stderr, with exit code 1, when no command is given', async () => {
+    expect(await ottla([])).toEqual({ code: 1, stdout: '', stderr: (await ottla('--help')).stdout });
+  });
+});
+
+test('`ottla help serve` and `ottla serve --help` print the same', async () => {
+  const own = await ottla('serve --help');
+  expect(own.stdout).toMatch(/^Examples:\n[\s\S]*ottla serve --port 0[\s\S]*Usage: ottla serve /);
+  expect(own.stdout).toMatch(/\(default:\s+9092\)/);
+  expect(own.stdout).not.toMatch(/\(default: (\{\}|\[\])\)/);
+  expect(await ottla('help serve')).toEqual(own);
+});
+
+test('an unknown command is reported with the nearest name', async () => {
+  expect(await ottla('topcs')).toEqual({
+    code: 1,
+    stdout: '',
+    stderr: 'ottla: unknown command "topcs". Did you mean ottla topics?\n',
+  });
+  // Every JavaScript object has a property of this name.
+  expect((await ottla('constructor')).stderr).toContain('unknown command "constructor"');
+  expect((await ottla('xyzzyplugh')).stderr).toBe(
+    'ottla: unknown command "xyzzyplugh". Run ottla help --all for a list.\n',
+  );
+});
+
+test.each([
+  ['consumer', 'consume'],
+  ['ls', 'topics'],
+  ['daemon', 'start'],
+  ['-L', 'topics'],
+  ['create', 'topics create NAME'],
+  ['running', 'ps'],
+  ['query', 'consume'],
+])('%s, a command of other tools, is answered with %s', async (word, command) => {
+  expect((await ottla(word)).stderr).toContain(` Did you mean ottla ${command}?`);
+});
+
+test.each(['--version', '-v', '-V', 'version'])(
+  '%s prints the version of the package and of the Kafka release it follows',
+  async (word) => {
+    expect((await ottla(word)).stdout).toMatch(/^ottla \d+\.\d+\.\d+, as Apache Kafka 4\.4\.0\n$/);
+  },
+);
+
+test.each([
+  ['registry', 'ready'],
+  ['consume --from-follower', '--from-beginning'],
+  ['produce --rack', '--raw'],
+])('ottla %s does not suggest %s', async (line, wrong) => {
+  const { code, stderr } = await ottla(line);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/: unknown (?:command|option) /)]);
+  expect(stderr).not.toContain(wrong);
+});
+
+test.each([
+  ['cluster info', 'ottla cluster status'],
+  ['cluster create', 'ottla cluster up'],
+  ['cluster health', 'ottla cluster status'],
+  ['up', 'ottla cluster up -d'],
+  ['down', 'ottla cluster down'],
+  ['broker stop 2', 'ottla cluster stop ID'],
+  ['start --nodes 3', 'Did you mean --brokers?'],
+  ['cluster cluster-id', 'ottla kafka-cluster cluster-id'],
+  ['cluster statsu', 'Did you mean ottla cluster status?'],
+  ['fault ls', 'ottla fault list'],
+  ['force xyzzyplugh', 'Run ottla force --help for a list.'],
+  ['nodes', 'Did you mean ottla brokers?'],
+  ['acl lsit', 'Did you mean ottla acls list?'],
+  ['broker start 2', 'ottla cluster start ID'],
+  ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],
+  ['topics create x --partitons 3', 'Did you mean --partitions?'],
+])("the guess ottla %s is answered with today's command", async (line, answer) => {
+  expect((await ottla(line)).stderr).toContain(answer);
+});
+
+test('help runs nothing', async () => {
+  for (const line of ['help exec nothing', 'help exec -- nothing'])
+    expect(await ottla(line)).toEqual(await ottla('help exec'));
+  for (const line of ['help compose exec kafka nothing', 'help cluster purge --yes'])
+    expect(await ottla(line)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Examples:/) });
+});
+
+test('a long example continues before an option, and never inside quotes', () => {
+  const quoted = `'${'a --b '.repeat(9)}'`;
+  expect(examplesText({ [`ottla consume orders --grep ${quoted} --exit`]: 'x' })).toBe(
+    `Examples:\n  # x\n  ottla consume orders \\\n    --grep ${quoted} --exit\n`,
+  );
+});
+
+test('an invalid value is reported as JSON, although the option for JSON comes later', async () => {
+  const { code, stdout } = await ottla('topics create x -p many --format json');
+  const message = 'invalid value "many" for --partitions';
+  expect([code, JSON.parse(stdout)]).toMatchObject([1, { code: 'USAGE_ERROR', message, outcome: 'refused' }]);
+});
+
+test.each([
+  ['--json topics create x -p 0', 'USAGE_ERROR'],
+  ['--output json kafka-topics --no-such-option', 'USAGE_ERROR'],
+  ['nope --json', 'USAGE_ERROR'],
+  ['seed /no/such.yaml --json', 'FILE_ERROR'],
+  ['serve --seed /no/such.yaml --port 0 --ephemeral --json', 'FILE_ERROR'],
+  ['compose -f /no/such.yaml config --json', 'FILE_ERROR'],
+  ['cluster status --data-dir /no/such --json', 'NOT_FOUND'],
+  ['cluster partition 1 --data-dir /no/such --json', 'USAGE_ERROR'],
+])('ottla %s fails with the code %s', async (line, code) => {
+  const result = await ottla(line);
+  expect([result.code, JSON.parse(result.stdout)]).toMatchObject([1, { code }]);
+});

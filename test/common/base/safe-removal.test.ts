@@ -1,0 +1,178 @@
+/** Goal: removing a data dir deletes every file that ottla wrote, and no other file. */
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { FileInUseError } from '../../../src/common/base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
+import {
+  DATA_DIR_FILES,
+  isPartitionDirectory,
+  remainingFilesMessage,
+  removeDataDir,
+  removeOwnFiles,
+} from '../../../src/common/base/system/files/safe-removal.ts';
+import { startBroker } from '../../../src/testing/start-broker.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { withSlashes } from '../../support/system.ts';
+
+let root: string;
+let folder: string;
+beforeEach(() => {
+  root = createTempDir();
+  folder = join(root, 'data');
+});
+afterEach(() => removeTempDir(root));
+
+function write(...names: string[]): void {
+  for (const name of names) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    const isCheckpoint = name === 'replication-offset-checkpoint';
+    writeFileSync(join(folder, name), isCheckpoint ? '0\n2\na-topic 0 17\na-topic 2 0\n' : name);
+  }
+}
+
+const HEX = '0123456789abcdef0123456789abcdef';
+const SEGMENT = '00000000000000000017';
+const OWN = [
+  'meta.properties',
+  'replication-offset-checkpoint',
+  'recovery-point-offset-checkpoint.tmp',
+  'data-loss-checkpoint',
+  'ottla-rejected-writes.json',
+  '.kafka_cleanshutdown',
+  '.lock',
+  `__cluster_metadata-0/${SEGMENT}-0000000003.checkpoint`,
+  '__cluster_metadata-0/quorum-state',
+  '__cluster_metadata-0/quorum-state.copy',
+  `a-topic-0/${SEGMENT}.log`,
+  `a-topic-0/${SEGMENT}.timeindex.deleted`,
+  `a-topic-0/${SEGMENT}.log.cleaned`,
+  'a-topic-0/partition.metadata',
+  `a-topic-1.${HEX}-delete/${SEGMENT}.index`,
+  `a-topic-2.${HEX}-stray/leader-epoch-checkpoint`,
+];
+
+describe('a data dir', () => {
+  test('is removed completely when it has only files of a broker', () => {
+    write(...OWN);
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+    expect(readdirSync(root)).toEqual([]);
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+  });
+
+  test('is kept with every file whose name or folder is not that of a broker file', () => {
+    const others = [
+      '0-notes.txt',
+      'a-topic-0/notes.txt',
+      'backup-1',
+      'src-2/index.js',
+      `src/${SEGMENT}.log`,
+      'src/meta.properties',
+    ];
+    write(...OWN, ...others);
+    mkdirSync(join(folder, 'replication-offset-checkpoint.d'));
+    const kept = removeDataDir(nodeFileSystem, folder);
+    expect(kept.map(withSlashes)).toEqual([
+      '0-notes.txt',
+      'a-topic-0/notes.txt',
+      'backup-1',
+      'replication-offset-checkpoint.d',
+      'src',
+      'src-2',
+    ]);
+    for (const name of others) expect(existsSync(join(folder, name)), name).toBe(true);
+    expect(readdirSync(folder)).toHaveLength(6);
+    expect(remainingFilesMessage(folder, kept)).toBe(
+      `${folder} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
+        'replication-offset-checkpoint.d, src and 1 more',
+    );
+  });
+
+  test('keeps links with the name of a partition, and the files behind them', () => {
+    write('meta.properties', 'replication-offset-checkpoint');
+    const elsewhere = join(root, 'big-disk');
+    mkdirSync(elsewhere);
+    writeFileSync(join(elsewhere, `${SEGMENT}.log`), '');
+    symlinkSync(elsewhere, join(folder, 'a-topic-0'));
+    symlinkSync(join(root, 'nowhere'), join(folder, 'a-topic-1'));
+    symlinkSync(elsewhere, join(folder, 'mine'));
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
+    expect(readdirSync(folder).sort()).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
+    expect(readdirSync(elsewhere)).toEqual([`${SEGMENT}.log`]);
+  });
+
+  test.each(['with', 'without'])("of a broker keeps the user's copies of partitions, %s checkpoints", async (kind) => {
+    const runBroker = async () =>
+      (await startBroker({ dataDir: folder, topics: [{ name: 'orders', partitions: 2 }] })).close();
+    const copy = (name: string) => cpSync(join(folder, 'orders-0'), join(folder, name), { recursive: true });
+    await runBroker();
+    // A start renames this copy, because it is no partition of the broker.
+    copy('earlier-1');
+    await runBroker();
+    const [stray = ''] = readdirSync(folder).filter((name) => name.endsWith('-stray'));
+    for (const name of ['backup-2026-12-30', 'orders-2026']) copy(name);
+    mkdirSync(join(folder, 'ticket-4711'));
+    write('orders-1/notes.txt');
+    // A killed broker may have written no checkpoint yet.
+    for (const name of readdirSync(folder))
+      if (kind === 'without' && name.endsWith('-offset-checkpoint')) rmSync(join(folder, name));
+    const kept = ['backup-2026-12-30', stray, 'orders-1/notes.txt', 'orders-2026', 'ticket-4711'];
+    expect(removeDataDir(nodeFileSystem, folder).map(withSlashes)).toEqual(kept);
+    expect(readdirSync(join(folder, 'orders-1'))).toEqual(['notes.txt']);
+    for (const name of ['backup-2026-12-30', stray])
+      expect(readdirSync(join(folder, name))).toContain('partition.metadata');
+  });
+
+  test('is not touched while it is in use', () => {
+    write(...OWN);
+    const lock = nodeFileSystem.lock(join(folder, '.lock'));
+    expect(() => removeDataDir(nodeFileSystem, folder)).toThrowError(FileInUseError);
+    expect(readdirSync(folder, { recursive: true }).length).toBeGreaterThan(OWN.length);
+    lock.release();
+    removeDataDir(nodeFileSystem, folder);
+    expect(existsSync(folder)).toBe(false);
+  });
+
+  test('counts as new after an interrupted removal: meta.properties is removed before the topic logs', () => {
+    write(...OWN);
+    const removed: string[] = [];
+    const remove = (path: string): void => {
+      removed.push(withSlashes(path.slice(folder.length + 1)));
+      nodeFileSystem.remove(path);
+    };
+    removeOwnFiles({ ...nodeFileSystem, remove }, folder, DATA_DIR_FILES);
+    const identity = removed.indexOf('meta.properties');
+    expect(removed.slice(0, identity).every((path) => path.startsWith('__cluster_metadata-0/'))).toBe(true);
+    expect(removed.slice(identity).some((path) => path.startsWith('__cluster_metadata-0/'))).toBe(false);
+  });
+});
+
+describe.each(['.DS_Store', '._.DS_Store', 'Thumbs.db', 'desktop.ini', 'Desktop.ini', '.directory'])(
+  "a file manager's %s",
+  (name) => {
+    test.each([
+      ['with the lock', () => removeDataDir(nodeFileSystem, folder)],
+      ['without the lock', () => removeOwnFiles(nodeFileSystem, folder, DATA_DIR_FILES)],
+    ])('does not keep a directory that is removed %s', (_, remove) => {
+      write(...OWN, name, `a-topic-0/${name}`);
+      expect(remove()).toEqual([]);
+      expect(existsSync(folder)).toBe(false);
+    });
+
+    test("stays beside the user's files, and is not reported", () => {
+      write(...OWN, name, 'notes.txt');
+      expect(removeDataDir(nodeFileSystem, folder)).toEqual(['notes.txt']);
+      expect(readdirSync(folder).sort()).toEqual([name, 'notes.txt'].sort());
+    });
+
+    test('is not confused with a directory of that name', () => {
+      write(...OWN, `${name}/notes.txt`);
+      expect(removeDataDir(nodeFileSystem, folder)).toEqual([name]);
+    });
+
+    test('does not hide an empty partition', () => {
+      write(`a-topic-0/${name}`);
+      expect(isPartitionDirectory(nodeFileSystem, join(folder, 'a-topic-0'))).toBe(true);
+    });
+  },
+);

@@ -1,0 +1,140 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of compose files.
+/**
+ * Goal: ottla reads a project as `docker compose config` does, and names what Docker refuses or warns of.
+ * OTTLA_COMPOSE_SEEDS=FIRST,COUNT chooses other generated projects. Seed 1110 shows a difference that docs/reference/differences.md names.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { command } from '../../../../src/cli/ottla/compose/command.ts';
+import { createTempDir, isMissing, removeTempDir } from '../../../support/processes.ts';
+import { seedsOf } from '../../../support/seeds.ts';
+import { runCaptured } from '../../../support/tool-io.ts';
+import { generatedProject } from './compose/generator.ts';
+import { askDocker, judge, type Project, type Verdict } from './compose/judge.ts';
+
+const SEEDS = seedsOf(1, 100, 'OTTLA_COMPOSE_SEEDS');
+/** ottla's own warnings about things that Docker passes over. */
+const OWN_WARNING = /removes nothing, as in Docker/;
+
+let root: string;
+beforeEach(() => {
+  root = createTempDir();
+});
+afterEach(() => removeTempDir(root));
+
+async function expectSame(project: Project): Promise<{ docker: Verdict; ottla: Verdict }> {
+  const { docker, ottla } = await judge(project, join(root, 'Shop'));
+  const said = `Docker: ${[...new Set(docker.messages.match(/(?<=msg=|^(?!time=)).+/gm))].join('\n')}\nottla: ${ottla.messages}\n`;
+  const warnings = ottla.messages.split('\n').filter((line) => line !== '' && !OWN_WARNING.test(line));
+  if (docker.view === undefined) {
+    const reasons = ottla.view === undefined ? warnings : warnings.filter((line) => !line.includes('is not set'));
+    expect(reasons, said).not.toEqual([]);
+    return { docker, ottla };
+  }
+  expect(ottla.view, said).toEqual(docker.view);
+  const unset = (text: string, pattern: RegExp) => [...new Set(text.match(pattern))].sort();
+  const ofOttla = unset(ottla.messages, /(?<=variable )\w+(?= is not set)/g);
+  const ofDocker = unset(docker.messages, /\w+(?=\\" variable is not set)/g);
+  // Docker reads .env a second time, with the values of the first, and may then warn of variables that change nothing.
+  const isOfSecondReading = (name: string): boolean =>
+    !ofOttla.includes(name) && `${project.files['.env']} ${project.files['more.env']}`.includes(name);
+  expect(ofOttla, said).toEqual(ofDocker.filter((name) => !isOfSecondReading(name)));
+  if (ofDocker.length === 0) expect(warnings.length > 0, said).toBe(docker.messages !== '');
+  return { docker, ottla };
+}
+
+const KAFKA = 'services:\n  kafka:\n    image: apache/kafka\n';
+const USES_A = `${KAFKA}    environment: { A: "\${A-none}" }\n`;
+const one = (text: string | Buffer, others: Project['files'] = {}): Project => ({
+  files: { 'compose.yaml': text, ...others },
+});
+const overridden = (base: string, overlay: string): Project =>
+  one(KAFKA + base, { 'compose.override.yaml': `services:\n  kafka:\n${overlay}` });
+
+const ACCEPTED: Record<string, Project> = {
+  'UTF-16': one(Buffer.from(`\ufeff${USES_A}`.replaceAll('\n', '\r\n'), 'utf16le')),
+  'paths and quotes in .env': one(`${KAFKA}    env_file: .env\n`, {
+    '.env': `\ufeffA="C:\\Users\\me\\certs"\nB='it\\'s'\nC=#abc\nD="pa\\ss"\nE=pa$word\nF="a" G=b`,
+  }),
+  'a folder called .env': one(USES_A, { '.env/pyvenv.cfg': '' }),
+  'the .env of the working folder, then that of the project': {
+    ...one(`${USES_A}    hostname: $B\n`, { '.env': 'A=up\nB=up', 'sub/.env': 'A=here' }),
+    cwd: 'sub',
+  },
+  'COMPOSE_FILE in --env-file': {
+    files: { 'x/a.yml': USES_A, 'x/.env': 'A=x', 'my.env': 'COMPOSE_FILE=x/a.yml' },
+    envFiles: ['my.env'],
+  },
+  'COMPOSE_FILE in .env': { files: { 'x/a.yml': USES_A, 'x/.env': 'A=x', '.env': 'COMPOSE_FILE=x/a.yml' } },
+  COMPOSE_ENV_FILES: { ...one(USES_A, { '.env': 'A=1', a: 'A=2', b: 'A=3$A' }), env: { COMPOSE_ENV_FILES: 'a,b' } },
+  COMPOSE_DISABLE_ENV_FILE: { ...one(USES_A, { '.env': 'A=1' }), env: { COMPOSE_DISABLE_ENV_FILE: 'true' } },
+  'two default files': { files: { 'docker-compose.yaml': KAFKA, 'docker-compose.yml': USES_A } },
+  'a switch of YAML 1.1': one(`${KAFKA}    volumes: [{ type: bind, source: a, target: /a, read_only: yes }]\n`),
+  'an obsolete version': one(`version: "3.8"\n${KAFKA}`),
+  'quotes and brackets that close below their key': one(
+    `${KAFKA}    command: "a\n    b\n"\n    entrypoint: [\n  'x]', # ]\n{}\n]\n`.replace('{}', '"y"'),
+  ),
+  'an anchor that is set twice': one(
+    `x-a: &a 1\nx-b: &b { B: *a }\nx-c: &a 2\n${KAFKA}    environment: { <<: *b, C: *a }\n`,
+  ),
+  'a service that extends an included one': one('include: [a/b.yml]\nservices: { two: { extends: kafka } }', {
+    'a/b.yml': `${KAFKA}    volumes: [./x:/x]\n`,
+  }),
+  'links and a shared network': one(
+    `${KAFKA}  a: { image: a, links: ["kafka:k"] }\n  b: { image: b, network_mode: "service:a", scale: "0" }\n`,
+  ),
+  'a missing env_file of an inactive service': one(`${KAFKA}    env_file: no.env\n    profiles: [p]\n`),
+  'empty values in an override file': overridden('    ports: [1]\n    command: a\n', '    ports:\n    command:\n'),
+  'a service that is reset': one(`${KAFKA}  b: { image: b }\n---\nservices: { b: !reset null }\n`),
+};
+
+const REFUSED: Record<string, Project> = Object.fromEntries(
+  [
+    ...['environment: [{ A: b }]', 'environment: { A: [1] }', 'environment: A=b', 'environment: ["A = b"]'],
+    ...['environment:', 'environment: { 1: a }', 'ports: "1:1"', 'ports: [{ published: 1 }]', 'command: [sleep, 1]'],
+    ...[
+      'volumes: [{ source: ./a, target: /a }]',
+      'networks: [other]',
+      'secrets: [s]',
+      'configs: [c]',
+      'depends_on: [kafka]',
+    ],
+    ...[
+      'depends_on: { kafka: {} }',
+      'env_file: [{ path: .env, format: ini }]',
+      'env_file: .',
+      'scale: -1',
+      'extends: b',
+    ],
+    ...['network_mode: host\n    networks: [default]', 'x-me: &k { a: *k }', 'x: 1\n---\n', '<<: {}\n    <<: {}'],
+  ].map((line) => [line, one(`${KAFKA}    ${line}\n`, { '.env': '' })]),
+);
+
+describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
+  test.each(Object.entries(ACCEPTED))('accepts %s', async (_, project) => {
+    const { docker } = await expectSame(project);
+    expect(docker.view, docker.messages).toBeDefined();
+  });
+
+  test.each(Object.entries(REFUSED))('refuses %j', async (_, project) => {
+    expect((await expectSame(project)).docker.view).toBeUndefined();
+  });
+
+  test.each(SEEDS)('seed %d', async (seed) => {
+    const project = generatedProject(seed);
+    const { docker } = await expectSame(project);
+    if (docker.view === undefined || seed % 4 !== 0) return;
+    // The output of `ottla compose config` means the same to Docker as the files.
+    const { named = [], envFiles = [], profiles = [], env } = project;
+    const cwd = join(root, 'Shop');
+    const options = [...envFiles.map((path) => `--env-file=${path}`), ...profiles.map((name) => `--profile=${name}`)];
+    const argv = [...options, ...named.map((path) => `--file=${path}`), 'config'];
+    writeFileSync(
+      join(cwd, 'all.yml'),
+      (await runCaptured(command, argv, { cwd, env: { ...process.env, ...env } })).stdout,
+    );
+    const again = await askDocker([...options, '-f', 'all.yml'], cwd, env);
+    expect(again.view, again.messages).toEqual(docker.view);
+  });
+});

@@ -1,0 +1,21 @@
+/**
+ * Goal: the account of a group's records also agrees with the oracle's model in a cluster whose leaders and coordinator move.
+ * OTTLA_ACCOUNT_SEEDS=FIRST,COUNT chooses other seeds.
+ */
+import { afterAll, beforeAll, test } from 'vitest';
+import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
+import { CONFIG, checkHistory } from '../../../../admin/inspect/consumption/oracle.ts';
+import { seedsOf } from '../../../../support/seeds.ts';
+
+let kafka: RunningCluster;
+beforeAll(async () => {
+  kafka = await startCluster({ brokers: 2, config: { ...CONFIG, 'default.replication.factor': 2 } });
+});
+afterAll(() => kafka.close());
+
+test.each(seedsOf(0, 3, 'OTTLA_ACCOUNT_SEEDS'))('history %i', async (seed) => {
+  await checkHistory(
+    { kafka, isCluster: true, forget: async (groupId) => void (await kafka.moveCoordinator(groupId)) },
+    seed,
+  );
+});

@@ -1,0 +1,175 @@
+/** Goal: `start`, `stop`, `restart` and `status` work alike for every kind, never guess in silence, and their advice can be pasted. */
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { ottla } from '../../../../../support/ottla.ts';
+import { freePort, serve } from '../../../../../support/processes.ts';
+import { answerPrompts } from '../../../../../support/prompts.ts';
+import { TypingIo } from '../../../../../support/tool-io.ts';
+import { User } from './harness.ts';
+
+const user = new User();
+beforeEach(() => {
+  user.env = { ...user.env, XDG_CONFIG_HOME: user.path('config'), APPDATA: user.path('config') };
+});
+
+answerPrompts(({ choices }: { choices: readonly string[] }) => choices[0]);
+
+const run = (line: string) => user.spawn(line.split(' '));
+
+async function succeeds(line: string) {
+  const result = await run(line);
+  expect(result.code, `${line}: ${result.stderr}`).toBe(0);
+  return result;
+}
+
+const jsonOf = async (line: string) => JSON.parse((await succeeds(`${line} --json`)).stdout);
+const states = async (): Promise<string[]> => (await user.rows()).map(({ name, state }) => `${name} ${state}`);
+
+/** Runs the commands at the end of a message. */
+async function follow(advice: string): Promise<void> {
+  const [, lines = ''] = /: (ottla [^:]+)\n$/.exec(advice) ?? [];
+  expect(lines, advice).not.toBe('');
+  for (const line of lines.split(' && ')) await succeeds(line.replace('ottla ', ''));
+}
+
+test('the default broker comes back with its options and variables, and new options add to them', async () => {
+  const { env } = user;
+  user.env = { ...env, KAFKA_LOG_RETENTION_MS: '123456789' };
+  const first = await jsonOf('start -d --port 0 --override num.partitions=6');
+  user.env = env;
+  expect(first).toMatchObject({ event: 'ready', name: 'default', state: 'running', wasRunning: false });
+  expect((await succeeds('start')).stdout).toContain('Already running: broker "default"');
+  await succeeds('stop');
+  expect(await user.run('status')).toMatchObject({ code: 3, stdout: expect.stringMatching(/State: +stopped/) });
+  await succeeds('start --override log.segment.bytes=2000000');
+  const again = await jsonOf('restart');
+  expect(again.bootstrapServers).toBe(first.bootstrapServers);
+  expect(await jsonOf('topics create orders')).toMatchObject([{ partitions: 6 }]);
+  const { stdout } = await user.run('configs', '--describe', '--all', '--topic', 'orders');
+  expect(stdout).toMatch(/ retention.ms=123456789 .* segment.bytes=2000000 /s);
+  expect((await user.run('start', 'defualt')).stderr).toContain('Did you mean default?');
+  expect((await user.run('start', 'shop')).stderr).toContain('ottla serve -d --name shop');
+});
+
+test('clusters and compose projects start, restart and stop by their names', async () => {
+  mkdirSync(user.path('shop'));
+  const services = `services: {kafka: {image: apache/kafka, ports: ["${await freePort()}:9092"]}}`;
+  writeFileSync(user.path('shop', 'compose.yaml'), services);
+  await succeeds('compose -f shop/compose.yaml up --no-start');
+  await succeeds('cluster up -n 1 -d --name lab --port 0 --override num.partitions=4');
+  expect(await jsonOf('start shop')).toMatchObject({ kind: 'compose', nodes: [{ name: 'kafka', state: 'running' }] });
+  const before = await jsonOf('status lab');
+  expect(before).toMatchObject({ kind: 'cluster', dataDirs: [user.path('ottla', 'clusters', 'lab')] });
+  expect((await jsonOf('restart lab')).nodes[0].pid).not.toBe(before.nodes[0].pid);
+  expect(await jsonOf('topics create orders --profile lab')).toMatchObject([{ partitions: 4 }]);
+  for (const line of ['serve -d --name lab', 'cluster up -d --name shop', 'cluster up -d --name LAB'])
+    expect((await user.run(...line.split(' '))).stderr).toContain('already exists');
+  expect((await user.run('start', 'lab', '--tls')).stderr).toContain('stop it first: ottla cluster stop --name lab');
+  await succeeds('stop --all');
+  expect(await states()).toEqual(['lab stopped', 'shop stopped']);
+  await succeeds('cluster down -v --name lab');
+  expect([await states(), existsSync(before.dataDirs[0])]).toEqual([['shop stopped'], false]);
+});
+
+test('a restart that would lose data or fail leaves the broker running', async () => {
+  const { pid, bootstrapServers } = await user.detach('--name', 'tmp', '--ephemeral', '--port', '0', '--topic', 'kept');
+  writeFileSync(user.path('server.properties'), 'num.partitions=2');
+  const shop = await user.detach('--name', 'shop', '--port', '0', '--config', 'server.properties');
+  rmSync(user.path('server.properties'));
+  expect(await run('restart tmp')).toMatchObject({ code: 1, stderr: expect.stringMatching(/deletes its data.*--yes/) });
+  expect(await run('restart shop')).toMatchObject({ code: 1, stderr: expect.stringContaining('server.properties') });
+  expect((await user.rows()).map((row) => row.pid)).toEqual([shop.pid, pid]);
+  expect(await jsonOf('restart tmp --yes')).toMatchObject({ bootstrapServers });
+  expect((await succeeds('topics --profile tmp')).stdout).toContain('kept');
+  await succeeds('stop tmp');
+  expect(await states()).toEqual(['shop running']);
+});
+
+test('a line without a name says which instance it means, and never deletes one beside the selected one', async () => {
+  await Promise.all(['', ' --name lab'].map((name) => succeeds(`cluster up -n 1 -d --port 0${name}`)));
+  await succeeds('profile use lab');
+  for (const line of ['cluster purge --yes', 'cluster down -v']) {
+    const refusal = expect.stringMatching(/"lab" is selected .* --name lab/);
+    expect(await user.run(...line.split(' ')), line).toMatchObject({ code: 1, stderr: refusal });
+  }
+  const { name, clusterId } = await jsonOf('status');
+  expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);
+  await succeeds('stop lab');
+  for (const line of ['stop', 'cluster restart 1']) expect((await succeeds(line)).stderr).toMatch(/^Using "cluster"/);
+  expect(await states()).toEqual(['cluster running', 'lab stopped']);
+  await succeeds('profile add staging -b localhost:1');
+  await succeeds('profile use staging');
+  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using "cluster"/);
+  expect(await states()).toEqual(['cluster stopped', 'lab stopped']);
+});
+
+test('Enter at the prompt takes the selected instance', async () => {
+  for (const name of ['blog', 'shop']) await user.detach('--name', name, '--port', '0');
+  await user.run('profile', 'use', 'shop');
+  expect((await ottla('stop', { io: new TypingIo(), env: user.env })).code).toBe(0);
+  expect(await states()).toEqual(['blog running', 'shop stopped']);
+});
+
+test.each([
+  ['broker', 'serve -d --name shop'],
+  ['cluster', 'cluster up -d -n 1 --name shop'],
+])('a %s follows its moved directory, and --port 0 leaves a port that another one has taken', async (_, start) => {
+  const first = await jsonOf(`${start} --port 0 --data-dir old/kafka`);
+  await succeeds('topics create orders');
+  await succeeds('stop shop');
+  renameSync(user.path('old'), user.path('new'));
+  await succeeds(`serve -d --name other --port ${first.bootstrapServers.split(':')[1]}`);
+  await succeeds(`${start} --port 0 --data-dir new/kafka`);
+  expect(await states()).toEqual(['other running', 'shop running']);
+  await succeeds('restart shop');
+  expect(await jsonOf('topics --profile shop')).toMatchObject([{ topic: 'orders' }]);
+});
+
+test('the advice for going from one broker to three, and back, works when it is pasted', async () => {
+  const { bootstrapServers } = await jsonOf('start --port 0');
+  await succeeds('topics create orders');
+  const { stderr } = await run('topics create r3 -r 3');
+  expect(stderr).toContain('The topics of broker "default" stay there');
+  expect((await run('cluster add-broker')).stderr.split('instead: ')[1]).toBe(stderr.split('instead: ')[1]);
+  // Other tests may use the usual ports.
+  await follow(stderr.replace(/\n$/, ' --port 0\n'));
+  await succeeds('topics create r3 -r 3');
+  await follow((await run('cluster up -d --brokers 1 --name cluster-3')).stderr);
+  expect((await succeeds('topics')).stdout).toContain('orders');
+
+  await succeeds('stop');
+  const taken = await succeeds(`serve -d --name other --port ${bootstrapServers.split(':')[1]}`);
+  const empty = await succeeds('topics');
+  expect(empty.stderr, taken.stderr).toContain('in the stopped broker "default"');
+  await follow(empty.stderr);
+  expect((await succeeds('topics')).stdout).toContain('orders');
+});
+
+test('a restart warns when the user of client.properties was deleted', async () => {
+  await succeeds('start --port 0 --user alice:secret');
+  await succeeds('users delete alice --yes --profile default');
+  expect((await succeeds('restart')).stderr).toContain('client.properties no longer works: alice');
+});
+
+test('a cluster that is started in a new directory keeps its users, and forgets a rejected override', async () => {
+  const [first, second] = ['first', 'second'].map((name) => join(user.env.XDG_DATA_HOME ?? '', name));
+  await succeeds(`start lab --brokers 1 --port 0 --user alice:secret --data-dir ${first}`);
+  await succeeds('stop lab');
+  expect((await user.run('start', 'lab', '--override', 'num.partitions=x')).code).toBe(1);
+  expect(await states()).toEqual(['lab stopped']);
+  rmSync(first ?? '', { recursive: true });
+  await succeeds(`start lab --data-dir ${second}`);
+  expect((await succeeds('users --profile lab')).stdout).toContain('alice');
+});
+
+test('start repeats the options of a directory, and a plain serve says which ones it drops', async () => {
+  const line = ['--port', '0', '--data-dir', user.path('data')];
+  for (const more of [['--override', 'log.retention.ms=-1'], []]) {
+    expect((await user.run('start', ...line, ...more)).code).toBe(0);
+    await succeeds('stop');
+  }
+  const broker = await serve([], { env: user.env, dataDir: user.path('data') });
+  await broker.stop();
+  expect(broker.process.stderr).toContain('--override (it had log.retention.ms=-1)');
+});

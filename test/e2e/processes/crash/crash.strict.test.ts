@@ -1,0 +1,33 @@
+/**
+ * Goal: a broker comes back with all acknowledged data, even if it dies in the middle of any change of a file, or its disk
+ * fails. This is a short run of `npm run crash`, which can go on for hours.
+ */
+import { afterAll, expect, test } from 'vitest';
+import { createTempDir, removeTempDir } from '../../../support/processes.ts';
+import { runCrashes } from '../../crash/run.ts';
+
+const RUN_MS = 25_000;
+/** A slow machine needs longer for as many records as the test is worth. */
+const MAX_RUN_MS = 80_000;
+const MIN_RECORDS = 100;
+
+const folder = createTempDir();
+let isDone = false;
+// After a failure, the folder is needed to find the cause.
+afterAll(() => isDone && removeTempDir(folder));
+
+test('acknowledged data survives crashes during file changes, and disk errors', async () => {
+  const startMs = performance.now();
+  const { totals, failed } = await runCrashes({
+    seed: 1,
+    folder,
+    goesOn: ({ acknowledgedRecords }) =>
+      performance.now() < startMs + (acknowledgedRecords > MIN_RECORDS ? RUN_MS : MAX_RUN_MS),
+  });
+  expect(failed, folder).toBeUndefined();
+  expect(totals.checks).toBeGreaterThan(3);
+  expect(totals.acknowledgedRecords).toBeGreaterThan(MIN_RECORDS);
+  // The faulty disk was really loaded: it hit several kinds of calls.
+  expect(totals.hits.size).toBeGreaterThan(2);
+  isDone = true;
+});

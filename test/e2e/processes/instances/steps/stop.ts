@@ -1,0 +1,115 @@
+/** The steps that stop, suspend or remove nodes. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
+import { removeTempDir } from '../../../../support/processes.ts';
+import { IS_WINDOWS } from '../../../../support/system.ts';
+import { isLive, isMissing, type ModelInstance } from '../model.ts';
+import type { Run, Step } from '../run.ts';
+import { expectFailure, expectStopped, expectSuccess, runAction, untilEnded } from './commands.ts';
+
+export const stop: Step = async (run, instance) => {
+  if (instance.pids?.length === 0) return false;
+  expectSuccess(await runAction(run, instance, 'stop'));
+  await expectStopped(instance);
+  return true;
+};
+
+export const stopAll: Step = async ({ model, machine }, instance) => {
+  if (!isLive(instance)) return false;
+  expectSuccess(await machine.run([['ottla', 'stop', '--all']]));
+  for (const each of model.live) await expectStopped(each);
+  return true;
+};
+
+/** `ottla stop` means the only running instance, and names it unless it is the selected or the only one. */
+export const stopWithoutName: Step = async ({ model, machine }, instance) => {
+  if (!isLive(instance) || model.live.length > 1) return false;
+  const result = await machine.run([['ottla', 'stop']]);
+  expectSuccess(result);
+  if (model.all.length > 1 && model.selected !== instance) expect(result.stderr).toContain(instance.name);
+  await expectStopped(instance);
+  return true;
+};
+
+export const kill: Step = async (_, instance) => {
+  if (!isLive(instance)) return false;
+  for (const pid of instance.pids ?? []) process.kill(pid, 'SIGKILL');
+  await expectStopped(instance);
+  return true;
+};
+
+async function pidOfBroker({ machine }: Run, { name }: ModelInstance, id: number): Promise<number> {
+  return (await machine.nodes(['status', name])).find((node) => node.id === id)?.pid ?? expect.unreachable();
+}
+
+export const killFirstBroker: Step = async (run, instance) => {
+  if (instance.state !== 'running' || instance.setup.brokerCount === 1) return false;
+  const pid = await pidOfBroker(run, instance, 1);
+  process.kill(pid, 'SIGKILL');
+  await untilEnded([pid]);
+  instance.pids = instance.pids?.filter((other) => other !== pid);
+  instance.state = 'degraded';
+  return true;
+};
+
+function filesBelow(directory: string): string[] {
+  const entries = existsSync(directory) ? readdirSync(directory, { recursive: true, withFileTypes: true }) : [];
+  return entries.filter((entry) => !entry.isDirectory()).map(({ name }) => name);
+}
+
+/** The processes, the entry and ottla's files go, and the user's file stays. */
+export const purge: Step = async (run, instance) => {
+  const { model, machine } = run;
+  const { name, setup, directory } = instance;
+  const hasNotes = !isMissing(instance) && run.chooseValue({ 'with notes': true, 'without notes': false });
+  const notes = join(directory, 'backup-1', 'notes.txt');
+  if (hasNotes) {
+    mkdirSync(dirname(notes));
+    writeFileSync(notes, 'mine');
+  }
+  const env = run.chooseValue({ 'free disk': {}, 'full disk': machine.fullDisk });
+  const result = await runAction(run, instance, 'purge', env);
+  if (result.bypassed === undefined) expectSuccess(result);
+  else {
+    expectFailure(result, result.bypassed.name);
+    if (!isMissing(instance)) expect(filesBelow(directory)).toContain('partition.metadata');
+    expectSuccess(await machine.run([['ottla', 'purge', name, '--yes']], { env }));
+  }
+  await expectStopped(instance);
+  expect(filesBelow(directory), 'the remaining files').toEqual(hasNotes ? ['notes.txt'] : []);
+  if (hasNotes) expect(readFileSync(notes, 'utf8')).toBe('mine');
+  model.instances.delete(setup);
+  for (const path of [directory, `${machine.diskOf(setup.label)}-away`]) removeTempDir(path);
+  if (model.selected === instance) {
+    expectSuccess(await machine.call(['profile', 'use', '--none']));
+    model.selected = undefined;
+  }
+  return true;
+};
+
+/** Suspends nodes behind ottla's back, like `kill -STOP`. */
+export const suspend: Step = async (run, instance) => {
+  const { machine } = run;
+  const { name, setup, state, project, pids = [] } = instance;
+  if (state !== 'running' || IS_WINDOWS) return false;
+  const paused = run.chooseValue({
+    'all nodes': pids,
+    'last broker': [await pidOfBroker(run, instance, setup.brokerCount)],
+  });
+  for (const pid of paused) process.kill(pid, 'SIGSTOP');
+  const pausedIn = async (...words: string[]): Promise<unknown[]> => {
+    const nodes = await machine.nodes(words, { cwd: project });
+    return nodes.flatMap((node) => (node.state === 'paused' ? node.pid : [])).sort();
+  };
+  await expect.poll(() => pausedIn('status', name), { message: 'the paused nodes' }).toEqual(paused);
+  if (setup.family === 'cluster') expect(await pausedIn('cluster', 'status', '--name', name)).toEqual(paused);
+  if (setup.family === 'compose') expect(await pausedIn('compose', 'ps')).toEqual(paused);
+  expect((await machine.ps()).find((row) => row.name === name)).toMatchObject({
+    paused: paused.length,
+    state: paused.length === pids.length ? 'paused' : 'running',
+  });
+  for (const words of [['ps'], ['status', name]]) expect((await machine.call(words)).stdout).toContain('paused');
+  const resume: Step = async () => paused.every((pid) => process.kill(pid, 'SIGCONT'));
+  return run.chooseValue({ resume, stop, purge })(run, instance);
+};

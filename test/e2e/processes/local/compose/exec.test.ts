@@ -1,0 +1,148 @@
+/** Goal: the lines that tutorials run in a container work in `ottla compose exec`, and in its shell. */
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { usesZooKeeper } from '../../../../../src/cli/ottla/compose/exec-addresses.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  HAS_TERMINALS,
+  ottla,
+  removeTempDir,
+  repository,
+} from '../../../../support/processes.ts';
+import { until } from '../../../../support/wait.ts';
+
+const base = createTempDir();
+const cwd = join(base, "it's here");
+const PROJECT = ['compose', '-f', 'stack.yaml', '-p', 'shop', '--data-dir', 'data'];
+const compose = (line: string, input = '') => ottla('ottla', [...PROJECT, ...line.split(' ')], { cwd, input });
+
+beforeAll(async () => {
+  const [port, registryPort] = [await freePort(), await freePort()];
+  const environment = {
+    KAFKA_BROKER_ID: 1,
+    KAFKA_LISTENERS: `IN://:9092,OUT://:${port}`,
+    KAFKA_ADVERTISED_LISTENERS: `IN://broker:9092,OUT://localhost:${port}`,
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'IN:PLAINTEXT,OUT:PLAINTEXT',
+    KAFKA_INTER_BROKER_LISTENER_NAME: 'IN',
+    KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
+    KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: 0,
+  };
+  const services = {
+    zookeeper: { image: 'confluentinc/cp-zookeeper' },
+    broker: { image: 'confluentinc/cp-kafka:7.4.1', ports: [`${port}:${port}`], environment },
+    registry: {
+      image: 'confluentinc/cp-schema-registry',
+      ports: [`${registryPort}:8081`],
+      hostname: 'schemas',
+      volumes: ['./:/etc/tutorial'],
+    },
+  };
+  mkdirSync(cwd);
+  writeFileSync(join(cwd, 'topics.json'), JSON.stringify({ version: 1, topics: [{ topic: 'first' }] }));
+  writeFileSync(join(cwd, 'int.avsc'), '"int"');
+  writeFileSync(join(cwd, 'stack.yaml'), JSON.stringify({ services }));
+  expect(await compose('up -d')).toMatchObject({ code: 0 });
+  expect(
+    await compose('exec broker kafka-topics --bootstrap-server PLAINTEXT://:9092 --create --topic first'),
+  ).toMatchObject({ code: 0 });
+});
+afterAll(async () => {
+  await compose('down -v');
+  removeTempDir(base);
+});
+
+/** Types lines into a shell, and returns the screen when it has ended. */
+async function typeInShell(args: string, lines: readonly string[], variables = '') {
+  const line = `exec env ${variables} ${process.execPath} ${repository}/bin/ottla ${PROJECT.join(' ')} exec ${args}`;
+  const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { cwd, env: { TERM: 'dumb' } });
+  const [, root = ''] = await terminal.untilPrinted(/not a container.*directory (\S+)\.\r.*\[your machine, as \w+\]/s);
+  terminal.child.stdin.write(`${lines.join(' && ')}; exit\n`);
+  return { ...(await until('the shell ends', () => terminal.exit)), screen: terminal.stdout, root };
+}
+
+test.skipIf(!HAS_TERMINALS)("the steps of a tutorial work in the shell, which keeps the user's files", async () => {
+  const { code, screen, root } = await typeInShell('-it broker /bin/sh', [
+    'cd opt/kafka/bin',
+    './kafka-topics.sh --create --zookeeper zookeeper:2181 --topic second',
+    'cd /opt/kafka',
+    'echo acks=1 >> config/producer.properties',
+    'seq 41 42 > numbers',
+    'bin/kafka-console-producer.sh --broker-list localhost:9092 --topic second --producer.config config/producer.properties < numbers',
+    '/opt/kafka/bin/kafka-get-offsets.sh --bootstrap-server broker:9092 | cat',
+    '! kafka-server-stop.sh',
+    'exit 7',
+  ]);
+  expect([code, screen]).toEqual([7, expect.stringMatching(/second:0:2.*no container.*Your files stay in/s)]);
+  const kept = ['opt', 'opt/kafka', 'opt/kafka/config', 'opt/kafka/config/producer.properties', 'opt/kafka/numbers'];
+  expect(readdirSync(root, { recursive: true }).sort()).toEqual(kept);
+  removeTempDir(root);
+});
+
+test.skipIf(!HAS_TERMINALS)('without bash it is sh, which starts in --workdir and leaves nothing', async () => {
+  symlinkSync('/bin/sh', join(base, 'sh'));
+  const list = './kafka-topics.sh --bootstrap-server :9092 --list';
+  const { code, screen, root } = await typeInShell('--workdir /opt/kafka/bin/ broker bash', [list], `PATH=${base}`);
+  expect([code, screen]).toEqual([0, expect.stringContaining('first')]);
+  expect(() => readdirSync(root)).toThrow('ENOENT');
+});
+
+test('a piped script does not run on this machine, and the suggested command works', async () => {
+  const { code, stdout, stderr } = await compose('exec -T registry bash', 'echo ran\n');
+  expect([code, stdout]).toEqual([1, '']);
+  const [, suggested = ''] = /ottla compose (exec .*broker:9092.*)/.exec(stderr) ?? [];
+  expect((await compose(suggested)).stdout).toContain('first\n');
+});
+
+test.each([
+  [
+    'broker kafka-reassign-partitions --zookeeper zookeeper:2181 --generate --broker-list 1 --topics-to-move-json-file topics.json',
+    'Proposed',
+  ],
+  ['zookeeper zookeeper-shell localhost:2181 ls /brokers/topics', 'first'],
+  [
+    'broker kafka-topics --zookeeper=zookeeper:2181 --alter --topic first --config retention.ms=9000000',
+    'Updated config',
+  ],
+  ['broker kafka-run-class kafka.tools.GetOffsetShell --broker-list localhost:9092 --topic first', 'first:0:'],
+  ['broker kafka-run-class kafka.admin.TopicCommand --zookeeper zookeeper:2181 --list', 'first'],
+  [
+    'broker kafka-producer-perf-test --topic first --num-records 1 --record-size 1 --throughput -1 --producer-props bootstrap.servers=broker:9092',
+    '1 records sent',
+  ],
+])('%s', async (line, stdout) => {
+  expect(await compose(`exec ${line}`)).toMatchObject({ code: 0, stdout: expect.stringContaining(stdout) });
+});
+
+test("--authorizer-properties names the project's ZooKeeper", () => {
+  expect(usesZooKeeper('kafka-acls', ['--authorizer-properties', 'zookeeper.connect=zookeeper'])).toBe(true);
+});
+
+test('the schema tools find the registry by its name, as localhost, and without a URL', async () => {
+  const options = '--bootstrap-server broker:9092 --topic notes';
+  for (const host of ['schemas', 'localhost']) {
+    const properties = `--property value.schema.file=/etc/tutorial/int.avsc --property schema.registry.url=http://${host}:8081`;
+    expect(await compose(`exec registry kafka-avro-console-producer ${options} ${properties}`, '7\n')).toMatchObject({
+      code: 0,
+    });
+  }
+  const consumed = await compose(
+    `exec registry kafka-avro-console-consumer ${options} --from-beginning --max-messages 2`,
+  );
+  expect(consumed).toMatchObject({ code: 0, stdout: '7\n7\n' });
+});
+
+test.each([
+  ['seq 3 | PRODUCE && echo done', 1],
+  ['PRODUCE < /data/lines', 1],
+  ["PRODUCE --property 'key.separator=<'", 0],
+])('the input in the script "%s" is not dropped in silence', async (script, code) => {
+  const line = script.replace('PRODUCE', 'kafka-console-producer --bootstrap-server :9092 --topic first');
+  const { stderr, ...result } = await ottla('ottla', [...PROJECT, 'exec', 'broker', 'bash', '-c', line], {
+    cwd,
+    input: '',
+  });
+  expect([result.code, stderr.includes('| ottla compose exec -T broker')]).toEqual([code, code === 1]);
+});

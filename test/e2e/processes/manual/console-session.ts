@@ -1,0 +1,115 @@
+/**
+ * Runs the `console` blocks of a page on a terminal, and compares their output with the page. Only the ports differ: a command
+ * that starts brokers gets `--port 0`, a file of the page gets free ports, and later lines use those.
+ */
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { expect, onTestFinished } from 'vitest';
+import { codeBlocks } from '../../../support/pages.ts';
+import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
+import { untilSettled } from '../../../support/settled.ts';
+
+interface Step {
+  readonly command: string;
+  readonly shown: readonly string[];
+}
+
+/** The page's ports, and the real ones. */
+type Ports = Map<string, string>;
+
+/** A port of the host. In `"9092:9092"`, the second is the container's. */
+const PAGE_PORT = /\b2?909\d\b(?!")/g;
+const STARTS_BROKERS = /^ottla start$|--detach/;
+/** Replicas take a moment to catch up, and a lag shows its age from one second on. These commands only read, so they are repeated. */
+const CHANGES_WITH_TIME = / describe |^ottla doctor$/;
+const PATIENT = { timeout: 60_000, interval: 100 };
+
+export function stepsOf(page: string): Step[] {
+  return codeBlocks(page, 'console')
+    .flatMap((block) => block.trimEnd().split(/\n(?=\$ )/))
+    .map((text) => {
+      const [first = '', ...shown] = text.split('\n');
+      return { command: first.replace(/^\$ /, ''), shown };
+    });
+}
+
+const plain = (line: string): string =>
+  line
+    .replaceAll(/\d\d:\d\d:\d\d\.\d{3}/g, 'TIME')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+
+/** Returns the shown lines that the output lacks. The output may have further lines, and `…` matches any text. */
+export function missingLines(shown: readonly string[], output: string): string[] {
+  // A progress line is overwritten when the cursor returns to column 1.
+  let lines = stripVTControlCharacters(output.replaceAll('\x1b[1G', '\r'))
+    .split(/[\r\n]/)
+    .map(plain);
+  return shown.filter((line) => {
+    const escaped = plain(line).replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+    const at = lines.findIndex((printed) => new RegExp(`^${escaped.replaceAll('…', '.*')}$`).test(printed));
+    lines = lines.slice(at + 1);
+    return at < 0;
+  });
+}
+
+const portsIn = (text: string): string[] => [...new Set(text.match(/(?<=:)\d{4,5}\b/g))];
+
+function withPorts(text: string, ports: Ports): string {
+  return text.replaceAll(PAGE_PORT, (port) => ports.get(port) ?? expect.unreachable(`no broker has the port ${port}`));
+}
+
+/** A project with ottla and kafkajs, and with each file whose block begins with its name in a comment. */
+async function writeProject(page: string, directory: string, ports: Ports): Promise<void> {
+  mkdirSync(join(directory, 'node_modules'));
+  symlinkSync(repository, join(directory, 'node_modules/ottla'));
+  symlinkSync(join(repository, 'node_modules/kafkajs'), join(directory, 'node_modules/kafkajs'));
+  for (const text of ['js', 'yaml', 'properties'].flatMap((language) => codeBlocks(page, language))) {
+    const name = /^(?:#|\/\/) (\S+)\n/.exec(text)?.[1];
+    if (name === undefined) continue;
+    for (const port of new Set(text.match(PAGE_PORT))) ports.set(port, String(await freePort()));
+    writeFileSync(join(directory, name), withPorts(text, ports));
+  }
+}
+
+/** A command that ends with the comment `# fails` must exit with 1, and any other with 0. */
+export async function playPage(page: string): Promise<void> {
+  const directory = createTempDir();
+  const inherited = Object.keys(process.env).filter((name) => /^(?:OTTLA|KAFKA|COMPOSE)_/.test(name));
+  const env = {
+    ...Object.fromEntries(inherited.map((name) => [name, undefined])),
+    PATH: `${join(repository, 'bin')}${delimiter}${process.env['PATH']}`,
+    SHELL: '/bin/sh',
+    // Tools find the running brokers and the profiles here, so they see only those of this test.
+    TMPDIR: directory,
+    XDG_DATA_HOME: directory,
+    XDG_CONFIG_HOME: join(directory, 'config'),
+  };
+  const options = { cwd: directory, env };
+  const ports: Ports = new Map();
+  onTestFinished(async () => {
+    await ottla('ottla', ['stop', '--all'], options);
+    removeTempDir(directory);
+  });
+  await writeProject(page, directory, ports);
+
+  async function problemsOf({ command, shown }: Step): Promise<string[]> {
+    const isStart = STARTS_BROKERS.test(command);
+    const line = isStart ? `${command} --port 0` : withPorts(command, ports);
+    const { stdout, code } = await run('script', ['-qec', `stty cols 200 rows 50; ${line}`, '/dev/null'], options);
+    expect(code, `${line}\n${stdout}`).toBe(command.endsWith('# fails') ? 1 : 0);
+    if (isStart)
+      for (const [at, port] of portsIn(shown.join('\n')).entries()) ports.set(port, portsIn(stdout)[at] ?? '');
+    const expected = shown.map((text) => withPorts(text, ports));
+    return missingLines(expected, stdout).map((text) => `"${command}" does not print "${text}", but:\n${stdout}`);
+  }
+
+  for (const step of stepsOf(page)) {
+    if (CHANGES_WITH_TIME.test(step.command)) await expect.poll(() => problemsOf(step), PATIENT).toEqual([]);
+    else expect(await problemsOf(step)).toEqual([]);
+    // A reader types the next command long after all brokers know a new topic.
+    if (step.command.includes('--replica-assignment'))
+      await untilSettled(Array.from(ports.values(), (port) => `localhost:${port}`).join(','));
+  }
+}

@@ -1,0 +1,26 @@
+/** Goal: the README's first steps work in one terminal, and its picture is their output. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { expect, test } from 'vitest';
+import { HAS_TERMINALS, repository } from '../../../support/processes.ts';
+import { playFirstSteps } from '../../readme/first-steps.ts';
+import { PICTURE, rowsOf, shownLines } from '../../readme/picture.ts';
+
+test.skipIf(!HAS_TERMINALS)('a broker, a topic, both console tools and a cluster', { timeout: 300_000 }, async () => {
+  const outputs = await playFirstSteps();
+  const outputOf = (start: string): string =>
+    stripVTControlCharacters([...outputs].find(([line]) => line.startsWith(start))?.[1] ?? '');
+  expect(outputOf('ottla start')).toContain('Started broker "default" on 127.0.0.1:9092');
+  expect(outputOf('kafka-console-consumer')).toMatch(/1\n2\n3\n/);
+  expect(outputOf('ottla groups')).toMatch(/workers +classic +0 +0 +orders/);
+  expect(outputOf('ottla cluster up')).toContain('3 brokers ready on localhost:9092,localhost:9093,localhost:9094');
+  // On a busy machine, the commands also say what they are waiting for, and then take that line back.
+  const lasting = shownLines(outputs).map((line) => line.split('\x1b[1G').at(-1) ?? '');
+  const printed = lasting
+    .flatMap((line) => rowsOf(stripVTControlCharacters(line)))
+    .map((row) => row.replaceAll(/<.*?>/g, ''));
+  const drawn = readFileSync(join(repository, PICTURE), 'utf8').match(/<text .*/g) ?? [];
+  const outdated = drawn.map((row) => row.replaceAll(/<.*?>/g, '')).filter((row) => !printed.includes(row));
+  expect([drawn.length > 10, outdated], 'run "npm run picture"').toEqual([true, []]);
+});

@@ -1,0 +1,148 @@
+/**
+ * Goal: only one broker can use a data folder, even if brokers run in different containers, where process ids do not help.
+ * A refused broker changes no file. A killed broker does not block the next one.
+ */
+
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  unlinkSync,
+  utimesSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, describe, expect, test } from 'vitest';
+import { nodeFileSystem } from '../../../../src/common/base/system/files/file-system.ts';
+import { BackgroundProcess, createTempDir, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
+import { IS_WINDOWS } from '../../../support/system.ts';
+import { until } from '../../../support/wait.ts';
+
+/** Runs a command like a container, with new process ids. Some machines do not allow this. */
+const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc'];
+const hasContainers = spawnSync(CONTAINER[0] ?? '', [...CONTAINER.slice(1), 'true']).status === 0;
+
+const folders: string[] = [];
+const processes: BackgroundProcess[] = [];
+afterEach(async () => {
+  await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
+  for (const folder of folders.splice(0)) removeTempDir(folder);
+});
+
+function newFolder(): string {
+  const folder = createTempDir();
+  folders.push(folder);
+  return folder;
+}
+
+function command(prefix: readonly string[], dataDir: string): [string, string[]] {
+  const serve = [join(repository, 'bin/ottla'), 'serve', '--port', '0', '--data-dir', dataDir];
+  const [program = '', ...args] = [...prefix, process.execPath, ...serve];
+  return [program, args];
+}
+
+async function start(prefix: readonly string[], dataDir: string): Promise<BackgroundProcess> {
+  const broker = new BackgroundProcess(...command(prefix, dataDir));
+  processes.push(broker);
+  await broker.untilPrinted(/ ready on /);
+  return broker;
+}
+
+/** The digests of all files below a folder. */
+function contents(folder: string): Record<string, string> {
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+  return Object.fromEntries(
+    files.flatMap((name) => {
+      const path = join(folder, name);
+      return statSync(path).isFile() ? [[name, createHash('sha1').update(readFileSync(path)).digest('hex')]] : [];
+    }),
+  );
+}
+
+describe('a data folder that is in use', () => {
+  test.each([
+    ['process', [], []],
+    ['container, seen from the machine', CONTAINER, []],
+    ['machine, seen from a container', [], CONTAINER],
+    ['container, seen from another one', CONTAINER, CONTAINER],
+  ])('by a %s is refused until that broker is killed', async (_, first, second) => {
+    if ([...first, ...second].length > 0 && !hasContainers) return;
+    const dataDir = newFolder();
+    const broker = await start(first, dataDir);
+    const refused = await run(...command(second, dataDir));
+    expect(refused.stderr).toMatch(/^ottla serve: Failed to acquire lock on file \.lock in .* \(process \d+/);
+    expect(refused.code).toBe(1);
+
+    // The system releases the lock of a killed process.
+    await broker.stop('SIGKILL');
+    await start(second, dataDir);
+  });
+
+  test('is refused even if its lock file was removed', async () => {
+    const dataDir = newFolder();
+    const broker = await start([], dataDir);
+    unlinkSync(join(dataDir, '.lock'));
+    const refused = await run(...command([], dataDir));
+    // On Windows the name of a removed file may stay while the file is open.
+    const why = /^ottla serve: Failed to acquire lock .* \(its \.lock was removed, but it still runs\)/;
+    expect(refused.stderr).toMatch(IS_WINDOWS ? /^ottla serve: .*\.lock/ : why);
+    expect(refused.code).toBe(1);
+    expect(broker.exit).toBeUndefined();
+  });
+
+  test('is not changed by a refused broker, not even its metadata log', async () => {
+    const dataDir = newFolder();
+    await (await start([], dataDir)).stop('SIGKILL');
+    const lock = nodeFileSystem.lock(join(dataDir, '.lock'));
+    const before = contents(dataDir);
+    expect((await run(...command([], dataDir))).code).toBe(1);
+    expect(contents(dataDir)).toEqual(before);
+    lock.release();
+  });
+
+  // Apache Kafka with the roles broker and controller writes to the metadata log for a moment before it takes the lock.
+  test('keeps its topics when a refused Apache Kafka has written to the metadata log', async () => {
+    const dataDir = newFolder();
+    const broker = await start([], dataDir);
+    const topics = async (running: BackgroundProcess, ...args: string[]): Promise<string> => {
+      const [, address = ''] = / ready on (\S+)/.exec(running.stdout) ?? [];
+      const { stdout, stderr } = await ottla('kafka-topics', ['--bootstrap-server', address, ...args]);
+      return stdout + stderr;
+    };
+    await topics(broker, '--create', '--topic', 'before');
+    const log = join(dataDir, '__cluster_metadata-0/00000000000000000000.log');
+    const { size } = statSync(log);
+    // Some file systems change the modification time on their own.
+    utimesSync(log, 1, 1);
+    await topics(broker, '--create', '--topic', 'meanwhile');
+    expect(broker.stderr).not.toContain('another program');
+    const descriptor = openSync(log, 'r+');
+    // Apache Kafka continues at the end that the file had when it started.
+    writeSync(descriptor, Buffer.alloc(5000, readFileSync(log).subarray(0, size)), 0, 5000, size);
+    closeSync(descriptor);
+    await topics(broker, '--create', '--topic', 'after');
+    expect(broker.stderr).toMatch(
+      /^ottla: another program has written to .*was Apache Kafka started on this directory\?/m,
+    );
+    // The broker replaces the damaged log as soon as the other program has ended.
+    await until('the metadata log was replaced', () => !existsSync(log));
+    // The broker answers only when the replacement is complete.
+    await topics(broker, '--list');
+    // An idle broker appends nothing, and its snapshot is up to date. It must notice such a write all the same.
+    const folder = join(dataDir, '__cluster_metadata-0');
+    const newLog = join(
+      folder,
+      await until('there is a new log', () => readdirSync(folder).find((name) => name.endsWith('.log'))),
+    );
+    appendFileSync(newLog, Buffer.alloc(100, 1));
+    await until('the new log is empty again', () => statSync(newLog, { throwIfNoEntry: false })?.size === 0);
+    await broker.stop('SIGKILL');
+    expect(await topics(await start([], dataDir), '--list')).toBe('after\nbefore\nmeanwhile\n');
+  });
+});

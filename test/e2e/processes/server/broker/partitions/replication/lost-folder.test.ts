@@ -1,0 +1,171 @@
+/**
+ * Goal: a broker that has lost the records of a partition does not lead it while another replica has them, whichever replica the
+ * controller would elect. It says so in its log and to the doctor. The simulation adds real kills and every order of events.
+ */
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { silentLogger } from '../../../../../../../src/common/base/logger.ts';
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from '../../../../../../../src/common/protocol/messages/19-create-topics.ts';
+import {
+  unregisterBrokerRequest,
+  unregisterBrokerResponse,
+} from '../../../../../../../src/common/protocol/messages/64-unregister-broker.ts';
+import type { BrokerServer } from '../../../../../../../src/server/broker/broker-server.ts';
+import { clusters } from '../../../../../../server/broker/cluster-harness.ts';
+import { produceBatch, readAll } from '../../../../../../support/raw-client.ts';
+import { until } from '../../../../../../support/wait.ts';
+
+const { plan, connect } = clusters();
+const CONTROLLER = 9;
+const ALL = [1, 2, 3];
+
+/** A controller, and three brokers with the topic `t`. Each partition has the given replicas; the first has two records. */
+async function clusterWith(replicas: number[], { minIsr = 1, partitionCount = 1, maxEagerLogs = 1000 } = {}) {
+  const errors: string[] = [];
+  const environment = { maxEagerLogs, logger: { ...silentLogger, error: (line: string) => void errors.push(line) } };
+  const planned = await plan([
+    { id: CONTROLLER, roles: 'controller' },
+    ...ALL.map((id) => ({ id, roles: 'broker', environment })),
+  ]);
+  const running = new Map<number, BrokerServer>();
+  const start = (...ids: number[]) => Promise.all(ids.map(async (id) => running.set(id, await planned.start(id))));
+  const node = (id: number): BrokerServer => running.get(id) ?? expect.unreachable(`node ${id} does not run`);
+  const stop = async (...ids: number[]): Promise<void> => {
+    for (const id of ids) {
+      await node(id).close();
+      running.delete(id);
+    }
+  };
+  const leader = (index = 0) =>
+    until('a broker leads', () => [...running.values()].find(({ view }) => view.replica('t', index)?.leadership));
+  const produce = async (...values: string[]) => produceBatch(await connect(await leader()), 't', 0, values);
+  const untilInSync = (ids: number[], endOffset: number) =>
+    until('the replicas are in sync', () =>
+      ids.every((id) => {
+        const { isr = [], log } = node(id).view.replica('t', 0) ?? {};
+        return isr.length === ids.length && log?.highWatermark === endOffset;
+      }),
+    );
+  await start(CONTROLLER, ...ALL);
+  const assignments = Array.from({ length: partitionCount }, (_, i) => ({ partitionIndex: i, brokerIds: replicas }));
+  const configs = [{ name: 'min.insync.replicas', value: String(minIsr) }];
+  await (await connect(node(1))).send(createTopicsRequest, createTopicsResponse, 7, {
+    topics: [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments, configs }],
+    timeoutMs: 60_000,
+  });
+  await produce('a', 'b');
+  await untilInSync(replicas, 2);
+  const path = (id: number, ...names: string[]): string => join(planned.folder, String(id), ...names);
+  const untilLoss = (id: number, state: string) =>
+    until(`the loss is ${state}`, () => node(id).view.lostReplicas()[0]?.state === state);
+  const values = async () => readAll(await connect(await leader()), 't', 0);
+  return { start, stop, node, leader, produce, untilInSync, untilLoss, path, values, errors };
+}
+
+function remove(folder: string, isRemoved: (name: string) => boolean = () => true): void {
+  for (const name of readdirSync(folder).filter(isRemoved)) rmSync(join(folder, name), { recursive: true });
+}
+
+const isFolder = (name: string): boolean => name === 't-0';
+const isMark = (name: string): boolean => name === '.kafka_cleanshutdown';
+
+test.each<[string, number, (dataDir: string) => void]>([
+  ['its folder, as the last of the ISR', 1, (dir) => remove(dir, isFolder)],
+  ['its folder, in the ELR', 2, (dir) => remove(dir, isFolder)],
+  ['its folder after a kill', 2, (dir) => remove(dir, (name) => isFolder(name) || isMark(name))],
+  ['all files of its folder', 1, (dir) => remove(join(dir, 't-0'))],
+  ['its segments', 1, (dir) => remove(join(dir, 't-0'), (name) => name.endsWith('.log'))],
+  ['its whole data folder', 1, (dir) => remove(dir)],
+])('a broker that has lost %s waits for the others, and gets the records back', async (_, minIsr, lose) => {
+  const cluster = await clusterWith(ALL, { minIsr });
+  await cluster.stop(3, 2, 1);
+  lose(cluster.path(1));
+  await cluster.start(1);
+  await cluster.untilLoss(1, 'waiting');
+  expect(cluster.errors).toEqual([expect.stringMatching(/t-0 .*only another replica can bring/)]);
+  await until('nobody leads', () => cluster.node(1).view.replica('t', 0)?.registration.leader === -1);
+  await cluster.start(2, 3);
+  await cluster.untilInSync(ALL, 2);
+  await cluster.untilLoss(1, 'restored');
+  expect(await cluster.values()).toEqual(['a', 'b']);
+  await until('the loss is forgotten', () => !existsSync(cluster.path(1, 'lost-offset-checkpoint')));
+});
+
+test('the replica with the newest records leads, also after a second restart, and though another is longer', async () => {
+  const cluster = await clusterWith(ALL);
+  // Broker 2 gets records that are never committed: it keeps its folder from before they were given up.
+  await cluster.stop(3, 1);
+  cpSync(cluster.path(2, 't-0'), cluster.path(CONTROLLER, 'short'), { recursive: true });
+  await cluster.produce('x', 'y', 'z');
+  await cluster.stop(2);
+  cpSync(cluster.path(2), cluster.path(CONTROLLER, 'long'), { recursive: true });
+  remove(cluster.path(2), (name) => isFolder(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  cpSync(cluster.path(CONTROLLER, 'short'), cluster.path(2, 't-0'), { recursive: true });
+  await cluster.start(2, 1, 3);
+  await cluster.untilInSync(ALL, 2);
+  await cluster.stop(2);
+  remove(cluster.path(2));
+  cpSync(cluster.path(CONTROLLER, 'long'), cluster.path(2), { recursive: true });
+  await cluster.produce('c');
+  await cluster.stop(3, 1);
+  remove(cluster.path(1), isFolder);
+
+  await cluster.start(1, 2);
+  await until('broker 3 is awaited', () => cluster.node(1).view.lostReplicas()[0]?.awaited.join() === '3');
+  await cluster.stop(1);
+  await cluster.start(1, 3);
+  await cluster.untilInSync(ALL, 3);
+  expect(await cluster.values()).toEqual(['a', 'b', 'c']);
+});
+
+test('after a kill before the first checkpoint, the other replicas show the loss', async () => {
+  const cluster = await clusterWith(ALL);
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), (name) => isFolder(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  await cluster.start(2, 3);
+  await cluster.start(1);
+  await cluster.untilInSync(ALL, 2);
+  await cluster.untilLoss(1, 'restored');
+  expect(cluster.errors).toEqual([expect.stringMatching(/^t-0 was found empty here, though broker \d has records/)]);
+});
+
+test.each([[[1]], [ALL]])(
+  'a partition whose replicas %j are all lost comes back empty, and says so',
+  async (replicas) => {
+    const cluster = await clusterWith(replicas, { minIsr: 2 });
+    await cluster.stop(...ALL);
+    for (const id of replicas) remove(cluster.path(id), isFolder);
+    await cluster.start(...ALL);
+    await cluster.untilInSync(replicas, 0);
+    for (const id of replicas) await cluster.untilLoss(id, 'gone');
+    expect(cluster.errors).toContain('t-0 goes on at offset 0, because no replica has the lost records');
+    expect(await cluster.produce('c')).toBe(0);
+    await cluster.stop(1);
+    await cluster.start(1);
+    expect(cluster.node(1).view.lostReplicas()).toEqual([]);
+  },
+);
+
+test('a broker that is unregistered is not awaited', async () => {
+  const cluster = await clusterWith(ALL);
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), isFolder);
+  await cluster.start(1, 2);
+  await (await connect(cluster.node(2))).send(unregisterBrokerRequest, unregisterBrokerResponse, 0, { brokerId: 3 });
+  expect(await cluster.values()).toEqual(['a', 'b']);
+});
+
+test('partitions that never had a folder are no loss after a kill, also while a broker is missing', async () => {
+  const cluster = await clusterWith(ALL, { partitionCount: 3, maxEagerLogs: 0 });
+  await cluster.stop(3, 2, 1);
+  expect(existsSync(cluster.path(1, 't-2'))).toBe(false);
+  remove(cluster.path(1), isMark);
+  await cluster.start(1, 2);
+  await cluster.leader(2);
+  expect(await cluster.values()).toEqual(['a', 'b']);
+  expect([cluster.errors, cluster.node(1).view.lostReplicas()]).toEqual([[], []]);
+});

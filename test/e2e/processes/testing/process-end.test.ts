@@ -1,0 +1,124 @@
+/** Goal: a broker that nobody closed does not keep its process alive and leaves no files behind for good. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { identifyProcess } from '../../../../src/common/base/system/processes/process-identity.ts';
+import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
+import { IS_WINDOWS, tempDirEnv } from '../../../support/system.ts';
+import { until } from '../../../support/wait.ts';
+
+let folder: string;
+const children: ChildProcess[] = [];
+beforeEach(() => {
+  folder = createTempDir();
+});
+afterEach(() => {
+  for (const child of children.splice(0)) child.kill('SIGKILL');
+  removeTempDir(folder);
+});
+
+const env = () => tempDirEnv(folder);
+const scriptOf = (code: string): string => {
+  const path = join(folder, 'suite.mjs');
+  const library = JSON.stringify(pathToFileURL(join(repository, 'dist/index.js')));
+  writeFileSync(path, `import { startBroker, startCluster } from ${library};\n${code}`);
+  return path;
+};
+/** On Windows each running process also has a mark there. */
+const left = () => readdirSync(folder).filter((name) => /^ottla-(?!process-)/.test(name));
+
+/** Starts a script that keeps running; resolves when it has printed something. */
+async function startScript(code: string): Promise<ChildProcess> {
+  const child = spawn(process.execPath, [scriptOf(code)], { env: { ...process.env, ...env() } });
+  children.push(child);
+  let text = '';
+  child.stdout.on('data', (chunk) => {
+    text += chunk;
+  });
+  await until('it has printed something', async () => text !== '');
+  return child;
+}
+
+test.each([
+  ['ends normally', ''],
+  ['ends with process.exit', 'process.exit(0);'],
+  ['closes its broker last', 'await broker.close(); console.log("closed");'],
+])('a process that %s leaves no folder', async (_how, end) => {
+  const code = `const broker = await startBroker({ topics: [{ name: 'a', records: ['x'] }] });
+    console.log((await broker.records('a')).length); ${end}`;
+  const { stdout, stderr, code: exitCode } = await run(process.execPath, [scriptOf(code)], { env: env() });
+  expect([stderr, exitCode]).toEqual(['', 0]);
+  expect(stdout).toBe(end.includes('closed') ? '1\nclosed\n' : '1\n');
+  expect(left()).toEqual([]);
+});
+
+test('a process ends although its broker has served the schema registry', async () => {
+  const script = scriptOf(`const { url } = await startBroker({ schemaRegistry: true });
+    const body = JSON.stringify({ schema: '"int"' });
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    console.log((await (await fetch(url + '/subjects/a/versions', request)).json()).id);`);
+  expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: '1\n', stderr: '', code: 0 });
+});
+
+test('a start that fails ends the script with its error', async () => {
+  const script = scriptOf(`await startBroker({ topics: [{ name: 'a', records: [{ val: 'x' }] }] });`);
+  const { stderr, code } = await run(process.execPath, [script], { env: env() });
+  expect([stderr, code]).toEqual([expect.stringContaining('did you mean value?'), 1]);
+  // Node shows the source line of the error, too.
+  expect(stderr.length).toBeLessThan(5000);
+});
+
+test.skipIf(IS_WINDOWS)('a paused node ends when its process is killed', async () => {
+  const code = `const cluster = await startCluster({ brokers: 1 }); await cluster.pause(1);
+    console.log(cluster.nodes[0].pid); setInterval(() => {}, 1000);`;
+  const child = await startScript(code);
+  const [name = ''] = left();
+  const { pid } = JSON.parse(readFileSync(join(folder, name, 'node-1/process.json'), 'utf8')) as { pid: number };
+  expect(() => process.kill(pid, 0)).not.toThrow();
+  child.kill('SIGKILL');
+  await until('the node has ended', () => identifyProcess(pid) === undefined);
+});
+
+test.each([
+  ['keepAlive', 'keepAlive: true, port: PORT'],
+  ['a fixed port', 'port: PORT'],
+  ['a fixed port in its listeners', "config: { listeners: 'PLAINTEXT://localhost:PORT' }"],
+])('a script that only starts a broker with %s keeps serving', async (_what, options) => {
+  const port = String(await freePort());
+  await startScript(`await startBroker({ ${options.replace('PORT', port)}, topics: ['a'] }); console.log('ready');`);
+  expect((await ottla('kafka-topics', ['--bootstrap-server', `localhost:${port}`, '--list'])).stdout).toBe('a\n');
+});
+
+test.each([
+  ['keepAlive is false', 'await startBroker({ port, keepAlive: false });'],
+  ['it closes the broker', 'await (await startBroker({ port })).close();'],
+  ['it uses a test call', "await (await startBroker({ port, topics: ['a'] })).records('a');"],
+  ['a test runner has set its globals', 'globalThis.describe = globalThis.it = () => {}; await startBroker({ port });'],
+])('a script with a broker on a fixed port ends when %s', async (_when, code) => {
+  const script = scriptOf(`const port = ${await freePort()}; ${code}`);
+  expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: '', stderr: '', code: 0 });
+});
+
+test('the next start removes the folders of killed processes and nothing else', async () => {
+  const code = `await startBroker(); await startCluster({ brokers: 1 }); console.log('ready'); setInterval(() => {}, 1000);`;
+  const child = await startScript(code);
+  const running = await startScript(`await startBroker({ keepAlive: true }); console.log('ready');`);
+  child.kill('SIGKILL');
+  await until('it ended', async () => child.signalCode !== null);
+  const mine = left().filter((name) => name.includes(`-${child.pid}-`));
+  expect(mine).toHaveLength(2);
+  // A user has put a file of their own into the folder.
+  const [broker = ''] = mine.filter((name) => name.startsWith('ottla-broker-'));
+  writeFileSync(join(folder, broker, 'notes.txt'), 'mine');
+  mkdirSync(join(folder, `ottla-broker-${child.pid}-abcdef`));
+  const script = scriptOf(`await startBroker(); await startCluster({ brokers: 1 });`);
+  expect((await run(process.execPath, [script], { env: env() })).stderr).toBe('');
+  expect(readdirSync(join(folder, broker))).toEqual(['notes.txt']);
+  expect(left().sort()).toEqual(
+    [broker, `ottla-broker-${child.pid}-abcdef`, ...left().filter((name) => name.includes(`-${running.pid}-`))].sort(),
+  );
+  expect(existsSync(join(folder, 'suite.mjs'))).toBe(true);
+});

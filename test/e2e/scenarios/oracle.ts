@@ -1,0 +1,76 @@
+/** Holds statuses against the truth of a scene. Each function returns its complaints in words. */
+
+import { statusOf } from '../../../src/admin/inspect/status/group-status.ts';
+import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
+import type { Moment } from './recording.ts';
+import { GROUP, type Scene, TOPIC, type Trouble } from './scene.ts';
+
+/** These kinds accuse an application, also in a note. */
+const ACCUSING_KINDS: readonly GroupStatus['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];
+/** A status must be right for this many moments at the end, so that it is not right by chance. */
+const LAST_MOMENTS = 5;
+
+const TERMINAL = { command: 'ottla', bootstrapServers: 'localhost:9092' };
+
+export const statusAt = ({ evidence }: Moment): GroupStatus => statusOf(evidence, TERMINAL);
+
+const isQuiet = ({ severity, kind }: GroupStatus): boolean => severity === 'note' && !ACCUSING_KINDS.includes(kind);
+
+function isRightPlace({ place }: GroupStatus, trouble: Trouble): boolean {
+  const { partition, offset } = trouble.place ?? {};
+  return place?.topic === TOPIC && place.partition === partition && place.offset === offset;
+}
+
+/** Returns what a status says that is not true. `trouble` is undefined while all is well. */
+export function falsehoodsOf(status: GroupStatus, trouble: Trouble | undefined): string[] {
+  if (isQuiet(status)) return [];
+  if (trouble === undefined) return ['a false alarm'];
+  if (!trouble.kinds.includes(status.kind)) return trouble.passing?.includes(status.kind) ? [] : ['a wrong cause'];
+  const isWrongPlace = trouble.place !== undefined && status.place !== null && !isRightPlace(status, trouble);
+  const isWrongClient = trouble.client !== undefined && status.client !== null && status.client !== trouble.client;
+  return [...(isWrongPlace ? ['a wrong place'] : []), ...(isWrongClient ? ['a wrong client'] : [])];
+}
+
+/** Returns what a status still lacks to name the trouble. */
+export function gapsOf(status: GroupStatus, trouble: Trouble): string[] {
+  if (!trouble.kinds.includes(status.kind)) return [`not ${trouble.kinds.join(' or ')}`];
+  const gaps: string[] = [];
+  if (status.severity === 'note') gaps.push('only a note');
+  if (trouble.place !== undefined && !trouble.mayLackPlace && status.place === null) gaps.push('no place');
+  if (trouble.client !== undefined && status.client === null) gaps.push('no client');
+  if (!status.sentence.includes(trouble.mentions ?? '')) gaps.push(`no word of ${trouble.mentions}`);
+  return gaps;
+}
+
+export const described = ({ kind, severity, client, place, sentence }: GroupStatus): string =>
+  `${kind}, ${severity}, client ${client}, place ${place && `${place.topic}-${place.partition} at ${place.offset}`}: ${sentence}`;
+
+/** Complains of each untrue status. A complaint that lasts is made once, with its first and last second. */
+export function falsehoodsIn(scene: Scene, moments: readonly Moment[]): string[] {
+  const found = new Map<string, { first: Moment; lastSecond: number }>();
+  for (const moment of moments) {
+    const status = statusAt(moment);
+    const trouble = moment.group === GROUP && moment.isTroubled ? scene.trouble : undefined;
+    for (const falsehood of falsehoodsOf(status, trouble)) {
+      const complaint = `${falsehood} (${status.kind}) for ${moment.group}`;
+      found.set(complaint, { first: found.get(complaint)?.first ?? moment, lastSecond: moment.second });
+    }
+  }
+  return [...found].map(
+    ([complaint, { first, lastSecond }]) =>
+      `${complaint} in the seconds ${first.second} to ${lastSecond}: ${described(statusAt(first))}`,
+  );
+}
+
+/** Checks a whole recording: nothing untrue at any moment, and the trouble named at the end. */
+export function checkRecording(scene: Scene, moments: readonly Moment[]): string[] {
+  const { trouble } = scene;
+  const last = moments.filter(({ group }) => group === GROUP).slice(-LAST_MOMENTS);
+  if (last.length < LAST_MOMENTS) return ['the recording is too short'];
+  const gaps = last.flatMap((moment) => {
+    const status = statusAt(moment);
+    const missing = trouble === undefined ? [] : gapsOf(status, trouble);
+    return missing.length === 0 ? [] : `${missing.join(', ')} in the second ${moment.second}: ${described(status)}`;
+  });
+  return [...falsehoodsIn(scene, moments), ...gaps.slice(-1)];
+}

@@ -1,0 +1,75 @@
+/** Goal: the status on each recorded second of each scene is true, and names the trouble in the end. */
+import { readdirSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { statusFindings } from '../../../src/admin/doctor/rules/group-status.ts';
+import type { PartitionEvidence } from '../../../src/admin/inspect/status/types.ts';
+import { checkRecording, statusAt } from './oracle.ts';
+import { type Moment, RECORDINGS, readRecording } from './recording.ts';
+import { SCENES, sceneNamed } from './table.ts';
+
+test.each(SCENES)('the statuses on $name are true', (scene) => {
+  expect(checkRecording(scene, readRecording(scene))).toEqual([]);
+});
+
+test('each recording belongs to a scene', () => {
+  expect(readdirSync(RECORDINGS).sort()).toEqual(SCENES.map(({ name }) => `${name}.json.br`).sort());
+});
+
+test.each([
+  ['bursts', 'hangs-kafkajs', 'a false alarm'],
+  ['hangs-kafkajs', 'bursts', 'not standing'],
+  ['hangs-kafkajs', 'killed-java', 'a wrong cause'],
+  ['hangs-kafkajs', 'pauses-a-partition-java', 'a wrong place'],
+  ['hangs-kafkajs', 'one-of-two-groups-hangs', 'a wrong client'],
+])('the truth of %s refuses the recording of %s as %s', (truth, recording, complaint) => {
+  expect(checkRecording(sceneNamed(truth), readRecording(sceneNamed(recording))).join('\n')).toContain(complaint);
+});
+
+test('with auto-commit, the last record of a quiet partition in the last commit is the first suspect', () => {
+  const [moment] = readRecording(sceneNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
+  const { evidence } = moment;
+  const busy = evidence.partitions.find(({ committed }) => committed === 21) as PartitionEvidence;
+  const moves = busy.moves.slice(-1).map(([timeMs]) => [timeMs, 4] as const);
+  const quiet = {
+    ...busy,
+    topic: 'alerts',
+    committed: 4,
+    next: 4,
+    lag: 0,
+    log: { startOffset: 0, endOffset: 4 },
+    moves,
+  };
+  const { command } = statusAt({ ...moment, evidence: { ...evidence, partitions: [...evidence.partitions, quiet] } });
+  expect(command).toMatch(/ alerts .*--offset 3 /);
+});
+
+test.each([
+  ['hangs-kafkajs', '--offset 20 --max 1', ['group-stands-still', 'member-does-not-fetch']],
+  ['hangs-librdkafka', '--offset 20 --max 1', ['group-stands-still']],
+  ['hangs-with-automatic-commits', '--offset 20 --max 2', ['group-stands-still']],
+  ['pauses-a-partition-java', '--offset 8 --max 1', ['group-stands-still']],
+  ['crashes-and-closes', '--offset 20 --max 1', ['member-crashes']],
+])('at the end of %s, the command has %s, and the doctor finds %s', (name, options, rules) => {
+  const findings = readRecording(sceneNamed(name))
+    .slice(-1)
+    .flatMap((moment) => statusFindings(statusAt(moment), moment.evidence.nowMs));
+  expect(findings.map(({ rule }) => rule)).toEqual(rules);
+  expect(findings[0]?.command).toContain(options);
+});
+
+test.each([
+  [1, 'A rebalance does not complete.'],
+  [5000, 'which is still processing records.'],
+])('without sequence numbers, a rebalance that began %i ms after a member joined: %s', (laterMs, cause) => {
+  const [moment] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
+  const { account, partitions, nowMs } = moment.evidence;
+  const lives = account?.lives.map((life) => ({ ...life, joinedMs: nowMs, rejoinedMs: 0 })) ?? [];
+  const evidence = {
+    ...moment.evidence,
+    nowMs: nowMs + 40_000,
+    state: 'PreparingRebalance',
+    partitions: partitions.map((partition) => ({ ...partition, memberId: null })),
+    account: account && { ...account, lives, rebalancesMs: [nowMs + laterMs], rebalanceSequences: undefined },
+  };
+  expect(statusAt({ ...moment, evidence }).summary).toContain(cause);
+});

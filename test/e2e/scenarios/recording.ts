@@ -1,0 +1,64 @@
+/** A recording has the evidence of each second of a scene. It holds no status. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import type { GroupEvidence } from '../../../src/admin/inspect/status/types.ts';
+import { repository } from '../../support/processes.ts';
+import { BYSTANDER, GROUP, type Scene } from './scene.ts';
+import { Stage } from './stage.ts';
+
+export const RECORDINGS = join(repository, 'test/e2e/scenarios/recordings');
+
+export interface Moment {
+  readonly second: number;
+  readonly group: string;
+  readonly isTroubled: boolean;
+  readonly evidence: GroupEvidence;
+}
+
+export const groupsOf = (scene: Scene): string[] => (scene.hasBystander ? [GROUP, BYSTANDER] : [GROUP]);
+
+const pathOf = (scene: Scene): string => join(RECORDINGS, `${scene.name}.json.br`);
+
+export function readRecording(scene: Scene): Moment[] {
+  return JSON.parse(brotliDecompressSync(readFileSync(pathOf(scene))).toString()) as Moment[];
+}
+
+export function writeRecording(scene: Scene, moments: readonly Moment[]): void {
+  writeFileSync(pathOf(scene), brotliCompressSync(JSON.stringify(moments)));
+}
+
+/** Returns undefined while the group does not exist. */
+async function evidenceOf(stage: Stage, group: string): Promise<GroupEvidence | undefined> {
+  const response = await fetch(`${stage.kafka.url}/_/doctor/groups/${group}/evidence`);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`the evidence of ${group} is refused: ${text}`);
+  return (JSON.parse(text) as GroupEvidence | null) ?? undefined;
+}
+
+/** Runs the script of a scene, and then `watch`. Returns the evidence of each second of both. */
+export async function play(
+  scene: Scene,
+  watch: (stage: Stage, moments: readonly Moment[]) => Promise<void>,
+): Promise<Moment[]> {
+  const stage = await Stage.open(scene);
+  const moments: Moment[] = [];
+  const startMs = performance.now();
+  try {
+    stage.repeat(1000, async () => {
+      for (const group of groupsOf(scene)) {
+        const evidence = await evidenceOf(stage, group);
+        const second = Math.round((performance.now() - startMs) / 1000);
+        if (evidence !== undefined) moments.push({ second, group, isTroubled: stage.isTroubled, evidence });
+      }
+    });
+    await scene.script(stage);
+    await watch(stage, moments);
+    stage.check();
+    if (scene.trouble === undefined && stage.handledCount === 0) throw new Error('no record was handled');
+    // The end kills the applications, which is no part of the scene.
+    return [...moments];
+  } finally {
+    await stage.end();
+  }
+}

@@ -1,0 +1,57 @@
+import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
+import type { Library, Protocol } from './applications.ts';
+import type { Stage } from './stage.ts';
+
+/** The names that all scenes use. */
+export const TOPIC = 'orders';
+export const GROUP = 'billing';
+export const CLIENT = 'worker';
+/** A second group, which is always healthy. */
+export const BYSTANDER = 'audit';
+
+export interface Place {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+type Kind = GroupStatus['kind'];
+
+/** The truth about a troubled scene. It follows from the scene's script, never from a status. */
+export interface Trouble {
+  /** The right kinds of status. There are two only where both describe the trouble. */
+  readonly kinds: readonly Kind[];
+  /** Other kinds that are true for a while, before the trouble can be known. */
+  readonly passing?: readonly Kind[];
+  /** The client id to name, if one client is the cause. */
+  readonly client?: string;
+  /** The place to name. A status of the right kind may never name another one. */
+  readonly place?: Place;
+  /** True when a broker cannot always know the place, so that a status may name none. */
+  readonly mayLackPlace?: true;
+  /** A word that the sentence must have. */
+  readonly mentions?: string;
+}
+
+export interface Scene {
+  readonly name: string;
+  readonly library: Library;
+  readonly protocol: Protocol;
+  readonly brokers: 1 | 3;
+  readonly partitions: number;
+  /** The place of the poison record. The trouble begins when an application meets it. */
+  readonly poison?: Place;
+  /** Undefined for a healthy scene. */
+  readonly trouble?: Trouble;
+  readonly hasBystander?: true;
+  /** A rule of the doctor that is right to warn about this scene, although its group works. */
+  readonly finds?: string;
+  /** The time for which the scene is recorded after its script has returned. */
+  readonly seconds: number;
+  /** Sets the scene up. The script of a troubled scene returns when the trouble has begun. */
+  script(stage: Stage): Promise<unknown>;
+}
+
+/** The columns that every scene has. */
+export function on(library: Library, protocol: Protocol, brokers: 1 | 3, partitions: number) {
+  return { library, protocol, brokers, partitions };
+}

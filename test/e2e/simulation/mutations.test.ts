@@ -1,0 +1,12 @@
+/** Goal: `npm run mutate` can make each of its mistakes: the source still has the line that the mistake replaces. */
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { MUTATIONS } from './mutations.ts';
+
+const root = join(dirname(fileURLToPath(import.meta.url)), '../../..');
+
+test.each(MUTATIONS)('this mistake can still be put into the code: $name', ({ file, from }) => {
+  expect(readFileSync(join(root, file), 'utf8').split(from)).toHaveLength(2);
+});

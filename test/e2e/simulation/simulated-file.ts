@@ -1,0 +1,132 @@
+import type { Random } from '../../../src/common/base/random.ts';
+
+/**
+ * A file with its current content and the content that is on the disk. The file is sparse: after `content` there are zeros
+ * up to `length`.
+ */
+export class SimulatedFile {
+  content: Buffer = Buffer.alloc(0);
+  length = 0;
+  durable: Buffer = Buffer.alloc(0);
+  durableLength = 0;
+  readonly mode: number;
+  /** Increases with each change, like the modification time of a real file. */
+  modifiedMs = 0;
+
+  constructor(mode: number) {
+    this.mode = mode;
+  }
+
+  /** The end of the bytes that were written; they already have space on the disk. */
+  writtenLength = 0;
+
+  /** The written bytes, without the zeros after them. */
+  bytes(): Buffer {
+    return this.content.subarray(0, this.length);
+  }
+
+  write(chunk: Uint8Array, position: number): void {
+    this.modifiedMs++;
+    const end = position + chunk.length;
+    if (end > this.content.length) {
+      const larger = Buffer.alloc(Math.max(end, this.content.length * 2));
+      this.bytes().copy(larger);
+      this.content = larger;
+    }
+    this.content.set(chunk, position);
+    this.length = Math.max(this.length, end);
+    this.writtenLength = Math.max(this.writtenLength, end);
+    if (position <= this.#lostFrom) this.#lostFrom = Math.max(this.#lostFrom, end);
+  }
+
+  read(into: Uint8Array, offset: number, length: number, position: number): number {
+    const count = Math.max(0, Math.min(length, this.length - position));
+    const written = this.bytes().subarray(position, position + count);
+    into.set(written, offset);
+    into.fill(0, offset + written.length, offset + count);
+    return count;
+  }
+
+  resize(length: number): void {
+    this.modifiedMs++;
+    if (length < this.content.length) this.content.fill(0, length);
+    if (length < this.length) {
+      this.#cutTo = Math.min(this.#cutTo, length);
+      this.#cutCount++;
+    }
+    this.length = length;
+    this.writtenLength = Math.min(this.writtenLength, length);
+    this.#lostTo = Math.min(this.#lostTo, length);
+  }
+
+  /** The smallest length of the file since its last sync. Later bytes are gone or were written again. */
+  #cutTo = Number.POSITIVE_INFINITY;
+  #cutCount = 0;
+
+  /**
+   * The range that a failed sync did not write to the disk. Later syncs do not write it either, because the system treats
+   * it as written.
+   */
+  #lostFrom = 0;
+  #lostTo = 0;
+
+  failSync(): void {
+    if (this.#lostFrom >= this.#lostTo) this.#lostFrom = this.durable.length;
+    this.#lostTo = this.length;
+  }
+
+  /** The number of syncs that have begun, and the number of the last sync that has ended. */
+  #syncsBegun = 0;
+  #lastEnded = 0;
+
+  /** Begins a sync of the current content. The returned function ends it: then the content is on the disk. */
+  beginSync(): () => void {
+    const bytes = Buffer.from(this.bytes());
+    if (this.#lostFrom < this.#lostTo) bytes.fill(0, this.#lostFrom, this.#lostTo);
+    const { length } = this;
+    const cutCount = this.#cutCount;
+    const number = ++this.#syncsBegun;
+    return () => {
+      if (number < this.#lastEnded) return;
+      this.#lastEnded = number;
+      if (cutCount === this.#cutCount) this.#cutTo = Number.POSITIVE_INFINITY;
+      this.durable = bytes;
+      this.durableLength = length;
+    };
+  }
+
+  sync(): void {
+    this.beginSync()();
+  }
+
+  /** The process has ended, but the machine runs on: everything reaches the disk in the end. */
+  keepUnsynced(): void {
+    this.#lostTo = 0;
+  }
+
+  /** The machine has stopped. The synced content is left, and perhaps a part of the later writes. */
+  loseUnsynced(random: Random): void {
+    const kept = random.int(3) === 0 ? this.#partlyWritten(random) : Buffer.from(this.durable);
+    this.#lostTo = 0;
+    this.#cutTo = Number.POSITIVE_INFINITY;
+    this.content = kept;
+    this.writtenLength = kept.length;
+    this.length = Math.max(kept.length, this.durableLength);
+    this.durable = Buffer.from(kept);
+    this.durableLength = this.length;
+  }
+
+  // Returns the file as it is when the page cache wrote back the first part of the new bytes. Bytes that were truncated do
+  // not come back.
+  #partlyWritten(random: Random): Buffer {
+    const now = this.bytes();
+    const { durable } = this;
+    const from = Math.min(durable.length, this.#cutTo);
+    if (now.length <= from) return Buffer.from(durable);
+    const extra = random.int(now.length - from + 1);
+    const kept = Buffer.concat([durable.subarray(0, from), now.subarray(from, from + extra)]);
+    // The disk may have the new length of the file, but zeros instead of its new bytes.
+    if (random.int(2) === 0) kept.fill(0, from + random.int(extra + 1));
+    return kept;
+  }
+}

@@ -1,0 +1,89 @@
+/** Goal: the status of a cluster is readable in a window of any width. */
+import { expect, test } from 'vitest';
+import { statusTable } from '../../../src/cli/ottla/cluster/print.ts';
+import { systemClock } from '../../../src/common/base/clock.ts';
+import { systemRandom } from '../../../src/common/base/random.ts';
+import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
+import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
+import { Cluster } from '../../../src/local/cluster/cluster.ts';
+import { type ClusterStatus, withProcesses } from '../../../src/local/cluster/status.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { TestIo } from '../../support/tool-io.ts';
+
+const STATUS: ClusterStatus = {
+  clusterId: 'c',
+  activeController: 1,
+  controllerEpoch: 3,
+  topics: 1,
+  partitions: 3,
+  underReplicated: 0,
+  withoutLeader: 0,
+  problem: undefined,
+  unaware: [],
+  nodes: [1, 2, 3].map((id) => ({
+    node: {
+      id,
+      roles: ['broker', 'controller'],
+      host: '127.0.0.1',
+      port: 9091 + id,
+      directoryId: ZERO_UUID,
+      isInitialVoter: true,
+    },
+    state: id === 3 ? 'paused' : 'running',
+    pid: 4_000_000 + id,
+    isFenced: false,
+    isActiveController: id === 1,
+    partitionsLed: 1,
+    partitionsFollowed: 2,
+    partitionsOutOfSync: 0,
+    metadataLag: 12,
+    cutOffFrom: id === 3 ? [1, 2] : [],
+  })),
+};
+
+class Window extends TestIo {
+  override readonly terminal = { stdin: true, stdout: true, stderr: true };
+  override readonly columns: number;
+
+  constructor(columns: number) {
+    super();
+    this.columns = columns;
+  }
+}
+
+test('the live status leaves out a node that was removed from the cluster', () => {
+  const [first, second] = STATUS.nodes.map(({ node }) => node);
+  if (first === undefined || second === undefined) throw new Error('no nodes');
+  const spec = { version: 1, clusterId: 'c', nodes: [first, second], replicationFactor: 1, overrides: {} } as const;
+  const folder = createTempDir();
+  const cluster = Cluster.fromSpec(folder, spec, {
+    fileSystem: nodeFileSystem,
+    clock: systemClock,
+    random: systemRandom,
+    command: { program: '', args: [] },
+  });
+  expect(withProcesses(STATUS, cluster).nodes.map(({ node }) => node.id)).toEqual([1, 2]);
+  removeTempDir(folder);
+});
+
+const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
+
+test.each([60, 80, 100, 124, 200])('each node has one line of at most %i columns, with its state', async (columns) => {
+  const lines = plain(await statusTable(STATUS, new Window(columns))).split('\n');
+  const [head = '', ...nodes] = lines.slice(0, 4);
+  expect(lines[4]).toBe('');
+  expect(lines.filter((line) => line.length > columns)).toEqual([]);
+  expect(head).toMatch(/^Node .*Address .*State .*Out of sync/);
+  expect(nodes[2]).toMatch(/127\.0\.0\.1:9094 .*paused, cut off from 1,2/);
+});
+
+test('one topic is no plural', async () => {
+  expect(await statusTable(STATUS, new Window(200))).toContain('1 topic, 3 partitions');
+});
+
+test('a full disk is named, also when its broker is not fenced', async () => {
+  const nodes = STATUS.nodes.map((it) => ({ ...it, isFenced: it.node.id === 2, diskTrouble: 'full' as const }));
+  const text = await statusTable({ ...STATUS, nodes }, new TestIo());
+  expect(text).toMatch(/running, disk full .*\n.*fenced, disk full /);
+  expect(text).toContain('the disk of broker 2 is full');
+});

@@ -1,0 +1,164 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of shell scripts.
+/** Goal: the topics that the commands of compose services create are found without running the commands. */
+
+import { expect, test } from 'vitest';
+import { effectsOfCommand } from '../../../src/local/compose/planning/topics.ts';
+import type { ComposeService } from '../../../src/local/compose/project/service.ts';
+import { splitWords } from '../../../src/local/compose/shell/shell.ts';
+
+function results(
+  command: readonly string[],
+  environment: Record<string, string> = {},
+  scripts: Record<string, string> = {},
+) {
+  return effectsOfCommand({ environment, command } as unknown as ComposeService, (path) => scripts[path]);
+}
+const names = (...args: Parameters<typeof results>) => results(...args).topics.map(({ name }) => name);
+
+test('the options of kafka-topics are read, with a space or = before the value', () => {
+  const line =
+    '/opt/kafka/bin/kafka-topics.sh --create --if-not-exists --topic a --partitions=3 --replication-factor 2 ' +
+    '--config cleanup.policy=compact --config x=a=b --bootstrap-server kafka:29092,other:1';
+  expect(results(splitWords(line)).topics).toEqual([
+    {
+      name: 'a',
+      partitions: 3,
+      replicationFactor: 2,
+      configs: { 'cleanup.policy': 'compact', x: 'a=b' },
+      bootstrapServer: 'kafka:29092',
+    },
+  ]);
+});
+
+test.each([
+  ['one after the other', 'kafka-topics --create --topic a && kafka-topics --create --topic b; sleep 1', ['a', 'b']],
+  ['several lines', 'echo x\nkafka-topics --create \\\n  --topic a # --topic b\n', ['a']],
+  ['once the broker answers', 'until kafka-topics --list; do sleep 1; done; kafka-topics --create --topic a', ['a']],
+  [
+    'a loop',
+    'for t in a "b" $MORE; do kafka-topics --create --topic "x-$t" --partitions 1; done',
+    ['x-a', 'x-b', 'x-c', 'x-d'],
+  ],
+  [
+    'a loop over an array',
+    'T=(a b)\nfor t in "${T[@]}"\ndo\n  kafka-topics --create --topic ${t}\ndone\nkafka-topics --create --topic c',
+    ['a', 'b', 'c'],
+  ],
+  ['variables', 'P=p-; kafka-topics --create --topic "${P}${NAME:-none}"', ['p-none']],
+  ['a shell in a shell', 'bash -c "kafka-topics --create --topic a"', ['a']],
+  [
+    'other commands',
+    'kafka-topics --list; kafka-topics --describe --topic a; echo "kafka-topics --create --topic a"',
+    [],
+  ],
+  ['a quote that is never closed', "echo it's; kafka-topics --create --topic a", ['a']],
+])('%s', (_, script, expected) => {
+  expect(names(['/bin/sh', '-c', script], { MORE: 'c d' })).toEqual(expected);
+});
+
+test('a script that the service mounts is read', () => {
+  const scripts = { '/init/topics.sh': '#!/bin/bash\nkafka-topics --create --topic "$TOPIC"' };
+  expect(names(['bash', '/init/topics.sh'], { TOPIC: 'a' }, scripts)).toEqual(['a']);
+  expect(names(['sh', '-c', 'sleep 1; /init/topics.sh'], { TOPIC: 'b' }, scripts)).toEqual(['b']);
+});
+
+const CREATE = 'kafka-topics.sh --bootstrap-server kafka:9092 --create --topic';
+
+test.each([
+  ['a list in a variable', `IFS=',' read -ra ALL <<< "$LIST"\nfor t in "\${ALL[@]}"; do ${CREATE} dev-$t; done`],
+  ['a list split by tr', `for t in $(echo $LIST | tr ',' ' '); do ${CREATE} "dev-$t"; done`],
+  ['a list split by IFS', `IFS=,; for t in $LIST; do ${CREATE} "dev-$t"; done`],
+  ['a list for xargs', `echo "$LIST" | tr , '\\n' | xargs -I{} ${CREATE} dev-{}`],
+  ['a list for while read', `echo "$LIST" | tr ',' '\\n' | while read -r t; do ${CREATE} "dev-$t"; done`],
+  ['a here-document', `while read -r t _; do\n  ${CREATE} dev-$t\ndone <<EOF\norders 3\npayments 1\nEOF\n`],
+  ['a function', `create() { local name="$1"; ${CREATE} "dev-$name" || true; }\ncreate orders\ncreate payments`],
+])('%s', (_, script) => {
+  expect(names(['bash', '-c', script], { LIST: 'orders,payments' })).toEqual(['dev-orders', 'dev-payments']);
+});
+
+test.each([
+  ['%%:* and ##*:', 'for s in a:3 b:1; do CREATE "${s%%:*}" --partitions "${s##*:}"; done'],
+  ['cut', "for s in a:3 b:1; do CREATE $(echo $s | cut -d: -f1) --partitions $(echo $s | cut -d ':' -f 2); done"],
+  ['read', 'for s in a:3 b:1; do IFS=: read -r name parts <<< "$s"; CREATE "$name" --partitions "$parts"; done'],
+  [
+    'an array',
+    'declare -a S=("a:3" "b:1")\nfor s in "${S[@]}"; do IFS=":"; set -- $s; CREATE $1 --partitions $2; done',
+  ],
+  ['arguments', 'make() { CREATE "$1" --partitions "${2:-1}"; }; make a 3 && make b'],
+])('the partitions of each topic are found: %s', (_, script) => {
+  const { topics } = results(['sh', '-c', script.replaceAll('CREATE', CREATE)]);
+  expect(topics.map(({ name, partitions }) => [name, partitions])).toEqual([
+    ['a', 3],
+    ['b', 1],
+  ]);
+});
+
+test('numbered topics are found', () => {
+  const script = `for i in $(seq 1 2); do ${CREATE} s$i; done; for i in {1..2}; do ${CREATE} b$i; done; ${CREATE} {x,y}`;
+  expect(names(['bash', '-c', script])).toEqual(['s1', 's2', 'b1', 'b2', 'x']);
+});
+
+test('a topic whose name depends on another program is not created, and this is known', () => {
+  const { topics, hasDynamicValues } = results(['bash', '-c', `${CREATE} a; ${CREATE} "b-$(hostname)"; ${CREATE} c`]);
+  expect([topics.map(({ name }) => name), hasDynamicValues]).toEqual([['a', 'c'], true]);
+  const fromProgram = `curl http://x | while read t; do ${CREATE} $t; done`;
+  expect(results(['sh', '-c', fromProgram])).toMatchObject({ topics: [], configs: [], hasDynamicValues: true });
+});
+
+test('kafka-configs --alter sets configs of topics', () => {
+  const script =
+    'kafka-configs --bootstrap-server k:1 --alter --entity-type topics --entity-name a --add-config retention.ms=-1,x=[1,2]; ' +
+    'kafka-configs.sh --alter --topic b --add-config cleanup.policy=compact; kafka-configs --alter --entity-type brokers --entity-name 1 --add-config a=b';
+  expect(results(['sh', '-c', script]).configs).toEqual([
+    { topic: 'a', configs: { 'retention.ms': '-1', x: '1,2' }, bootstrapServer: 'k:1' },
+    { topic: 'b', configs: { 'cleanup.policy': 'compact' }, bootstrapServer: '' },
+  ]);
+});
+
+test.each([
+  ['--entity-type users --entity-name app --add-config producer_byte_rate=1'],
+  ['--entity-type users --entity-default --entity-type clients --entity-name c --add-config a=1,b=2'],
+  ['--ip=10.0.0.1 --add-config connection_creation_rate=1'],
+])('kafka-configs --alter %s sets a quota', (options) => {
+  const { grants, skipped } = results(splitWords(`kafka-configs --bootstrap-server k:1 --alter ${options}`));
+  expect([grants.map(({ command }) => command.join(' ')), skipped]).toEqual([[`kafka-configs --alter ${options}`], []]);
+});
+
+test('one command gives a user a password and a quota', () => {
+  const line =
+    'kafka-configs --zookeeper z --alter --user a --add-config SCRAM-SHA-512=[iterations=1,password=b],rate=1';
+  expect(results(line.split(' ')).grants).toMatchObject([
+    { users: [{ name: 'a', password: 'b' }] },
+    { command: ['kafka-configs', '--alter', '--user', 'a', '--add-config', 'rate=1'] },
+  ]);
+});
+
+test("the other commands of Kafka's tools are named, without their values", () => {
+  const script = `cub kafka-ready --config c 1 60; nc -z kafka-a 9092; kafka-storage format -t x; ${CREATE} a
+    for t in a b; do echo x | /opt/bin/kafka-console-producer.sh --topic $t; done
+    timeout 5 kafka-topics --delete --topic old
+    kafka-configs --alter --entity-type brokers --entity-name 1 --add-config ssl.key.password=secret
+    kafka-configs --alter --topic a --add-config x=1 --delete-config y
+    kafka-acls --add --allow-principal "$(whoami)" --topic a
+    exec kafka-server-start.sh server.properties`;
+  expect(results(['sh', '-c', script]).skipped).toEqual([
+    'kafka-console-producer',
+    'kafka-topics --delete',
+    'kafka-configs --alter --entity-type brokers --add-config',
+    'kafka-configs --alter --add-config --delete-config',
+    'kafka-acls --add',
+  ]);
+});
+
+test('commands that only wait or print are not named, because nothing is missing without them', () => {
+  const script = `until kafka-broker-api-versions --bootstrap-server k:1; do sleep 1; done; kafka-topics --list
+    kafka-topics.sh --describe --topic a; kafka-cluster cluster-id -b k:1; kafka-acls --list; kafka-configs --describe --all
+    kafka-metadata-quorum --bootstrap-server k:1 describe --status; kafka-console-consumer --topic a --max-messages 1
+    kafka-topics --delete --topic list; kafka-console-consumer --topic a --group g`;
+  expect(results(['sh', '-c', script]).skipped).toEqual(['kafka-topics --delete', 'kafka-console-consumer']);
+});
+
+test('a script that calls itself, and a script without an end, are given up', () => {
+  expect(names(['sh', '-c', `again() { ${CREATE} a; again; }; again`]).length).toBeGreaterThan(0);
+  expect(names(['sh', '-c', '(((( "$( ${ for in do case esac'])).toEqual([]);
+});

@@ -1,0 +1,128 @@
+/** Goal: a transaction whose marker or index entry is lost gets its true outcome or an error, never that of the next transaction. */
+import { rmSync, truncateSync } from 'node:fs';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../../../src/common/base/clock.ts';
+import { DamagedBroker } from '../../../support/damaged-broker.ts';
+import { stableOffset } from '../../../support/raw-transactions.ts';
+import { until } from '../../../support/wait.ts';
+
+describe.each([1, 2])('transaction.version %i', (version) => {
+  /** Starts a producer, and writes one transaction for each value. The value names its outcome. */
+  async function transact(it: DamagedBroker, ...values: string[]) {
+    const producer = await it.producer('x', version);
+    for (const value of values) {
+      const startMs = Date.now();
+      await producer.write('t', value);
+      await until('the transaction has its own timestamp', () => Date.now() > startMs);
+      if (value !== 'open') await producer.end(value.startsWith('commit'));
+    }
+    return producer;
+  }
+
+  test.each([
+    [['commit1', 'abort'], 3, ['commit1']],
+    [['commit1'], 1, ['commit1']],
+    [['commit1', 'abort', 'commit2'], 3, ['commit1']],
+    [['abort', 'commit1', 'abort', 'open'], 3, ['commit1']],
+  ])('%j, cut at offset %i: the marker is written again', async (values, offset, expected) => {
+    const it = await DamagedBroker.start(['t']);
+    await transact(it, ...values);
+    await it.restart('kill', () => it.damage('cut', 't-0', offset));
+    await transact(it, 'commit3');
+    await it.restart();
+    expect(await it.read('t')).toEqual({ values: [...expected, 'commit3'], errors: new Map() });
+    expect(await it.findings()).toMatchObject([
+      { sentence: expect.stringContaining(`has lost offsets from ${offset} on`) },
+    ]);
+  });
+
+  test('a transaction that is open at a kill can still commit', async () => {
+    const it = await DamagedBroker.start(['t']);
+    const producer = await transact(it, 'commit1', 'abort', 'open');
+    await it.restart('kill');
+    await producer.end(true);
+    expect(await it.read('t')).toEqual({ values: ['commit1', 'open'], errors: new Map() });
+    expect(await it.findings()).toEqual([]);
+  });
+
+  test('after the clock was set back, an open transaction does not get the outcome of an earlier one', async () => {
+    const it = await DamagedBroker.start(['t']);
+    // A broker in the background has a copy of the system clock.
+    await it.stop('stop').then(() => it.start({ keepAlive: true }));
+    const ahead = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => Date.now() + 60_000);
+    onTestFinished(() => ahead.mockRestore());
+    const { write, end } = await transact(it, 'commit1');
+    ahead.mockImplementation(Date.now);
+    await write('t', 'abort');
+    await end(false);
+    await write('t', 'open');
+    await it.restart('kill');
+    await end(false);
+    expect(await it.read('t')).toEqual({ values: ['commit1'], errors: new Map() });
+    expect(await it.findings()).toEqual([]);
+  });
+
+  test.each(version < 2 ? ['restore', 'recreate'] : ['compact'])('%s and a kill are no damage', async (step) => {
+    const it = await DamagedBroker.start(['t']);
+    const state = await it.broker.remember();
+    await transact(it, 'commit1', 'abort');
+    await it.restart();
+    if (step === 'restore') await it.broker.restore(state);
+    if (step === 'recreate') await it.broker.deleteTopic('t').then(() => it.broker.createTopic('t'));
+    const producer = await transact(it, 'abort', 'open');
+    if (step === 'compact') await it.broker.compact('__transaction_state');
+    await it.restart('kill');
+    await producer.end(true);
+    const values = step === 'compact' ? ['commit1', 'open'] : ['open'];
+    expect((await it.read('t')).values).toEqual(values);
+    expect(await it.findings()).toEqual([]);
+  });
+
+  test('a torn marker in a log without its start does not get the outcome of an open transaction', async () => {
+    const it = await DamagedBroker.start(['t']);
+    await transact(it, 'commit1');
+    await it.broker.clear();
+    const producer = await transact(it, 'abort', 'open');
+    await it.restart('kill', () => truncateSync(it.files('t-0')[0] ?? '', 100));
+    await producer.end(true);
+    const { values, errors } = await it.read('t');
+    expect([values, errors.get(2)]).toEqual([[], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
+  });
+
+  test.each([-3, -4])('the coordinator has lost the transaction too (%i): its fetch fails', async (index) => {
+    const it = await DamagedBroker.start(['t']);
+    await transact(it, 'commit1', 'abort');
+    await it.restart('kill', () => {
+      it.damage('cut', 't-0', -1);
+      it.damage('cut', '__transaction_state-0', index);
+    });
+    await transact(it, 'commit2');
+    await it.restart();
+    expect(await it.read('t')).toEqual({ values: ['commit1', 'commit2'], errors: new Map([[2, 'CORRUPT_MESSAGE']]) });
+    expect(await it.findings()).toMatchObject([
+      { severity: 'problem', sentence: expect.stringContaining('transaction at offset 2.') },
+    ]);
+  });
+
+  test('a .txnindex that is deleted or lacks an entry is rebuilt, also without producer state', async () => {
+    const it = await DamagedBroker.start(['t'], { 'producer.id.expiration.ms': '1' });
+    await transact(it, 'abort', 'commit1', 'abort');
+    for (const damage of [rmSync, (path: string) => truncateSync(path, 34)]) {
+      await it.restart('stop', () => damage(it.files('t-0', /txnindex/)[0] ?? ''));
+      expect(await it.read('t', 1 << 20)).toEqual({ values: ['commit1'], errors: new Map() });
+      expect(await it.findings()).toMatchObject([{ severity: 'note' }]);
+    }
+  });
+});
+
+test('a group does not get the offset of a transaction whose abort marker is damaged', async () => {
+  const it = await DamagedBroker.start(['t', 'u']);
+  const { raw, end } = await it.producer('x', 2);
+  await stableOffset(it.address, 'g', 't');
+  for (const topic of ['t', 'u']) {
+    await raw.commitOffset('g', topic, 5);
+    await end(topic === 'u');
+  }
+  await it.restart('stop', () => it.damage('flip', '__consumer_offsets-0', -3));
+  expect([await stableOffset(it.address, 'g', 't'), await stableOffset(it.address, 'g', 'u')]).toEqual([-1, 5]);
+});

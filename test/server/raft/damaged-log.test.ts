@@ -1,0 +1,77 @@
+/**
+ * Goal: the quorum loses nothing when the metadata log of one voter is damaged. The voter gets its lost records again from
+ * a leader. Until then it votes for no candidate that lacks them.
+ */
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { seedsOf } from '../../support/seeds.ts';
+import { DIRECTORY, Quorum, type SimulatedNode } from './harness.ts';
+
+const LOG = join(DIRECTORY, '00000000000000000000.log');
+
+/** Returns three stopped voters. Only the leader and one follower have the committed record 'a'. */
+function stoppedQuorum(seed: number) {
+  const quorum = new Quorum({ seed, voters: 3 });
+  quorum.startAll();
+  const leader = quorum.awaitLeader();
+  quorum.append('before');
+  quorum.clock.runFor(1000);
+  const [follower, absent] = quorum.liveNodes.filter((node) => node !== leader);
+  if (follower === undefined || absent === undefined) throw new Error('two followers');
+  quorum.kill(absent.id);
+  quorum.append('a');
+  quorum.clock.runFor(1000);
+  expect([...leader.listener.values.values()]).toContain('a');
+  quorum.kill(leader.id);
+  quorum.kill(follower.id);
+  return { quorum, leader, follower, absent };
+}
+
+function cutEnd({ disk }: SimulatedNode): void {
+  const bytes = disk.readFile(LOG);
+  disk.writeFileAtomically(LOG, bytes.subarray(0, bytes.length - 1));
+}
+
+function flipInTheMiddle({ disk }: SimulatedNode): void {
+  const bytes = disk.readFile(LOG);
+  bytes.writeUInt8(bytes.readUInt8(bytes.length >> 1) ^ 1, bytes.length >> 1);
+  disk.writeFileAtomically(LOG, bytes);
+}
+
+const valuesOf = (node: SimulatedNode): string[] => [...node.listener.values.values()];
+
+describe.each([
+  ['whose end was cut off', cutEnd],
+  ['with a flipped bit in the middle', flipInTheMiddle],
+])('a voter’s log %s', (_what, damage) => {
+  test('is repaired from the leader, and the voter may vote for that leader', () => {
+    for (const seed of seedsOf(1, 10)) {
+      const { quorum, leader, follower } = stoppedQuorum(seed);
+      damage(follower);
+      quorum.start(leader.id);
+      quorum.start(follower.id);
+      expect(quorum.awaitLeader().id).toBe(leader.id);
+      quorum.clock.runFor(2000);
+      expect(valuesOf(follower)).toEqual(['before', 'a']);
+      expect(quorum.fatal).toEqual([]);
+    }
+  });
+
+  test('lets no node become leader that lacks acknowledged records', () => {
+    for (const seed of seedsOf(1, 10)) {
+      const { quorum, leader, follower, absent } = stoppedQuorum(seed);
+      damage(follower);
+      quorum.start(follower.id);
+      quorum.start(absent.id);
+      quorum.clock.runFor(20_000);
+      expect(quorum.leader).toBeUndefined();
+      quorum.start(leader.id);
+      expect(quorum.awaitLeader().id).toBe(leader.id);
+      quorum.clock.runFor(2000);
+      expect([follower, absent].map(valuesOf)).toEqual([
+        ['before', 'a'],
+        ['before', 'a'],
+      ]);
+    }
+  });
+});
