@@ -55,7 +55,8 @@ export const consumerGroupMemberMetadataValue = data('ConsumerGroupMemberMetadat
         metadata: bytes('0+'),
       }),
     },
-    { nullable: '0+', tag: 0, default: null },
+    // As in Kafka, the default is an empty struct, so null is always written.
+    { nullable: '0+', tag: 0 },
   ),
 }));
 export type ConsumerGroupMemberMetadataValue = Decoded<typeof consumerGroupMemberMetadataValue>;
