@@ -3,14 +3,18 @@
  * never commit past these, so a plain offset difference would show lag for a group that has consumed everything.
  */
 
-import { byTopic } from '../../client/admin/by-topic.ts';
 import type { ProducerState } from '../../client/admin/producers.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import { BatchFilter } from '../../client/consumer/batch-filter.ts';
+import {
+  type FetchResult,
+  fetchOnce,
+  type PartitionData,
+  type PartitionFetch,
+} from '../../client/consumer/fetch-once.ts';
+import type { KafkaClient, TopicPartition } from '../../client/index.ts';
 import { ignoreKafkaError } from '../../client/results.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
-import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
-import { type FetchResponse, fetchRequest, fetchResponse } from '../../common/protocol/messages/01-fetch.ts';
 import * as batch from '../../common/records/record-batch.ts';
 
 /** The offsets of a partition from `offset` up to `endOffset`, which is not included. */
@@ -24,11 +28,6 @@ export interface RecordCount {
   /** False when a limit or an error ended the scan. Unscanned offsets then count as records. */
   readonly isExact: boolean;
 }
-
-const READ_COMMITTED = 1;
-const LAST_VERSION_WITH_TOPIC_NAMES = 12;
-
-type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The offsets in a backlog. A commit can lie beyond the end of a partition. */
 export function offsetCount({ offset, endOffset }: Backlog): number {
@@ -48,41 +47,32 @@ export async function fetchCommitted(
   backlogs: readonly Omit<Backlog, 'endOffset'>[],
   limits: { readonly maxBytes: number; readonly partitionMaxBytes: number; readonly timeoutMs?: number | undefined },
 ): Promise<Map<string, PartitionData>> {
-  const { maxBytes, partitionMaxBytes, timeoutMs } = limits;
-  const byLeader = new Map<number, Omit<Backlog, 'endOffset'>[]>();
-  for (const backlog of backlogs) {
-    const leader = client.metadata.leader(backlog.topic, backlog.partition);
-    if (leader !== undefined) getOrInsert(byLeader, leader.id, () => []).push(backlog);
+  const byLeader = new Map<number, PartitionFetch[]>();
+  for (const { topic, partition, offset } of backlogs) {
+    const leader = client.metadata.leader(topic, partition);
+    if (leader !== undefined)
+      getOrInsert(byLeader, leader.id, () => []).push({ topic, partition, fetchOffset: offset });
   }
-  const responses = await Promise.all(
-    Array.from(byLeader, ([node, leaderBacklogs]) => {
-      const topics = Array.from(byTopic(leaderBacklogs), ([topic, entries]) => ({
-        topic,
-        partitions: entries.map(({ partition, offset }) => ({ partition, fetchOffset: offset, partitionMaxBytes })),
-      }));
-      return ignoreKafkaError(
-        client.request({
-          name: 'fetch',
-          node,
-          timeoutMs,
-          request: fetchRequest,
-          response: fetchResponse,
-          maxVersion: LAST_VERSION_WITH_TOPIC_NAMES,
-          body: () => ({ maxWaitMs: 0, maxBytes, isolationLevel: READ_COMMITTED, topics }),
-        }),
-      );
+  const results = new Map<string, PartitionData>();
+  const collect = ({ partitions }: FetchResult): void => {
+    for (const [name, data] of partitions) if (data.errorCode === ErrorCode.NONE) results.set(name, data);
+  };
+  const calls = Array.from(byLeader, ([node, fetches]) =>
+    client.call({
+      name: 'fetch',
+      node,
+      timeoutMs: limits.timeoutMs,
+      attempt: (connection, timeoutMs) =>
+        fetchOnce(connection, fetches, { ...limits, mode: 'committed', maxWaitMs: 0, timeoutMs }, collect),
     }),
   );
-  const results = new Map<string, PartitionData>();
-  for (const { topic, partitions } of responses.flatMap((response) => response?.responses ?? []))
-    for (const fetched of partitions)
-      if (fetched.errorCode === ErrorCode.NONE) results.set(partitionName(topic, fetched.partitionIndex), fetched);
+  await Promise.all(calls.map((call) => ignoreKafkaError(call)));
   return results;
 }
 
 /**
- * Reports the offset ranges without records, from `offset` on, and returns the offset after the last batch. It reads
- * only batch headers, so the records that survive compaction in a batch count as its last offsets.
+ * Reports the offset ranges without records, from `offset` on, and returns the offset after the last batch. It opens
+ * no data batch, so the records that survive compaction in a batch count as its last offsets.
  */
 export function findGaps(
   { records, abortedTransactions }: PartitionData,
@@ -90,23 +80,13 @@ export function findGaps(
   onGap: (startOffset: number, endOffset: number) => void,
 ): number {
   if (records === null) return offset;
-  const abortedStarts = new Map<ExactInt64, number[]>();
-  for (const { producerId, firstOffset } of (abortedTransactions ?? []).toSorted(
-    (a, b) => a.firstOffset - b.firstOffset,
-  ))
-    getOrInsert(abortedStarts, producerId, () => []).push(firstOffset);
+  const filter = new BatchFilter(abortedTransactions ?? []);
   let nextOffset = offset;
   for (const at of batch.batchesIn(records)) {
     if (batch.magic(records, at) !== batch.CURRENT_MAGIC) break;
     const from = Math.max(offset, nextOffset);
     nextOffset = batch.lastOffset(records, at) + 1;
-    const starts = batch.isTransactional(records, at)
-      ? abortedStarts.get(batch.exactProducerId(records, at))
-      : undefined;
-    const isAborted = (starts?.[0] ?? nextOffset) < nextOffset;
-    // The next marker of a producer ends its aborted transaction.
-    if (isAborted && batch.isControl(records, at)) starts?.shift();
-    const recordCount = isAborted || batch.isControl(records, at) ? 0 : batch.recordCount(records, at);
+    const recordCount = filter.hasVisibleRecords(records, at) ? batch.recordCount(records, at) : 0;
     if (nextOffset - recordCount > from) onGap(from, nextOffset - recordCount);
   }
   return nextOffset;

@@ -1,4 +1,5 @@
 import { BatchFilter } from '../../../client/consumer/batch-filter.ts';
+import { type FetchResult, fetchOnce, type PartitionData } from '../../../client/consumer/fetch-once.ts';
 import { checkBatch, completeBatches } from '../../../client/consumer/fetch-partition.ts';
 import { topicAuthorizationError } from '../../../client/diagnostics/authorization-errors.ts';
 import { KafkaClient } from '../../../client/index.ts';
@@ -8,7 +9,6 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../../common/network/errors.ts';
-import { type FetchResponse, fetchRequest, fetchResponse } from '../../../common/protocol/messages/01-fetch.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import type { TopicDecoder } from '../../../schema-registry/index.ts';
 import type { Session } from '../session.ts';
@@ -25,10 +25,6 @@ const RETRY_MS = 5;
 const MAX_RETRY_MS = 100;
 /** After this time the metadata is refreshed, in case the partition has a new leader. */
 const CONNECT_MS = 500;
-const LAST_VERSION_WITH_NAMES = 12;
-const READ_COMMITTED = 1;
-
-type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The committed batches that a fetch has found in one partition. */
 export interface FetchedBatches {
@@ -155,33 +151,18 @@ export class TopicReader {
     if (leaderId < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `a partition of ${topic} has no leader`);
     const { topicId } = this.#offsets;
     const connection = await client.assign(leaderId, this.#session.clock.nowMs() + CONNECT_MS, 'fetch');
-    const bounds = topicId === ZERO_UUID ? { maxVersion: LAST_VERSION_WITH_NAMES } : {};
-    const version = connection.versions.choose(fetchRequest, bounds);
-    const partitions = leaderPositions.map(({ partition, fetchOffset }) => ({
-      partition,
-      fetchOffset,
-      partitionMaxBytes,
-    }));
-    const topics = [{ ...(version > LAST_VERSION_WITH_NAMES ? { topicId } : { topic }), partitions }];
-    const body = { maxWaitMs, minBytes: 1, maxBytes: FETCH_BYTES, isolationLevel: READ_COMMITTED, topics };
-    await new Promise<void>((resolve, reject) => {
-      const { requestTimeoutMs } = client.config;
-      connection.request(fetchRequest, fetchResponse, version, body, requestTimeoutMs, (error, response) => {
-        try {
-          if (response === undefined) throw error;
-          resolve(this.#deliver(response, leaderPositions));
-        } catch (failure) {
-          reject(failure);
-        }
-      });
-    });
+    const fetches = leaderPositions.map(({ partition, fetchOffset }) => ({ topic, topicId, partition, fetchOffset }));
+    const limits = { maxBytes: FETCH_BYTES, partitionMaxBytes, maxWaitMs, timeoutMs: client.config.requestTimeoutMs };
+    await fetchOnce(connection, fetches, { ...limits, mode: 'committed' }, (result) =>
+      this.#deliver(result, leaderPositions),
+    );
   }
 
-  #deliver(response: FetchResponse, leaderPositions: readonly FetchPosition[]): void {
-    throwIfError(response.errorCode);
+  #deliver({ errorCode, partitions }: FetchResult, leaderPositions: readonly FetchPosition[]): void {
+    throwIfError(errorCode);
     const positions = new Map(leaderPositions.map((position) => [position.partition, position]));
     let failure: KafkaError | undefined;
-    for (const data of response.responses.flatMap(({ partitions }) => partitions)) {
+    for (const data of partitions.values()) {
       const position = positions.get(data.partitionIndex);
       const error = errorOf(data.errorCode);
       if (error?.errorName === 'OFFSET_OUT_OF_RANGE') throw new TopicChangedError(this.topic);
