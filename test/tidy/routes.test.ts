@@ -15,9 +15,9 @@ const page = readFileSync(new URL('../../docs/reference/http.md', import.meta.ur
 const context = {
   clock: systemClock,
   broker: { node: { metadataLogDir: '' } },
-  own: {},
+  localBroker: {},
   bootstrapServers: '',
-  terminal: { command: 'ottla', bootstrapServers: '' },
+  commandPrefix: { command: 'ottla', bootstrapServers: '' },
   onClose: () => {},
 } as unknown as WebUiContext;
 const mounts = MOUNTS.map((mount) => mount(context));

@@ -80,7 +80,7 @@ function clusterWith(...partitions: { leader: number; replicas: number[]; isr: n
   return {
     topics: new Map([['orders', { name: 'orders', partitions }]]),
     nodes: new Map([1, 2].map((id) => [id, { id, isFenced: id === 2 }])),
-    silent: new Set(),
+    unresponsive: new Set(),
     minInsyncReplicas: new Map([['orders', 2]]),
   };
 }
@@ -89,7 +89,7 @@ test.each(['partition-without-leader', 'too-few-in-sync'])('%s suggests starting
   const facts = {
     cluster: clusterWith({ leader: -1, replicas: [2], isr: [] }, { leader: 1, replicas: [1, 2], isr: [1] }),
     prefix: { command: 'ottla', bootstrapServers: '' },
-    inside: { processes: () => ({ recoveryCommand: (ids: number[]) => `start ${ids}` }) },
+    brokerView: { processes: () => ({ recoveryCommand: (ids: number[]) => `start ${ids}` }) },
   } as unknown as RuleContext;
   expect(foundBy(rule, facts)).toMatchObject([{ about: { topic: 'orders' }, command: 'start 2' }]);
 });

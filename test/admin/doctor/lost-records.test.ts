@@ -44,7 +44,7 @@ test.each<[ReplicaLoss['state'], number[], string, string]>([
   const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
   const facts = {
     prefix: { command: 'ottla', bootstrapServers: 'localhost:9092' },
-    inside: { nodeId: 2, lostReplicas: () => losses },
+    brokerView: { nodeId: 2, lostReplicas: () => losses },
   } as unknown as RuleContext;
   const [finding, ...others] = foundBy('records-lost', facts);
   expect(others).toEqual([]);

@@ -93,11 +93,11 @@ describe('a rejected request', () => {
 });
 
 test('the problem of a client is reported for five minutes', () => {
-  const problem = { kind: 'tls-client', subject: {}, sentence: '', firstMs: 0, lastMs: 0, count: 1 };
+  const problem = { kind: 'tls-client', subject: {}, message: '', firstMs: 0, lastMs: 0, count: 1 };
   const facts = {
     prefix,
     cluster: { nodes: new Map() },
-    inside: { clientProblems: () => [problem] },
+    brokerView: { clientProblems: () => [problem] },
   } as unknown as RuleContext;
   expectFrom(300_001, (nowMs) => foundBy('tls-client', { ...facts, nowMs }).length === 0);
 });

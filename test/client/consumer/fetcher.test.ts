@@ -389,7 +389,7 @@ describe('positions', () => {
     expect(jumps).toEqual([{ topic: 't', partition: 0, from: 3, to: 1, isTruncated: true }]);
   });
 
-  test('with onNewTopic, a topic that was created again starts at its beginning', async () => {
+  test('with onTopicRecreated, a topic that was created again starts at its beginning', async () => {
     const { cluster, put, topic } = await fetchCluster();
     put(0, { baseOffset: 0, values: ['a', 'b'] });
     const names: string[] = [];

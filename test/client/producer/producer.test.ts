@@ -181,7 +181,7 @@ describe('batches', () => {
 
   test.each([
     ['RoundRobinPartitioner spreads all records, also those with the same key', true],
-    ['a producer with takesTurns spreads records without a key', false],
+    ['a producer with isRoundRobin spreads records without a key', false],
   ])('%s', async (_, isPartitioner) => {
     const { cluster, taken, topic } = await produceCluster(1, [1, 1, 1, 1]);
     // A partition without a leader gets no records.

@@ -149,5 +149,5 @@ stop() {
 [[ $# -ge 2 && $1 =~ ^(build|base|image|start|load|steps|stop)$ ]] || fail 'give a verb and a folder; see the top of this file'
 mkdir -p "$2"
 dir=$(realpath "$2")
-clone=$(realpath "$(dirname "$0")/../..")
+clone=$(realpath "$(dirname "$0")/../../..")
 "$1" "${@:3}"

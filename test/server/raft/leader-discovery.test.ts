@@ -18,7 +18,7 @@ test.each([
     state: { epoch: 1 },
     localKey: { id: 1 },
     options: { listenerName: name },
-    control: { voters: { endpoints: () => [{ name, host, port: PORT_IN_VOTERS_RECORD }] } },
+    controlState: { voters: { endpoints: () => [{ name, host, port: PORT_IN_VOTERS_RECORD }] } },
     canReach: () => true,
     becomeFollower: (...args: unknown[]) => followed.push(args),
   } as unknown as RaftCore;

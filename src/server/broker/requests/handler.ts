@@ -7,7 +7,7 @@
  *       response: describeClusterResponse,
  *       versions: { min: 0, max: 2 },
  *       listeners: ['broker', 'controller'],
- *       needs: [checked('DESCRIBE', 'CLUSTER')],
+ *       permissions: [checkedByHandler('DESCRIBE', 'CLUSTER')],
  *       handle(services, request, context, reply) {
  *         reply({ clusterId: services.clusterId, … });
  *       },

@@ -58,7 +58,11 @@ test('a long-lived group for which a return has waited in vain is not waited for
     sleep: async (delayMs) => void clock.advance(delayMs),
   });
   const notes: string[] = [];
-  const visit = { notes, session: { clock, target: { folder: () => folder } }, client: async () => ({ polling }) };
+  const visit = {
+    warnings: notes,
+    session: { clock, target: { directory: () => folder } },
+    client: async () => ({ polling }),
+  };
   const secondsFor = async (
     members: string,
     commits: string,

@@ -38,8 +38,8 @@ async function rejoin(cluster: ReplicaCluster, id: number): Promise<void> {
 /** The doctor's sentences on all running brokers, each once. */
 function sentences(cluster: ReplicaCluster): string[] {
   const findings = cluster.alive.flatMap(({ replicaManager: { replication } }) => {
-    const inside = { dataLosses: () => replication.dataLoss.list() };
-    const facts = { inside, prefix: { command: 'ottla', bootstrapServers: '' } };
+    const brokerView = { dataLosses: () => replication.dataLoss.list() };
+    const facts = { brokerView, prefix: { command: 'ottla', bootstrapServers: '' } };
     return foundBy('records-truncated', facts as unknown as RuleContext);
   });
   return [...new Set(findings.map(({ sentence }) => sentence))];

@@ -71,7 +71,7 @@ class ScenariosTest {
     }
 
     private static Stream<DynamicTest> scenariosFor(OttlaBroker kafka, int brokers) throws IOException {
-        JsonObject file = JsonParser.parseString(Files.readString(Path.of("../../../../test/control/scenarios.json"))).getAsJsonObject();
+        JsonObject file = JsonParser.parseString(Files.readString(Path.of("../../../../test/services/test-api/scenarios.json"))).getAsJsonObject();
         return file.getAsJsonArray("scenarios").asList().stream().map(JsonElement::getAsJsonObject)
                 .filter(scenario -> !scenario.has("brokers") || scenario.get("brokers").getAsInt() <= brokers)
                 .map(scenario -> DynamicTest.dynamicTest(scenario.get("name").getAsString(), () -> play(kafka, scenario.getAsJsonArray("steps"))));
