@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import { SECTIONS } from '../../src/cli/commands.ts';
 import type { CommandContext, JsonStyle } from '../../src/cli/framework/context.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
-import { examplesText } from '../../src/cli/framework/options/examples.ts';
-import { CommandParser } from '../../src/cli/framework/parser.ts';
-import { describeTool } from '../../src/cli/kafka/runner/describe.ts';
-import type { Tool } from '../../src/cli/kafka/runner/tool.ts';
+import { examplesText } from '../../src/cli/framework/examples.ts';
+import type { Tool } from '../../src/cli/framework/tool.ts';
+import { describeTool } from '../../src/cli/runner/describe-tool.ts';
+import { CommandParser } from '../../src/cli/runner/parser.ts';
 import { type JsonField, JsonFields } from './json-fields.ts';
 import { code, prose, table } from './markdown.ts';
 

@@ -1,7 +1,7 @@
 /** All commands, in the sections of `ottla help --all`. A process loads only the modules of the command that it runs. */
 import type { CommandDeclaration } from './framework/declaration.ts';
+import type { Tool } from './framework/tool.ts';
 import type { FORMATS } from './kafka/console/schema-formats.ts';
-import type { Tool } from './kafka/runner/tool.ts';
 
 /** The exports of a `command.ts`: one of ottla's own commands, or one of Kafka's tools. */
 type CommandModule = { readonly command: CommandDeclaration } | { readonly tool: Tool };

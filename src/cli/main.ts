@@ -3,7 +3,7 @@ import { isScriptName, loadCommand, resolveCommandName } from './commands.ts';
 import { createContext, ioWith, type ProcessIo } from './framework/context.ts';
 import { processIo, scheduleExit } from './framework/process-io.ts';
 import { redactProcessTitle } from './framework/process-title.ts';
-import type { Tool } from './kafka/runner/tool.ts';
+import type { Tool } from './framework/tool.ts';
 
 async function dispatch(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
   const toolName = isScriptName(name) ? await resolveCommandName(name) : undefined;

@@ -3,16 +3,16 @@ import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
 import { COMMANDS, resolveCommandName, shortName } from './commands.ts';
-import { checkCommandLine, checkLeadingOptions } from './framework/command-line-checks.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
 import { CommandError } from './framework/error.ts';
-import { findPastedArg } from './framework/options/stray-args.ts';
-import { CommandParser } from './framework/parser.ts';
-import { contextFor, reportError, runAction } from './framework/run-command.ts';
-import { hintFor, unknownCommand, unknownOption } from './framework/suggestions.ts';
-import { KAFKA_VERSION } from './kafka/java/kafka-version.ts';
-import { listOfCommands, ROOT, SHORT_HELP } from './root.ts';
+import { KAFKA_VERSION } from './java/kafka-version.ts';
+import { checkCommandLine, checkLeadingOptions } from './runner/command-line-checks.ts';
+import { CommandParser } from './runner/parser.ts';
+import { listOfCommands, ROOT, SHORT_HELP } from './runner/root.ts';
+import { contextFor, reportError, runAction } from './runner/run-command.ts';
+import { findPastedArg } from './runner/stray-args.ts';
+import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 

@@ -1,7 +1,7 @@
 /** Goal: `ottla --help` fits a screen, `ottla help --all` lists every command, and an unknown command is answered with the right one. */
 import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../src/cli/commands.ts';
-import { examplesText } from '../../src/cli/framework/options/examples.ts';
+import { examplesText } from '../../src/cli/framework/examples.ts';
 import { loadTool } from '../support/commands.ts';
 import { ottla } from '../support/ottla.ts';
 

@@ -1,6 +1,6 @@
 /** Loads commands by name, for tests that take every command. */
 import { COMMANDS, loadCommand, resolveCommandName } from '../../src/cli/commands.ts';
-import { CommandParser } from '../../src/cli/framework/parser.ts';
+import { CommandParser } from '../../src/cli/runner/parser.ts';
 import { type Runnable, TestIo } from './tool-io.ts';
 
 export const toolNames = (): string[] => [...COMMANDS.keys()].sort();

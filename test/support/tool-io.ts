@@ -1,8 +1,8 @@
 import { PassThrough, Readable } from 'node:stream';
 import type { CommandContext, ShutdownSignal, TerminalFlags, ToolOutput } from '../../src/cli/framework/context.ts';
 import type { CommandDeclaration } from '../../src/cli/framework/declaration.ts';
+import type { Tool } from '../../src/cli/framework/tool.ts';
 import { runKafkaTool } from '../../src/cli/kafka/runner/run-tool.ts';
-import type { Tool } from '../../src/cli/kafka/runner/tool.ts';
 import { runByName } from '../../src/cli/main.ts';
 import type { Clock } from '../../src/common/base/clock.ts';
 import { type Random, seededRandom } from '../../src/common/base/random.ts';

@@ -47,7 +47,7 @@ describe('bans', () => {
   /** Files that classify a third-party error message, because it has no code. */
   const MESSAGE_PARSERS = [
     // Jackson's location in a message
-    'cli/kafka/runner/failures.ts',
+    'cli/kafka/output/failures.ts',
     // Kafka's dump of a denied request
     'admin/operations/outcome.ts',
     // OpenSSL and lz4

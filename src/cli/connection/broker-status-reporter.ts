@@ -3,10 +3,10 @@ import type { Timer } from '../../common/base/clock.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { ClientError, hasReason, PeerError } from '../../common/network/errors.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
+import { authenticationErrorText } from '../framework/authentication-errors.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_HOST } from '../instances/local-broker.ts';
 import { explainNoBroker, offlineNodeAt } from '../instances/offline-nodes.ts';
-import { authenticationErrorText } from './security/authentication-errors.ts';
+import { LOCAL_HOST } from '../targeting/local-broker.ts';
 import { commandConfigExportLine } from './security/local-settings.ts';
 
 /** No status is shown for a broker that responds within this time. */

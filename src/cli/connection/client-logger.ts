@@ -3,7 +3,7 @@ import { safeLine } from '../../common/base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { deferHint } from '../framework/warnings.ts';
-import { logLine } from '../kafka/java/log-line.ts';
+import { logLine } from '../java/log-line.ts';
 import { BrokerStatusReporter } from './broker-status-reporter.ts';
 import { permissionHints } from './security/missing-permissions.ts';
 

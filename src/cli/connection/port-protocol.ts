@@ -6,7 +6,7 @@ import { TRY_ALL_ADDRESSES } from '../../common/network/addresses.ts';
 import { tunnelTo } from '../../common/network/tunnels.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_HOST } from '../instances/local-broker.ts';
+import { LOCAL_HOST } from '../targeting/local-broker.ts';
 
 const LOCAL_TIMEOUT_MS = 1000;
 const REMOTE_TIMEOUT_MS = 5000;

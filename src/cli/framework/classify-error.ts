@@ -7,7 +7,7 @@ import { TextError } from '../../common/base/text/decode.ts';
 import { hasReason, TlsError } from '../../common/network/errors.ts';
 import { InstanceError } from '../../instances/error.ts';
 import { ClusterError, NotFoundError, PortError } from '../../local/cluster/layout.ts';
-import { NAME_MISMATCH_HINT, nameMismatchText } from '../connection/security/authentication-errors.ts';
+import { NAME_MISMATCH_HINT, nameMismatchText } from './authentication-errors.ts';
 import { CommandError, type ErrorCode } from './error.ts';
 import { fileErrorMessage } from './file-errors.ts';
 

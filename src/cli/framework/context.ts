@@ -2,9 +2,9 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
-import type { ToolRun } from '../kafka/runner/tool.ts';
 import type { TargetState } from '../targeting/target.ts';
 import type { Progress } from '../terminal/progress.ts';
+import type { ToolRun } from './tool.ts';
 import type { Warnings } from './warnings.ts';
 
 /** A buffered output stream of a tool. Once the reader has closed the pipe, further output is dropped. */

@@ -1,7 +1,7 @@
 /** The declaration of one of ottla's own commands. Parsing, help, completion, suggestions and the reference all come from it. */
 import type { Command, Option } from 'commander';
 import type { CommandContext, JsonStyle } from './context.ts';
-import type { Examples } from './options/examples.ts';
+import type { Examples } from './examples.ts';
 import type { CommandResult } from './render.ts';
 
 export interface CommandDeclaration<Options = never, Json = unknown> {

@@ -7,8 +7,8 @@ import { selectedProfile, selectionOrigin } from '../../instances/profile-direct
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
 import { type CommandResult, printResult } from '../framework/render.ts';
-import { reportError } from '../framework/run-command.ts';
 import { printOnce } from '../framework/warnings.ts';
+import { reportError } from '../runner/run-command.ts';
 import { canPrompt, promptChoice } from '../terminal/terminal.ts';
 
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');

@@ -22,8 +22,7 @@ export function createLifecycleContext(io: CommandContext, prefix = 'ottla'): Li
       // At a terminal they follow the error, because a person reads that first.
       for (const message of messages) io.terminal.stderr ? deferHint(io, messageLine(message)) : report(message);
     },
-    readValues: async (flags, directory) =>
-      (await import('../ottla/start-options/start-values.ts')).readStartValues(flags, io, directory),
+    readValues: async (flags, directory) => (await import('./start-values.ts')).readStartValues(flags, io, directory),
     onInterrupt: (run, waitsFor) => io.onInterrupt(run, waitsFor),
   };
 }

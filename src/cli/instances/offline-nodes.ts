@@ -7,7 +7,7 @@ import { localInstances } from '../../instances/instances.ts';
 import { nodeStartCommand } from '../../instances/ports.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { countControllers } from '../../local/cluster/faults/unavailable-nodes.ts';
-import { LOCAL_HOST, securityOptionsHint, serveCommand } from './local-broker.ts';
+import { LOCAL_HOST, securityOptionsHint, serveCommand } from '../targeting/local-broker.ts';
 
 export interface OfflineNode {
   /** `stopped`: this node is stopped while others run. */

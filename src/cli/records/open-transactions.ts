@@ -9,7 +9,7 @@ import { type KafkaClient, partitionName, type TopicPartition } from '../../clie
 import type { ExactInt64 } from '../../common/base/java/exact-int64.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { siblingTool } from '../kafka/group-tools/sibling-tools.ts';
+import { siblingTool } from '../targeting/sibling-tools.ts';
 import { suggestOnTarget } from '../targeting/suggested-command.ts';
 
 /** A transaction is reported when it is open at two consecutive checks. */

@@ -3,7 +3,7 @@ import { groupBy } from '../../client/admin/by-topic.ts';
 import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
 import { type RunningNode, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_HOST } from '../instances/local-broker.ts';
+import { LOCAL_HOST } from './local-broker.ts';
 
 /** The running brokers of one cluster, by node id. */
 export type LocalCluster = readonly RunningNode[];

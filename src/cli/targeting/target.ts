@@ -25,9 +25,9 @@ import { kafkaSettings } from '../../common/security/client-settings/kafka-setti
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
 import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
-import { LOCAL_BROKER } from '../instances/local-broker.ts';
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
+import { LOCAL_BROKER } from './local-broker.ts';
 import { addressesOf, isAddressSubset, type LocalCluster, localClusters, sharesAddress } from './local-default.ts';
 import { type NamedCluster, namedCluster, namedClusterAt } from './named-cluster.ts';
 import { type ReadOnlyProfile, readOnlyProfileOf } from './profile-file.ts';

@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Tool } from '../../../src/cli/kafka/runner/tool.ts';
+import type { Tool } from '../../../src/cli/framework/tool.ts';
 import { OAUTH_BEARER_MODULE } from '../../../src/common/security/sasl/jaas.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../server/broker/tls/harness.ts';
 import { loadTool } from '../../support/commands.ts';

@@ -9,7 +9,7 @@ import { runCaptured } from '../../support/tool-io.ts';
 
 const local = vi.hoisted(() => ({ address: 'localhost:9092', isThere: false }));
 
-vi.mock('../../../src/cli/instances/local-broker.ts', async (original) => ({
+vi.mock('../../../src/cli/targeting/local-broker.ts', async (original) => ({
   ...(await original<object>()),
   get LOCAL_BROKER() {
     return local.address;

@@ -2,8 +2,8 @@
 import { Command } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
 import { parseQuery } from '../../../src/admin/inspect/search/query.ts';
+import { readStartValues } from '../../../src/cli/instances/start-values.ts';
 import { command as consume } from '../../../src/cli/ottla/consume/command.ts';
-import { readStartValues } from '../../../src/cli/ottla/start-options/start-values.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { normalizeConfigs } from '../../../src/common/configs/topic-spec.ts';
 import { parseSeed } from '../../../src/services/test-api/seeds/parse/parse.ts';

@@ -1,13 +1,13 @@
 /** Goal: a person at a terminal is asked for missing arguments; a script gets Kafka's error. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { Tool } from '../../../src/cli/framework/tool.ts';
 import { tool as configs } from '../../../src/cli/kafka/configs/command.ts';
 import { tool as consoleConsumer } from '../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as consumerGroups } from '../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as deleteRecords } from '../../../src/cli/kafka/delete-records/command.ts';
 import { tool as getOffsets } from '../../../src/cli/kafka/get-offsets/command.ts';
 import { tool as leaderElection } from '../../../src/cli/kafka/leader-election/command.ts';
-import type { Tool } from '../../../src/cli/kafka/runner/tool.ts';
 import { tool as topics } from '../../../src/cli/kafka/topics/command.ts';
 import { answerPrompts } from '../../support/prompts.ts';
 import { ToolBench } from '../../support/tool-bench.ts';

@@ -9,7 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { detectPortProtocol } from '../../../src/cli/connection/port-protocol.ts';
-import { isListening } from '../../../src/cli/instances/local-broker.ts';
+import { isListening } from '../../../src/cli/targeting/local-broker.ts';
 import { ClientConfig } from '../../../src/client/client-config.ts';
 import { openConnection } from '../../../src/client/connections/open-connection.ts';
 import { systemClock as clock } from '../../../src/common/base/clock.ts';

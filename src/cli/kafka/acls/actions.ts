@@ -13,16 +13,16 @@ import {
 } from '../../../client/admin/security/acls.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { aclTable } from '../../acls/acl-table.ts';
+import { aclJson, aclKey, entryText, patternText } from '../../acls/acl-text.ts';
+import { aclWarnings } from '../../acls/acl-warnings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
+import { executionException, JavaException } from '../../java/errors.ts';
 import { canPrompt, confirmDeletion, draw } from '../../terminal/terminal.ts';
 import { type AdminActionContext, withExecutionException } from '../admin/admin-session.ts';
-import { executionException, JavaException } from '../java/errors.ts';
-import { printJson } from '../runner/json-output.ts';
-import { aclTable } from './acl-table.ts';
-import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
-import { aclWarnings } from './acl-warnings.ts';
+import { printJson } from '../output/json-output.ts';
 import type { AclsCommandLine } from './options.ts';
 import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
 

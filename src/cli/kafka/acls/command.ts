@@ -1,9 +1,9 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { CommandError } from '../../framework/error.ts';
+import { javaMessageOf, javaTrace, rootCauseMessage } from '../../java/errors.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
+import { javaFailure } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure } from '../runner/failures.ts';
 import { ACLS_OPTIONS, type AclsCommandLine } from './options.ts';
 
 const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {

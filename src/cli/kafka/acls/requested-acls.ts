@@ -10,8 +10,8 @@ import {
   type Operation,
   type ResourceType,
 } from '../../../client/admin/security/acls.ts';
-import { illegalArgument } from '../java/errors.ts';
-import { parsePrincipal } from '../java/principal.ts';
+import { illegalArgument } from '../../java/errors.ts';
+import { parsePrincipal } from '../../java/principal.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import type { AclsCommandLine } from './options.ts';
 

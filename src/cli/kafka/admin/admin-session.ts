@@ -3,11 +3,11 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Properties } from '../../../common/configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { executionException, JavaException, javaMessageOf, javaTrace, rootCauseMessage } from '../../java/errors.ts';
+import { logText } from '../../java/log-line.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
-import { executionException, JavaException, javaMessageOf, javaTrace, rootCauseMessage } from '../java/errors.ts';
-import { logText } from '../java/log-line.ts';
+import { javaFailure, messageAndTrace, oneLine } from '../output/failures.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { javaFailure, messageAndTrace, oneLine } from '../runner/failures.ts';
 
 /** The address and the settings of an admin client. */
 export interface AdminAddress {

@@ -4,7 +4,7 @@ import { JsonError, JsonReader, MAX_JSON_DEPTH } from '../../../common/base/text
 import { type Json, JsonNumber, type JsonObject, printJson, readJson } from '../../../common/base/text/json-values.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 
 export type FileReadContext = Pick<CommandContext, 'cwd' | 'stderr' | 'warnings'>;
 

@@ -10,7 +10,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { closestName } from '../../../common/base/text/closest.ts';
 import { missingPartitionText, missingTopicText } from '../../records/topic-client.ts';
-import { type GroupKind, kindOf } from '../group-tools/sibling-tools.ts';
+import { type GroupKind, kindOf } from '../../targeting/sibling-tools.ts';
 
 /** A short timeout, because a user is waiting. A healthy cluster responds sooner. */
 export const LOOKUP_OPTIONS = { timeoutMs: 5000 };

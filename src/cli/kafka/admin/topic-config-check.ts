@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { readConfig } from '../../../common/configs/config-definition.ts';
 import { TOPIC_CONFIGS } from '../../../common/configs/topic-configs.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 
 function invalidConfiguration(message: string): JavaException {
   return new JavaException('org.apache.kafka.common.errors.InvalidConfigurationException', message);

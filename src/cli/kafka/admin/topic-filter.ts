@@ -1,6 +1,6 @@
 import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
-import { JavaException } from '../java/errors.ts';
-import { javaRegex } from '../java/regex.ts';
+import { JavaException } from '../../java/errors.ts';
+import { javaRegex } from '../../java/regex.ts';
 
 /** The topics that a `--topic` pattern matches. The pattern is a regular expression for the whole name; a comma means "or". */
 export class TopicFilter {

@@ -1,13 +1,13 @@
 import { describeApiVersions } from '../../../client/admin/cluster/cluster.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { JavaException } from '../../java/errors.ts';
 import { draw, terminalTable } from '../../terminal/terminal.ts';
 import { withAdmin } from '../admin/admin-session.ts';
-import { JavaException } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { apiVersionsOf, nodeText, nodeVersionsJson, nodeVersionsText } from '../versions/api-versions-text.ts';
 import { BROKER_API_VERSIONS_OPTIONS } from './options.ts';
 

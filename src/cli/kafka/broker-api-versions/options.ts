@@ -1,4 +1,4 @@
-import { HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
 export const BROKER_API_VERSIONS_OPTIONS = {
   ...HELP_AND_VERSION,

@@ -9,13 +9,13 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { randomUuid } from '../../../common/base/random.ts';
 import { printLine } from '../../framework/render.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { type AdminActionContext, addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { illegalArgument } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
 type MetricsCommandLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;

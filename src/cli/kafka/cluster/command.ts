@@ -7,16 +7,16 @@ import {
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
+import { illegalArgument, javaMessageOf } from '../../java/errors.ts';
+import { logErrorUnlessTerminal } from '../../java/log-line.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, type SubcommandContext, withAdmin, withExecutionException } from '../admin/admin-session.ts';
-import { illegalArgument, javaMessageOf } from '../java/errors.ts';
-import { logErrorUnlessTerminal } from '../java/log-line.ts';
+import { javaFailure, messageAndTrace, printFailure } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import { argparseUsage } from '../parsers/argparse/help.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { javaFailure, messageAndTrace, printFailure } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { nodeVersionsJson, nodeVersionsText } from '../versions/api-versions-text.ts';
 import { CLUSTER_PARSER } from './options.ts';
 

@@ -5,7 +5,7 @@ import {
   flag,
   type Subcommand,
   value,
-} from '../parsers/argparse/types.ts';
+} from '../../framework/tool-options/argparse.ts';
 
 const CONNECTION_ARGUMENTS: DeclaredArguments = {
   '--bootstrap-server -b': value(

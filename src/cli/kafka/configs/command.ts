@@ -1,10 +1,10 @@
+import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../../java/errors.ts';
 import { addressOf } from '../admin/admin-session.ts';
 import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { withoutSecrets } from '../admin/without-secrets.ts';
-import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../java/errors.ts';
+import { javaFailure } from '../output/failures.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure } from '../runner/failures.ts';
 import { checkArgs } from './entities.ts';
 import { CONFIGS_OPTIONS } from './options.ts';
 

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
-import { illegalArgument } from '../java/errors.ts';
+import { illegalArgument } from '../../java/errors.ts';
+import { terseError } from '../output/failures.ts';
 import type { Choices } from '../parsers/command-line.ts';
-import { terseError } from '../runner/failures.ts';
 import type { CONFIGS_OPTIONS, ConfigsCommandLine } from './options.ts';
 
 type ConfigsName = keyof typeof CONFIGS_OPTIONS;

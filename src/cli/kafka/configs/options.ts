@@ -5,9 +5,9 @@ import {
 } from '../../../common/configs/client-metrics-configs.ts';
 import { BROKER_TABLE, isDynamic } from '../../../common/configs/config-tables.ts';
 import { GROUP_CONFIGS } from '../../../common/configs/group-configs.ts';
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import { configList, TOPIC_CONFIG_LIST } from '../admin/config-names.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 const DYNAMIC_BROKER_CONFIGS = [...BROKER_TABLE.values()].filter(({ name }) => isDynamic(name));
 const SCRAM_MECHANISMS = '\n\tSCRAM-SHA-256\n\tSCRAM-SHA-512';

@@ -4,8 +4,8 @@ import {
   type QuotaFilterComponent,
 } from '../../../client/admin/security/quotas.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
-import { illegalArgument, JavaException } from '../java/errors.ts';
 import type { Entities, EntityType } from './entities.ts';
 
 const QUOTA_ENTITY_TYPES: Partial<Record<EntityType, string>> = { users: 'user', clients: 'client-id', ips: 'ip' };

@@ -1,7 +1,7 @@
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
-import { illegalArgument } from '../java/errors.ts';
 import type { EntityType } from './entities.ts';
 
 /** Entity types whose configs belong to a config resource. The other types have quotas and credentials. */

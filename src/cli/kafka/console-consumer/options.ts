@@ -1,5 +1,12 @@
+import {
+  flag,
+  HELP_AND_VERSION,
+  integer,
+  long,
+  type OptionDeclarations,
+  text,
+} from '../../framework/tool-options/jopt.ts';
 import { ADDRESS_AND_DESERIALIZERS, formatterOptions, PROPERTY_OPTIONS } from '../console/options.ts';
-import { flag, HELP_AND_VERSION, integer, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 /** The options of kafka-console-consumer in Kafka 4.4. */
 export const CONSOLE_CONSUMER_OPTIONS = {

@@ -6,8 +6,8 @@ import { warn } from '../../framework/warnings.ts';
 import { addressOf } from '../admin/admin-session.ts';
 import { resourceNameLookup } from '../admin/resource-name-lookup.ts';
 import { timeoutOf, userConsumerProperties } from '../console/settings.ts';
+import { terseError } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { terseError } from '../runner/failures.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 
 export type ConsumerCommandLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;

@@ -1,4 +1,11 @@
-import { flag, HELP_AND_VERSION, integer, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import {
+  flag,
+  HELP_AND_VERSION,
+  integer,
+  long,
+  type OptionDeclarations,
+  text,
+} from '../../framework/tool-options/jopt.ts';
 
 /** The options of kafka-console-producer in Kafka 4.4. */
 export const CONSOLE_PRODUCER_OPTIONS = {

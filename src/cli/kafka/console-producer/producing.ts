@@ -5,11 +5,11 @@ import { LineError, LineScanner, maxLineBytes } from '../../../common/base/text/
 import { exceptionName } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printDeferredHints } from '../../framework/warnings.ts';
+import { JavaException } from '../../java/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { BatchSizer } from '../../records/batch-sizer.ts';
 import type { InteractiveLines } from '../../records/interactive-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
-import { JavaException } from '../java/errors.ts';
-import { logLine } from '../java/log-line.ts';
 import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
 import { connectTopicWithWarning } from './warnings.ts';
 

@@ -1,5 +1,5 @@
+import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import { ADDRESS_AND_DESERIALIZERS, formatterOptions, PROPERTY_OPTIONS } from '../console/options.ts';
-import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 export const CONSOLE_SHARE_CONSUMER_OPTIONS = {
   ...HELP_AND_VERSION,

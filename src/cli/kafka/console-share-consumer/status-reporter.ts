@@ -10,9 +10,9 @@ import { fetchLogRanges } from '../../records/offset-ranges.ts';
 import { openTransactionsText } from '../../records/open-transactions.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
 import { partitionsText } from '../../records/partitions.ts';
+import { siblingTool } from '../../targeting/sibling-tools.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import type { RecordOrigin } from '../formatters/formatter.ts';
-import { siblingTool } from '../group-tools/sibling-tools.ts';
 
 /** After this long without records, the reason is printed. */
 const IDLE_TIMEOUT_MS = 1500;

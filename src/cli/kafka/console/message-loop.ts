@@ -1,12 +1,12 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { exceptionName } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { JavaException, javaMessageOf, withoutClassNames } from '../../java/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { RecordOutput } from '../../records/record-output.ts';
 import { SerializationError } from '../formatters/deserializers.ts';
 import type { MessageFormatter, RecordOrigin, RecordView } from '../formatters/formatter.ts';
-import { JavaException, javaMessageOf, withoutClassNames } from '../java/errors.ts';
-import { logLine } from '../java/log-line.ts';
-import { printProblem } from '../runner/failures.ts';
+import { printProblem } from '../output/failures.ts';
 
 type PolledRecord = RecordView & Pick<RecordOrigin, 'timestampType'>;
 

@@ -1,6 +1,6 @@
 /** The options that kafka-console-consumer and kafka-console-share-consumer have in common. */
 
-import { text } from '../parsers/option-types.ts';
+import { text } from '../../framework/tool-options/jopt.ts';
 
 export const PROPERTY_OPTIONS = {
   'consumer-property': text(

@@ -1,9 +1,9 @@
 import { type Properties, parseKeyValues } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import { javaMessageOf } from '../../java/errors.ts';
 import { clientSettings, readSettingsFile } from '../../targeting/command-config.ts';
-import { javaMessageOf } from '../java/errors.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import type { OptionDeclarations } from '../parsers/option-types.ts';
 
 /** The command line of kafka-console-consumer or kafka-console-share-consumer. */
 export type ConsoleCommandLine = CommandLine<OptionDeclarations>;

@@ -15,9 +15,9 @@ import {
 } from '../group-tools/group-command.ts';
 import { noGroupsMessage } from '../group-tools/list.ts';
 import { timeFormatError } from '../group-tools/times.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { printJson } from '../runner/json-output.ts';
 import { deleteConsumerGroups, resetOffsets } from './changes.ts';
 import { describeOffsets, describeStates } from './describe.ts';
 import { listGroupIds, printGroups } from './list.ts';

@@ -10,7 +10,7 @@ import { type Column, printColumns, printGroupTable } from '../group-tools/colum
 import { type GroupsContext, MISSING, printError } from '../group-tools/context.ts';
 import { describeGroups, statesAsJson } from '../group-tools/describe.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../group-tools/offsets.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 
 /** One row of `--describe --offsets`; undefined means unknown. */
 interface OffsetRow extends TopicPartition {

@@ -1,9 +1,9 @@
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from '../group-tools/context.ts';
 import { listGroupsOrThrow, noGroupsMessage, parseNames, parseStates } from '../group-tools/list.ts';
-import { illegalArgument } from '../java/errors.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 
 // The states in the order in which Kafka prints them.
 export const STATES = [

@@ -3,7 +3,7 @@ import type { TableColumn } from '../../terminal/table-width.ts';
 import { draw, terminalTable } from '../../terminal/terminal.ts';
 import { columnWidth, type GroupsContext, MISSING } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson } from '../group-tools/describe.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { printStateNotice } from './describe.ts';
 
 function currentEpoch(member: GroupMember): string {

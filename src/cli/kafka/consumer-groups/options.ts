@@ -1,5 +1,5 @@
+import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import { MODE_OPTIONS, SCENARIO_OPTIONS } from '../group-tools/options.ts';
-import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 /** The options of kafka-consumer-groups in Kafka 4.4. */
 export const CONSUMER_GROUPS_OPTIONS = {

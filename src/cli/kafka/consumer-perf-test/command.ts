@@ -4,10 +4,11 @@ import type { Properties } from '../../../common/configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS } from '../../framework/graceful-shutdown.ts';
-import { javaRegex } from '../java/regex.ts';
+import type { OptionDeclaration } from '../../framework/tool-options/jopt.ts';
+import { javaRegex } from '../../java/regex.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import type { OptionDeclaration } from '../parsers/option-types.ts';
 import {
   BYTES_PER_MB,
   checkCommonOptions,
@@ -23,7 +24,6 @@ import {
   ZERO_TOTALS,
 } from '../perf-test/common.ts';
 import { dateFormat } from '../perf-test/date-format.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { CONSUMER_PERF_OPTIONS } from './options.ts';
 
 type Options = Omit<typeof CONSUMER_PERF_OPTIONS, 'group'> & { readonly group: OptionDeclaration };

@@ -5,11 +5,11 @@ import {
   renewDelegationToken,
 } from '../../../client/admin/security/delegation-tokens.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { executionException, illegalArgument } from '../../java/errors.ts';
+import { parsePrincipal } from '../../java/principal.ts';
 import type { AdminActionContext } from '../admin/admin-session.ts';
-import { executionException, illegalArgument } from '../java/errors.ts';
-import { parsePrincipal } from '../java/principal.ts';
-import { messageAndTrace } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { messageAndTrace } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { TokensCommandLine } from './options.ts';
 import { formatLocalDate, javaList, kafkaDate, kafkaTable, printNewToken, printTokens, tokenJson } from './print.ts';
 

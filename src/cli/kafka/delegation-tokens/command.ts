@@ -1,8 +1,8 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { DELEGATION_TOKENS_OPTIONS, type TokensCommandLine } from './options.ts';
 
 const CONNECTION_ARGS = '--bootstrap-server localhost:9092 --command-config client.properties';

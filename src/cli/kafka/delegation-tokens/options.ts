@@ -1,5 +1,5 @@
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 export const DELEGATION_TOKENS_OPTIONS = {
   ...HELP_AND_VERSION,

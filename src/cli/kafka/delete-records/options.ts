@@ -1,4 +1,4 @@
-import { HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
 export const DELETE_RECORDS_OPTIONS = {
   ...HELP_AND_VERSION,

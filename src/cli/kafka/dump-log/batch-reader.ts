@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type FileHandle, nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import * as batch from '../../../common/records/record-batch.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 
 /** The size of a batch header up to the magic byte. At most this many bytes after the last batch are ignored. */
 const HEADER_UP_TO_MAGIC_BYTES = 17;

@@ -3,7 +3,7 @@ import type { FileHandle } from '../../../common/base/system/files/file-system.t
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 import { batchesOf, openForReading, readEntireFile } from './batch-reader.ts';
 import type { DumpErrors } from './dump-errors.ts';
 import { noSuchElement, startOffsetOf } from './log-file.ts';

@@ -6,9 +6,9 @@ import {
   metadataRecordSchema,
   printedRecordType,
 } from '../../../server/metadata/metadata-record.ts';
+import { JavaException } from '../../java/errors.ts';
 import { coordinatorParser, type MessageParser, type ParsedRecord } from '../formatters/coordinator-parser.ts';
 import { schemaJson } from '../formatters/schema-json.ts';
-import { JavaException } from '../java/errors.ts';
 import type { DumpCommandLine } from './options.ts';
 
 type Decoder = (bytes: Buffer) => string;

@@ -1,9 +1,9 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
+import { messageAndTrace, terseError } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import type { TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace, terseError } from '../runner/failures.ts';
 import { LatencyRun, type LatencySettings } from './latency.ts';
 import { E2E_LATENCY_OPTIONS } from './options.ts';
 

@@ -1,4 +1,4 @@
-import { HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
 /** The options of kafka-e2e-latency, as Kafka 4.4 declares and describes them. */
 export const E2E_LATENCY_OPTIONS = {

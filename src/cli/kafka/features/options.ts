@@ -1,4 +1,10 @@
-import { type ArgumentParser, argumentsOf, type DeclaredArguments, flag, value } from '../parsers/argparse/types.ts';
+import {
+  type ArgumentParser,
+  argumentsOf,
+  type DeclaredArguments,
+  flag,
+  value,
+} from '../../framework/tool-options/argparse.ts';
 
 function levelArguments(change: 'upgrade' | 'downgrade', example: string): DeclaredArguments {
   return {

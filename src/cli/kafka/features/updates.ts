@@ -1,8 +1,8 @@
 import { type FeatureUpdate, FeatureUpgradeType } from '../../../client/admin/cluster/features.ts';
 import { defaultLevel, FEATURES, METADATA_VERSION } from '../../../common/configs/features.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { terseError } from '../output/failures.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { terseError } from '../runner/failures.ts';
 import { parseLevel, releaseLevel } from '../versions/feature-commands.ts';
 
 /** Reads the requested level of each feature from the command line. Throws CommandError with Kafka's texts. */

@@ -21,7 +21,7 @@ import {
   transactionLogKey,
   transactionLogValue,
 } from '../../../server/transaction-coordinator/record-schemas.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 import { type ReadableSchema, schemaJson } from './schema-json.ts';
 import { WideReader } from './wide-reader.ts';
 

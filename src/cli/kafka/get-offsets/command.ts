@@ -6,14 +6,14 @@ import { comparePartitions } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
+import { executionException, javaMessageOf, javaToString, javaTrace } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin, withExecutionException } from '../admin/admin-session.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
-import { executionException, javaMessageOf, javaToString, javaTrace } from '../java/errors.ts';
+import { javaFailure } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { parseTime, partitionFilterOf, TerseError } from './filters.ts';
 import { GET_OFFSETS_OPTIONS } from './options.ts';
 

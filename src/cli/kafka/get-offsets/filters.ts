@@ -1,6 +1,6 @@
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { JavaException } from '../../java/errors.ts';
 import { TopicFilter } from '../admin/topic-filter.ts';
-import { JavaException } from '../java/errors.ts';
 
 /** An error that is printed without a stack trace. */
 export class TerseError extends JavaException {

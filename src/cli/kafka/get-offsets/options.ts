@@ -1,4 +1,4 @@
-import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
 export const GET_OFFSETS_OPTIONS = {
   ...HELP_AND_VERSION,

@@ -1,8 +1,8 @@
 import type { KafkaClient } from '../../../client/client.ts';
 import { exceptionName } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { JavaException, javaMessageOf, javaTrace, rootCauseMessage, withoutClassNames } from '../java/errors.ts';
-import { javaFailure, oneLine, printFailure } from '../runner/failures.ts';
+import { JavaException, javaMessageOf, javaTrace, rootCauseMessage, withoutClassNames } from '../../java/errors.ts';
+import { javaFailure, oneLine, printFailure } from '../output/failures.ts';
 import type { PlannedOffset } from './csv.ts';
 
 /** Shared by all actions of the consumer, share and streams group tools. */

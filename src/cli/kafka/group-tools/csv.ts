@@ -1,5 +1,5 @@
 /** One line of a CSV plan for resetting offsets. `--export` writes such plans and `--from-file` reads them. */
-import { illegalArgument, JavaException } from '../java/errors.ts';
+import { illegalArgument, JavaException } from '../../java/errors.ts';
 
 export interface PlannedOffset {
   readonly group: string;

@@ -6,15 +6,15 @@ import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
+import { JavaException, rootCauseMessage } from '../../java/errors.ts';
+import type { GroupKind } from '../../targeting/sibling-tools.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroupText } from '../admin/not-found-messages.ts';
-import { JavaException, rootCauseMessage } from '../java/errors.ts';
-import { printProblem } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printProblem } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
 import { groupsOfKind } from './list.ts';
 import { parseTopicPartitions } from './reset.ts';
-import type { GroupKind } from './sibling-tools.ts';
 
 export const quoteGroupIds = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
 

@@ -1,9 +1,9 @@
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ClientError, hasReason } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { writeTable } from '../../terminal/terminal.ts';
-import { illegalArgument } from '../java/errors.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from './context.ts';
 
 const KINDS = {

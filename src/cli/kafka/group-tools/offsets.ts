@@ -5,9 +5,9 @@ import { partitionName, type Result, type TopicPartition } from '../../../client
 import { causesOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { namedError } from '../../../common/network/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { unknownTopicMessage } from '../admin/not-found-messages.ts';
-import { logLine } from '../java/log-line.ts';
 import { futureException, type GroupsContext, runtimeException, throwableText } from './context.ts';
 
 /** A committed offset with its partition. */

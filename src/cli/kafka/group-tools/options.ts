@@ -1,4 +1,4 @@
-import { ADMIN_CONFIG, flag, long, text } from '../parsers/option-types.ts';
+import { ADMIN_CONFIG, flag, long, text } from '../../framework/tool-options/jopt.ts';
 
 /** The options that say what `--reset-offsets` does with its plan. */
 export const MODE_OPTIONS = {

@@ -14,12 +14,12 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { CommandError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
+import { illegalArgument, JavaException } from '../../java/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { promptYesNo, writeTable } from '../../terminal/terminal.ts';
 import { readToolFile } from '../admin/json-file.ts';
-import { illegalArgument, JavaException } from '../java/errors.ts';
-import { logLine } from '../java/log-line.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { columnWidth, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
 import {

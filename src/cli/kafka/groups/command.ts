@@ -1,13 +1,13 @@
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { illegalArgument } from '../../java/errors.ts';
+import { printGroupToolHints } from '../../targeting/sibling-tools.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { printGroupToolHints } from '../group-tools/sibling-tools.ts';
-import { illegalArgument } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { GROUPS_OPTIONS } from './options.ts';
 
 type GroupsCommandLine = CommandLine<typeof GROUPS_OPTIONS>;

@@ -1,4 +1,10 @@
-import { ADMIN_CONFIG, flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import {
+  ADMIN_CONFIG,
+  flag,
+  HELP_AND_VERSION,
+  type OptionDeclarations,
+  text,
+} from '../../framework/tool-options/jopt.ts';
 
 export const GROUPS_OPTIONS = {
   ...HELP_AND_VERSION,

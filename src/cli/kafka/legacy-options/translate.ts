@@ -1,10 +1,10 @@
 /** Translates the options and class names that Kafka has removed to their replacements. */
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
+import type { ToolDeclaration } from '../../framework/tool.ts';
 import { warn } from '../../framework/warnings.ts';
 import type { ScannedCommandLine } from '../parsers/added-options.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
-import type { ToolDeclaration } from '../runner/tool.ts';
 import { LEGACY_CLASSES, LEGACY_OPTIONS, LEGACY_SCRIPTS, type LegacyClass, type LegacyOption } from './table.ts';
 
 /** The legacy options, classes and scripts of one command line, each with a description of what is done instead. */

@@ -6,14 +6,14 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { exceptionName } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
+import { executionException, parseInteger } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { executionException, parseInteger } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { LOG_DIRS_OPTIONS } from './options.ts';
 
 type LogDirsCommandLine = CommandLine<typeof LOG_DIRS_OPTIONS>;

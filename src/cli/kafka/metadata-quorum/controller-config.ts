@@ -6,7 +6,7 @@ import { logDirPath } from '../../../common/configs/log-dirs.ts';
 import { listOf, type Properties, readPropertiesFile } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
-import { terseError } from '../runner/failures.ts';
+import { terseError } from '../output/failures.ts';
 
 /** A controller's id, metadata directory id and listeners, from its configuration file and its metadata directory. */
 export interface ControllerConfig {

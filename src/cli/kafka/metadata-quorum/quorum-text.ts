@@ -1,6 +1,6 @@
 import type { QuorumInfo, QuorumReplicaState } from '../../../client/admin/cluster/quorum.ts';
 import { ZERO_UUID } from '../../../common/base/uuid.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 
 export const REPLICATION_HEADERS = [
   'NodeId',

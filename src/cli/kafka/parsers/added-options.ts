@@ -4,9 +4,9 @@
  */
 import { parseTunnels } from '../../../common/network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
+import type { ToolDeclaration } from '../../framework/tool.ts';
 import { mergedOptions, type TargetOptions } from '../../targeting/target-options.ts';
 import { findLegacyOption, legacyOptionsOf } from '../legacy-options/translate.ts';
-import type { ToolDeclaration } from '../runner/tool.ts';
 import type { OptionToken } from './jopt-tokens.ts';
 
 /** The names of the added options, by their flags. */

@@ -1,9 +1,9 @@
 import { CommandError } from '../../framework/error.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { MissingOptionError, type PromptableOption, type PromptOptions } from '../runner/missing-option.ts';
+import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { type OptionToken, scanOptions } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
-import type { OptionDeclarations } from './option-types.ts';
+import { MissingOptionError, type PromptableOption, type PromptOptions } from './missing-option.ts';
 import { type OptionName, ParsedOptions } from './options.ts';
 
 /** The name of an option in Kafka's messages. */

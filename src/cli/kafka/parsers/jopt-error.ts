@@ -1,5 +1,5 @@
 import { closest } from '../../../common/base/text/closest.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
 import { findLegacyOption } from '../legacy-options/translate.ts';
 
 type JoptClass =

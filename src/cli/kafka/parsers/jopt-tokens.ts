@@ -1,6 +1,6 @@
+import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import { type AddedOptions, ArgReader, type ScannedCommandLine } from './added-options.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
-import type { OptionDeclarations } from './option-types.ts';
 
 /** One option on the command line. */
 export interface OptionToken {

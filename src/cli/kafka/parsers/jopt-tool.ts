@@ -2,17 +2,17 @@
 
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { KAFKA_VERSION } from '../java/kafka-version.ts';
+import type { ParsingTool, ToolDeclaration } from '../../framework/tool.ts';
+import { type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
+import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 import { withCurrentClassName } from '../legacy-options/translate.ts';
-import { terseError } from '../runner/failures.ts';
-import { MissingOptionError } from '../runner/missing-option.ts';
-import type { ParsingTool, ToolDeclaration } from '../runner/tool.ts';
+import { terseError } from '../output/failures.ts';
 import { CommandLine } from './command-line.ts';
 import { JoptError } from './jopt-error.ts';
 import { type OptionToken, scanOptions, type TokenizedCommandLine } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import { restoreListCommas } from './list-options.ts';
-import { type OptionDeclarations, text } from './option-types.ts';
+import { MissingOptionError } from './missing-option.ts';
 import { checkOptions } from './options.ts';
 
 export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDeclaration {
@@ -126,7 +126,7 @@ async function runWithPrompts<D extends OptionDeclarations>(
     if (!(error instanceof MissingOptionError && io.terminal.stdin && io.terminal.stdout && line.output === 'text'))
       throw error;
     await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-    const { promptForOption } = await import('../runner/prompts.ts');
+    const { promptForOption } = await import('./prompts.ts');
     return runWithPrompts(action, line.with(await promptForOption(error, excludedActions, io)), excludedActions, io);
   }
 }

@@ -1,5 +1,5 @@
-import { splitAtLineBreaks } from '../java/line-breaks.ts';
-import type { OptionDeclaration, OptionDeclarations } from './option-types.ts';
+import type { OptionDeclaration, OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import { splitAtLineBreaks } from '../../java/line-breaks.ts';
 
 const OVERALL_WIDTH = 80;
 const SEPARATOR = '  ';

@@ -1,6 +1,6 @@
+import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
 import { JoptError } from './jopt-error.ts';
 import type { OptionToken, TokenizedCommandLine } from './jopt-tokens.ts';
-import type { OptionDeclarations } from './option-types.ts';
 
 /** The name of an option in `D`. */
 export type OptionName<D extends OptionDeclarations> = keyof D & string;

@@ -1,10 +1,10 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { WRAPPED_HELP_CONFIG } from '../../framework/help.ts';
-import { examplesText } from '../../framework/options/examples.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { OptionDeclarations } from '../../framework/tool-options/jopt.ts';
+import { describeTool } from '../../runner/describe-tool.ts';
+import { WRAPPED_HELP_CONFIG } from '../../runner/help.ts';
 import { wrapText } from '../../terminal/table-width.ts';
-import { describeTool } from '../runner/describe.ts';
 import type { CommandLineSpec } from './jopt-tool.ts';
-import type { OptionDeclarations } from './option-types.ts';
 
 /** The examples and the tool's description, printed for a command without arguments. */
 export function shortHelp<D extends OptionDeclarations>(

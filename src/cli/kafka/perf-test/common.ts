@@ -2,12 +2,12 @@
 
 import { type Properties, parseKeyValues } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { OptionDeclaration } from '../../framework/tool-options/jopt.ts';
+import { illegalArgument } from '../../java/errors.ts';
+import { metricsTable } from '../../java/padded-table.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../terminal/progress.ts';
-import { illegalArgument } from '../java/errors.ts';
-import { metricsTable } from '../java/padded-table.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import type { OptionDeclaration } from '../parsers/option-types.ts';
 import type { PERF_TEST_OPTIONS } from './options.ts';
 
 type PerfCommandLine = CommandLine<

@@ -1,4 +1,4 @@
-import { flag, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { flag, long, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 
 /** The options in which kafka-consumer-perf-test and kafka-share-consumer-perf-test agree. */
 export const PERF_TEST_OPTIONS = {

@@ -1,9 +1,9 @@
+import { ADMIN_CONFIG, HELP_AND_VERSION, text } from '../../framework/tool-options/jopt.ts';
 import { elect } from '../leader-election/command.ts';
 import { LEADER_ELECTION_OPTIONS } from '../leader-election/options.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { ADMIN_CONFIG, HELP_AND_VERSION, text } from '../parsers/option-types.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 
 const OPTIONS = {
   ...HELP_AND_VERSION,

@@ -9,11 +9,11 @@ import { comparePartitions } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
 import { CommandError } from '../../framework/error.ts';
+import { adminCommandFailed, javaMessageOf } from '../../java/errors.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { operationFailed } from '../admin/json-file.ts';
-import { adminCommandFailed, javaMessageOf } from '../java/errors.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { assignmentJson, currentPartitions, logDirsOf, partitionsOfTopics, stateOf } from './assignments.ts';
 import {
   directoryMoveStates,

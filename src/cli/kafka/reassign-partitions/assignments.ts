@@ -3,8 +3,8 @@ import type { PartitionReassignment } from '../../../client/admin/topics/partiti
 import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { executionException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
-import { executionException } from '../java/errors.ts';
 import { directoriesOf } from './directory-moves.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
 

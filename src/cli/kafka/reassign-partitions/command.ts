@@ -1,8 +1,8 @@
 import type { CommandError } from '../../framework/error.ts';
+import { javaMessageOf, javaTrace } from '../../java/errors.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { javaMessageOf, javaTrace } from '../java/errors.ts';
+import { javaFailure } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure } from '../runner/failures.ts';
 import { REASSIGN_PARTITIONS_OPTIONS, type ReassignCommandLine } from './options.ts';
 
 type Name = keyof typeof REASSIGN_PARTITIONS_OPTIONS & string;

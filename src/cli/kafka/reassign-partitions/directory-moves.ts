@@ -5,9 +5,9 @@ import { pollUntil } from '../../../common/base/async/deadline.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { plural } from '../../../common/base/text/counts.ts';
 import { CommandError } from '../../framework/error.ts';
+import { adminCommandFailed, executionException } from '../../java/errors.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
-import { adminCommandFailed, executionException } from '../java/errors.ts';
 import type { ReassignContext } from './options.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
 

@@ -1,6 +1,6 @@
+import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import type { AdminActionContext } from '../admin/admin-session.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 export const REASSIGN_PARTITIONS_OPTIONS = {
   ...HELP_AND_VERSION,

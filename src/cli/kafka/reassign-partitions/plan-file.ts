@@ -1,5 +1,6 @@
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../client/index.ts';
 import type { Json } from '../../../common/base/text/json-values.ts';
+import { adminCommandFailed, parseInteger } from '../../java/errors.ts';
 import {
   arrayIn,
   checkVersion,
@@ -12,7 +13,6 @@ import {
   readJsonFile,
   stringOf,
 } from '../admin/json-file.ts';
-import { adminCommandFailed, parseInteger } from '../java/errors.ts';
 
 /** A partition and its planned replicas. */
 export interface PlannedPartition extends TopicPartition {

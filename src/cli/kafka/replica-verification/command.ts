@@ -1,7 +1,7 @@
+import { logLine } from '../../java/log-line.ts';
 import { bootstrapAddressProblem } from '../admin/bootstrap-address.ts';
-import { logLine } from '../java/log-line.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { REPLICA_VERIFICATION_OPTIONS } from './options.ts';
 
 /** The class whose logger Kafka's tool uses. */

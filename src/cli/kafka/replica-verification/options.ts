@@ -1,5 +1,5 @@
+import { HELP_AND_VERSION, integer, long, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
-import { HELP_AND_VERSION, integer, long, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 export const REPLICA_VERIFICATION_OPTIONS = {
   ...HELP_AND_VERSION,

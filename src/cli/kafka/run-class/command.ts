@@ -2,11 +2,11 @@ import { suggestedCommand } from '../../../common/base/text/suggested-command.ts
 import { loadCommand } from '../../commands.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/options/examples.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { Tool } from '../../framework/tool.ts';
+import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { LEGACY_PACKAGES, MAIN_CLASSES, REMOVED_TOOLS } from '../legacy-options/table.ts';
 import { runKafkaTool } from '../runner/run-tool.ts';
-import type { Tool } from '../runner/tool.ts';
 
 const SUMMARY = 'Run a Kafka tool by the name of its Java class';
 const EXAMPLES = {

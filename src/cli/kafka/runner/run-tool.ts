@@ -3,13 +3,13 @@
 import { type CommandContext, ioWith, type ToolOutput } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { errorJson } from '../../framework/render.ts';
-import { withDiagnostics } from '../../framework/run-command.ts';
+import type { Tool, ToolRun } from '../../framework/tool.ts';
+import { withDiagnostics } from '../../runner/run-command.ts';
 import { NEEDS_NO_TARGET, TargetError } from '../../targeting/target-options.ts';
 import { warnOfLegacyUsages } from '../legacy-options/translate.ts';
+import { printFailure, uncaughtException } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import { addedOptionsOf } from '../parsers/added-options.ts';
-import { printFailure, uncaughtException } from './failures.ts';
-import { printJson } from './json-output.ts';
-import type { Tool, ToolRun } from './tool.ts';
 import { resolveTarget } from './tool-target.ts';
 
 function muteAfterReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {
@@ -63,7 +63,7 @@ export async function runKafkaTool(
   if ('run' in tool) return runAndReport(tool, run, io, (innerIo) => tool.run(argv, innerIo));
   const line = tool.parse(argv, addedOptionsOf(tool, hasOttlaSyntax), io);
   if (line.added.some(({ name }) => name === 'watch') && !io.isWatching) {
-    const { watch } = await import('../../framework/watch.ts');
+    const { watch } = await import('../../runner/watch.ts');
     return runAndReport(tool, run, io, () => watch(outerIo, (screen) => runKafkaTool(tool, argv, screen, true)));
   }
   const format = line.options.findLast(({ name }) => name === 'output')?.value;

@@ -8,8 +8,8 @@ import { localInstances } from '../../../instances/instances.ts';
 import type { Address } from '../../../instances/node-addresses.ts';
 import { addressOf, parseConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { hasLocalBroker, LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { portsOf } from '../../targeting/identity.ts';
+import { hasLocalBroker, LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/target-options.ts';
 

@@ -1,11 +1,11 @@
 /** Confluent's schema console tools. Like its scripts, they are Kafka's console tools with another default reader or formatter. */
 
+import type { Tool } from '../../framework/tool.ts';
 import { FORMATS } from '../console/schema-formats.ts';
 import { SPEC as CONSUMER, runConsumer } from '../console-consumer/command.ts';
 import { SPEC as PRODUCER, runProducer } from '../console-producer/command.ts';
 import type { TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { joptTool } from '../parsers/jopt-tool.ts';
-import type { Tool } from '../runner/tool.ts';
 
 const TOPIC = '--bootstrap-server localhost:9092 --topic orders';
 

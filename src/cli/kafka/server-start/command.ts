@@ -1,9 +1,9 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { KAFKA_VERSION } from '../java/kafka-version.ts';
+import type { Tool } from '../../framework/tool.ts';
+import { flag, text } from '../../framework/tool-options/jopt.ts';
+import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 import { type CommandLineSpec, printHelp } from '../parsers/jopt-tool.ts';
-import { flag, text } from '../parsers/option-types.ts';
-import type { Tool } from '../runner/tool.ts';
 
 const OPTIONS = {
   override: text('', 'Optional property that should override values set in server.properties file (e.g. Key=value)'),

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { CommanderError } from 'commander';
 import { launchDaemon } from '../../../instances/lifecycle/start-broker.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
-import { checkCommandLine } from '../../framework/command-line-checks.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
-import { CommandParser } from '../../framework/parser.ts';
-import { reportError } from '../../framework/run-command.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { ZOOKEEPER_EFFECT, ZOOKEEPER_STAND_IN } from '../../ottla/serve/announcement.ts';
 import { serverLogDirectory } from '../../ottla/serve/broker-log.ts';
 import { command as serve } from '../../ottla/serve/command.ts';
 import { start } from '../../ottla/serve/start.ts';
+import { checkCommandLine } from '../../runner/command-line-checks.ts';
+import { CommandParser } from '../../runner/parser.ts';
+import { reportError } from '../../runner/run-command.ts';
 
 const START_TIMEOUT_MS = 60_000;
 

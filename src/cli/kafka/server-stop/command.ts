@@ -13,13 +13,13 @@ import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instan
 import { STOP_TIMEOUT_MS, shutDownNode } from '../../../local/cluster/processes/termination.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/options/examples.ts';
-import { findPastedArg, findStrayArg, strayArgMessage } from '../../framework/options/stray-args.ts';
-import { KAFKA_VERSION } from '../java/kafka-version.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { Tool } from '../../framework/tool.ts';
+import { text } from '../../framework/tool-options/jopt.ts';
+import { KAFKA_VERSION } from '../../java/kafka-version.ts';
+import { findPastedArg, findStrayArg, strayArgMessage } from '../../runner/stray-args.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { tokenize } from '../parsers/jopt-tokens.ts';
-import { text } from '../parsers/option-types.ts';
-import type { Tool } from '../runner/tool.ts';
 
 const EXAMPLES = {
   'server.properties': 'Stop the node that was started with this file',

@@ -2,8 +2,9 @@ import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts'
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_TIMEOUT_MS, GracefulShutdown } from '../../framework/graceful-shutdown.ts';
+import { constructionFailure, illegalArgument } from '../../java/errors.ts';
 import type { Progress } from '../../terminal/progress.ts';
-import { constructionFailure, illegalArgument } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import {
@@ -21,7 +22,6 @@ import {
   ZERO_TOTALS,
 } from '../perf-test/common.ts';
 import { dateFormat } from '../perf-test/date-format.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { SHARE_CONSUMER_PERF_TEST_OPTIONS } from './options.ts';
 
 type PerfCommandLine = CommandLine<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS>;

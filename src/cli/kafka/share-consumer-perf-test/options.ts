@@ -1,4 +1,4 @@
-import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../parsers/option-types.ts';
+import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import { PERF_TEST_OPTIONS } from '../perf-test/options.ts';
 
 export const SHARE_CONSUMER_PERF_TEST_OPTIONS = {

@@ -24,8 +24,8 @@ import {
   printPlans,
   type ResetScenario,
 } from '../group-tools/reset.ts';
-import { javaFailure, printProblem, terseError } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { javaFailure, printProblem, terseError } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 
 /** Runs `--delete` for some groups, or for all. */
 export async function deleteShareGroups(

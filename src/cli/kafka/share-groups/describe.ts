@@ -15,7 +15,7 @@ import { LOOKUP_OPTIONS } from '../admin/not-found-messages.ts';
 import { type Column, printColumns, printGroupTable } from '../group-tools/columns.ts';
 import { type GroupsContext, printError } from '../group-tools/context.ts';
 import { assignmentText, describeGroups, membersAsJson, statesAsJson } from '../group-tools/describe.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [

@@ -1,5 +1,5 @@
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../framework/tool-options/jopt.ts';
 import { ADMIN_OPTIONS, MODE_OPTIONS, SCENARIO_OPTIONS } from '../group-tools/options.ts';
-import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../parsers/option-types.ts';
 
 const { 'by-duration': _, 'shift-by': __, ...SHARE_SCENARIOS } = SCENARIO_OPTIONS;
 

@@ -1,6 +1,6 @@
 import { randomUuid } from '../../../common/base/random.ts';
+import { printJson } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
-import { printJson } from '../runner/json-output.ts';
 import { printFeatureDependencies, printVersionMapping } from '../versions/feature-commands.ts';
 import { STORAGE_PARSER } from './options.ts';
 

@@ -7,8 +7,8 @@ import {
   METADATA_VERSION,
   metadataVersionName,
 } from '../../../common/configs/features.ts';
-import { illegalArgument, JavaException } from '../java/errors.ts';
-import { terseError } from '../runner/failures.ts';
+import { illegalArgument, JavaException } from '../../java/errors.ts';
+import { terseError } from '../output/failures.ts';
 import { parseLevel, releaseLevel } from '../versions/feature-commands.ts';
 
 /** The feature levels of a new directory, sorted by name; metadata.version and kraft.version are included. */

@@ -13,10 +13,10 @@ import { METADATA_DIRECTORY, writeMetaProperties } from '../../../server/broker/
 import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../../../server/metadata/metadata-record.ts';
 import { writeBootstrapCheckpoint } from '../../../server/raft/storage/bootstrap-checkpoint.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { JavaException } from '../java/errors.ts';
+import { JavaException } from '../../java/errors.ts';
+import { terseError } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { terseError } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
 import { type FeatureLevels, featureLevels } from './feature-arguments.ts';
 import { readMetaPropertiesFile } from './meta-properties.ts';
 import { directoriesOf, type NodeConfig, readNodeConfig } from './node-config.ts';

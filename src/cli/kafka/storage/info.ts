@@ -2,9 +2,9 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Properties } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { javaMessageOf } from '../java/errors.ts';
+import { javaMessageOf } from '../../java/errors.ts';
+import { printJson } from '../output/json-output.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { printJson } from '../runner/json-output.ts';
 import { readMetaPropertiesFile, validateMetaProperties } from './meta-properties.ts';
 import { directoriesOf, readNodeConfig } from './node-config.ts';
 

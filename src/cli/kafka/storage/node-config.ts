@@ -2,8 +2,8 @@ import { logDirPath } from '../../../common/configs/log-dirs.ts';
 import { listOf, type Properties } from '../../../common/configs/properties.ts';
 import { reportInvalidSettings } from '../../../common/network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
-import { illegalArgument, JavaException } from '../java/errors.ts';
 
 /** The settings of a node's configuration file that kafka-storage needs. */
 export interface NodeConfig {

@@ -1,4 +1,4 @@
-import { type ArgumentParser, argumentsOf, flag, value } from '../parsers/argparse/types.ts';
+import { type ArgumentParser, argumentsOf, flag, value } from '../../framework/tool-options/argparse.ts';
 
 export const STORAGE_PARSER: ArgumentParser = {
   prog: 'kafka-storage',

@@ -7,7 +7,7 @@ import {
   signature,
   storedKeyOf,
 } from '../../../common/security/sasl/scram-keys.ts';
-import { terseError } from '../runner/failures.ts';
+import { terseError } from '../output/failures.ts';
 
 /** A SCRAM credential, as stored in the metadata log. */
 export interface ScramCredential {

@@ -1,7 +1,7 @@
 import { restoreCommas } from '../../../common/base/text/lists.ts';
 import { isUuid, type Uuid } from '../../../common/base/uuid.ts';
 import { listOf } from '../../../common/configs/properties.ts';
-import { illegalArgument } from '../java/errors.ts';
+import { illegalArgument } from '../../java/errors.ts';
 
 /** One of the initial voters of a dynamic quorum (KIP-853). */
 export interface VoterArgument {

@@ -1,12 +1,12 @@
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
+import { javaClassOf, javaToString, javaTrace } from '../../java/errors.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
 import { withAdmin } from '../admin/admin-session.ts';
 import { readScenario } from '../group-tools/group-command.ts';
-import { javaClassOf, javaToString, javaTrace } from '../java/errors.ts';
+import { javaFailure } from '../output/failures.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { javaFailure } from '../runner/failures.ts';
 import { IO_EXCEPTION, PARSE_EXCEPTION } from './offsets.ts';
 import { STREAMS_APPLICATION_RESET_OPTIONS } from './options.ts';
 import { resetApplication } from './reset.ts';

@@ -6,10 +6,10 @@ import { nameOfPartition, type TopicPartition } from '../../../client/types.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { printLine } from '../../framework/render.ts';
+import { JavaException } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
 import { futureException, type GroupsContext } from '../group-tools/context.ts';
-import { JavaException } from '../java/errors.ts';
 import { describeGroup } from '../streams-groups/describe.ts';
 
 const DESCRIBE_TIMEOUT_MS = 10_000;

@@ -2,12 +2,12 @@
 
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { illegalArgument, JavaException, numberFormatException } from '../../java/errors.ts';
 import { readToolFile } from '../admin/json-file.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 import type { PlannedOffset } from '../group-tools/csv.ts';
 import { logOffsets } from '../group-tools/offsets.ts';
 import { currentOffsets, type ResetScenario, timeOf } from '../group-tools/reset.ts';
-import { illegalArgument, JavaException, numberFormatException } from '../java/errors.ts';
 
 export const PARSE_EXCEPTION = 'java.text.ParseException';
 export const IO_EXCEPTION = 'java.io.IOException';

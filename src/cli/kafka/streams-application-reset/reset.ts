@@ -1,6 +1,7 @@
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
+import { illegalArgument, JavaException, javaTrace } from '../../java/errors.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { withExecutionException } from '../admin/admin-session.ts';
@@ -14,9 +15,8 @@ import {
   type ResetScenario,
   setOffsets,
 } from '../group-tools/reset.ts';
-import { illegalArgument, JavaException, javaTrace } from '../java/errors.ts';
-import { printProblem } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printProblem } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import { deleteInternalTopics } from '../streams-groups/changes.ts';
 import { looksInternal } from '../streams-groups/topology.ts';
 import { requireStopped } from './members.ts';

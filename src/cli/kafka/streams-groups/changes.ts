@@ -7,6 +7,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { namedError } from '../../../common/network/errors.ts';
 import { printLine } from '../../framework/render.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { missingGroupText } from '../admin/not-found-messages.ts';
 import {
@@ -30,7 +31,6 @@ import {
   type ResetRequest,
   setOffsets,
 } from '../group-tools/reset.ts';
-import { illegalArgument } from '../java/errors.ts';
 import { describeGroup } from './describe.ts';
 import { looksInternal } from './topology.ts';
 

@@ -14,7 +14,7 @@ import { inPartitionHashOrder } from '../../records/partitions.ts';
 import { type Column, printColumns } from '../group-tools/columns.ts';
 import { futureException, type GroupsContext, MISSING, printError } from '../group-tools/context.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../group-tools/offsets.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import { topologyText } from './topology.ts';
 
 export const VIEWS = ['members', 'offsets', 'state', 'topology'] as const;

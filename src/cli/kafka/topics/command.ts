@@ -1,10 +1,10 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
+import { illegalArgument } from '../../java/errors.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
-import { illegalArgument } from '../java/errors.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { ACTIONS, altersConfigs, TOPICS_OPTIONS, type TopicsCommandLine } from './options.ts';
 import { translateSubcommand } from './subcommands.ts';
 

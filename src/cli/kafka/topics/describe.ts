@@ -11,7 +11,7 @@ import { ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { displayWidth } from '../../terminal/table-width.ts';
 import { type Cell, draw, loadChalk, terminalTable } from '../../terminal/terminal.ts';
-import { printJson } from '../runner/json-output.ts';
+import { printJson } from '../output/json-output.ts';
 import type { TopicsCommandLine } from './options.ts';
 
 interface DescribedTopic {

@@ -1,6 +1,4 @@
 import type { CommandContext } from '../../framework/context.ts';
-import { TOPIC_CONFIG_LIST } from '../admin/config-names.ts';
-import type { CommandLine } from '../parsers/command-line.ts';
 import {
   ADMIN_CONFIG,
   flag,
@@ -8,7 +6,9 @@ import {
   integer,
   type OptionDeclarations,
   text,
-} from '../parsers/option-types.ts';
+} from '../../framework/tool-options/jopt.ts';
+import { TOPIC_CONFIG_LIST } from '../admin/config-names.ts';
+import type { CommandLine } from '../parsers/command-line.ts';
 
 export const TOPICS_OPTIONS = {
   ...HELP_AND_VERSION,

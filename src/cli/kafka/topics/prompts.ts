@@ -4,12 +4,12 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
+import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { MAX_PROMPTED_PARTITIONS, promptForNewTopic } from '../../terminal/new-topic.ts';
 import { confirmDeletion, integerValidator, promptName, promptText } from '../../terminal/terminal.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
 import { SHORT_TIMEOUTS } from '../admin/resource-name-lookup.ts';
-import { messageAndTrace } from '../runner/failures.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import type { TopicsCommandLine } from './options.ts';
 
 async function promptForCreateArgs(

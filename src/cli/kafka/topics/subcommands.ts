@@ -1,10 +1,10 @@
 /** Translates `kafka-topics create NAME` and `kafka-topics list` to Kafka's `--create` and `--list`. */
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { findStrayArg, looksLikeAddress, strayArgMessage } from '../../framework/options/stray-args.ts';
+import { text } from '../../framework/tool-options/jopt.ts';
+import { findStrayArg, looksLikeAddress, strayArgMessage } from '../../runner/stray-args.ts';
 import { scanOptions, type TokenizedCommandLine } from '../parsers/jopt-tokens.ts';
 import { OUTPUT_OPTION } from '../parsers/jopt-tool.ts';
-import { text } from '../parsers/option-types.ts';
 import { ACTIONS, TOPICS_OPTIONS } from './options.ts';
 
 const SHORT_OPTIONS: Readonly<Record<string, string>> = { p: 'partitions', r: 'replication-factor' };

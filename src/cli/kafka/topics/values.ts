@@ -1,4 +1,4 @@
-import { adminCommandFailed, illegalArgument, JavaException, parseInteger } from '../java/errors.ts';
+import { adminCommandFailed, illegalArgument, JavaException, parseInteger } from '../../java/errors.ts';
 
 /** Parses `1:2,2:3`: the replicas of each partition, the preferred leader first. Throws with Kafka's texts. */
 export function parseReplicaAssignment(text: string): Map<number, number[]> {

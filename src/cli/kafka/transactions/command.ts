@@ -1,10 +1,10 @@
 import type { Properties } from '../../../common/configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { KAFKA_COMMIT, KAFKA_VERSION } from '../../java/kafka-version.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { addressOf, withAdmin } from '../admin/admin-session.ts';
-import { KAFKA_COMMIT, KAFKA_VERSION } from '../java/kafka-version.ts';
+import { messageAndTrace } from '../output/failures.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
-import { messageAndTrace } from '../runner/failures.ts';
 import { requestFailure } from './failure.ts';
 import { TRANSACTIONS_PARSER } from './options.ts';
 

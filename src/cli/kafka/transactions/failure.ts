@@ -2,10 +2,10 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hasReason } from '../../../common/network/errors.ts';
 import type { CommandError } from '../../framework/error.ts';
+import { javaMessageOf, rootCauseMessage } from '../../java/errors.ts';
+import { logErrorUnlessTerminal } from '../../java/log-line.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
-import { javaMessageOf, rootCauseMessage } from '../java/errors.ts';
-import { logErrorUnlessTerminal } from '../java/log-line.ts';
-import { javaFailure } from '../runner/failures.ts';
+import { javaFailure } from '../output/failures.ts';
 
 /** Formats a broker's error like Java's admin client. A terminal gets the broker's own message. */
 type ErrorFormatter = (error: KafkaError) => string;

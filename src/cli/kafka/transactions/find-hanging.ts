@@ -10,7 +10,7 @@ import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import type { ExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
-import { terseError } from '../runner/failures.ts';
+import { terseError } from '../output/failures.ts';
 import { requestFailure, valueOrThrow } from './failure.ts';
 
 /** The number of partitions in one request, so that a broker with many partitions is not overloaded. */

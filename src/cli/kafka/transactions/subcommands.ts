@@ -10,12 +10,12 @@ import { comparePartitions } from '../../../client/types.ts';
 import { type ExactInt64, toExactInt64 } from '../../../common/base/java/exact-int64.ts';
 import { inHashOrder, topicPartitionHash } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { paddedTable } from '../../java/padded-table.ts';
 import { wrapText } from '../../terminal/table-width.ts';
 import { isTerminalOutput, writeTable } from '../../terminal/terminal.ts';
 import type { SubcommandContext } from '../admin/admin-session.ts';
-import { paddedTable } from '../java/padded-table.ts';
-import { terseError } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { terseError } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 import { confirmAbort, isUnknownId, rejectUnknownId, stateOfExistingId } from './checks.ts';
 import {
   abortErrorFormatter,

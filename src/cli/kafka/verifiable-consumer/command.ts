@@ -4,12 +4,12 @@ import { messageOf } from '../../../common/base/errors.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
+import { javaTrace } from '../../java/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
-import { javaTrace } from '../java/errors.ts';
-import { logLine } from '../java/log-line.ts';
+import { printEvent } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { printEvent } from '../runner/json-output.ts';
 import { checkDeprecatedConfigOption } from '../verifiable/command-line.ts';
 import { VERIFIABLE_CONSUMER_PARSER } from './options.ts';
 

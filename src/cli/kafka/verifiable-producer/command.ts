@@ -8,9 +8,9 @@ import type { CommandContext } from '../../framework/context.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
 import { Throttle } from '../../records/throttle.ts';
 import { clientSettings, fileLayer } from '../../targeting/command-config.ts';
+import { printEvent } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool } from '../parsers/argparse/command.ts';
 import type { ParsedArguments } from '../parsers/argparse/parser.ts';
-import { printEvent } from '../runner/json-output.ts';
 import { checkDeprecatedConfigOption } from '../verifiable/command-line.ts';
 import { VERIFIABLE_PRODUCER_PARSER } from './options.ts';
 

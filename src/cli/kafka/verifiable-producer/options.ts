@@ -1,4 +1,4 @@
-import { type ArgumentParser, argumentsOf, value } from '../parsers/argparse/types.ts';
+import { type ArgumentParser, argumentsOf, value } from '../../framework/tool-options/argparse.ts';
 import { CONNECTION_GROUP, connectionArguments } from '../verifiable/command-line.ts';
 
 export const VERIFIABLE_PRODUCER_PARSER: ArgumentParser = {

@@ -7,13 +7,13 @@ import type { Properties } from '../../../common/configs/properties.ts';
 import { clientEnvironment } from '../../connection/client-logger.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { GracefulShutdown } from '../../framework/graceful-shutdown.ts';
+import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../../java/errors.ts';
+import { logLine } from '../../java/log-line.ts';
 import { clientSettings } from '../../targeting/command-config.ts';
 import { openAdminWith } from '../admin/admin-session.ts';
-import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../java/errors.ts';
-import { logLine } from '../java/log-line.ts';
+import { printEvent } from '../output/json-output.ts';
 import { type ArgparseSpec, argparseTool, argumentFailure } from '../parsers/argparse/command.ts';
 import { ArgumentError, type ParsedArguments } from '../parsers/argparse/parser.ts';
-import { printEvent } from '../runner/json-output.ts';
 import { VERIFIABLE_SHARE_CONSUMER_PARSER } from './options.ts';
 import { Reporter, type ReportSettings } from './reporter.ts';
 

@@ -6,7 +6,7 @@ import type {
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { inHashMapOrder } from '../../../common/base/java/hash.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { printEvent } from '../runner/json-output.ts';
+import { printEvent } from '../output/json-output.ts';
 
 /** The longest wait of one poll. The limit of records is checked after this time at the latest. */
 const POLL_MS = 100;

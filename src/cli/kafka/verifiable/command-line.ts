@@ -1,10 +1,15 @@
 /** The parts of the command line that the three kafka-verifiable-* tools have in common. */
 
 import type { CommandContext } from '../../framework/context.ts';
+import {
+  type ArgumentGroup,
+  type ArgumentParser,
+  type DeclaredArguments,
+  value,
+} from '../../framework/tool-options/argparse.ts';
 import { printDeprecation } from '../../targeting/command-config.ts';
 import { argumentFailure } from '../parsers/argparse/command.ts';
 import { ArgumentError, type ParsedArguments } from '../parsers/argparse/parser.ts';
-import { type ArgumentGroup, type ArgumentParser, type DeclaredArguments, value } from '../parsers/argparse/types.ts';
 
 export const CONNECTION_GROUP: ArgumentGroup = {
   title: 'Connection Group',

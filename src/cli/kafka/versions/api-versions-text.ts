@@ -1,5 +1,5 @@
 import type { NodeApiVersions } from '../../../client/admin/cluster/cluster.ts';
-import { javaMessageOf } from '../java/errors.ts';
+import { javaMessageOf } from '../../java/errors.ts';
 import { KNOWN_APIS } from './known-apis.ts';
 
 /** The version ranges that a node supports, by API key. */

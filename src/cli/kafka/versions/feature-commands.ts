@@ -9,8 +9,8 @@ import {
   metadataVersionOf,
 } from '../../../common/configs/features.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { terseError } from '../runner/failures.ts';
-import { printJson } from '../runner/json-output.ts';
+import { terseError } from '../output/failures.ts';
+import { printJson } from '../output/json-output.ts';
 
 /** The level of metadata.version for the name of a release. Throws CommandError with Kafka's text. */
 export function releaseLevel(release: string, allowsUnstable = true): number {

@@ -1,8 +1,8 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/options/examples.ts';
-import { KAFKA_VERSION } from '../java/kafka-version.ts';
-import type { Tool } from '../runner/tool.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { Tool } from '../../framework/tool.ts';
+import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 
 const EXAMPLES = {
   'zookeeper.properties': 'Run the controller until Ctrl-C',

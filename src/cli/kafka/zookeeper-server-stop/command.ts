@@ -7,10 +7,10 @@ import { localInstances } from '../../../instances/instances.ts';
 import { terminateNode } from '../../../instances/lifecycle/stop.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/options/examples.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { Tool } from '../../framework/tool.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import { KAFKA_VERSION } from '../java/kafka-version.ts';
-import type { Tool } from '../runner/tool.ts';
+import { KAFKA_VERSION } from '../../java/kafka-version.ts';
 
 const EXAMPLES = {
   '': 'Stop all such controllers',

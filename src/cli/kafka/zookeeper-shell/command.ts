@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
-import { examplesText } from '../../framework/options/examples.ts';
+import { examplesText } from '../../framework/examples.ts';
+import type { Tool } from '../../framework/tool.ts';
 import { warn } from '../../framework/warnings.ts';
-import { messageAndTrace, printFailure } from '../runner/failures.ts';
-import type { Tool } from '../runner/tool.ts';
+import { messageAndTrace, printFailure } from '../output/failures.ts';
 
 const SUMMARY = 'Show brokers, topics and the controller as znodes';
 const EXAMPLES = {

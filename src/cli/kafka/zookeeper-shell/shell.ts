@@ -3,12 +3,12 @@ import { parseConnect } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
+import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { settingsOf } from '../../targeting/target.ts';
 import { withAdmin } from '../admin/admin-session.ts';
-import { terseError } from '../runner/failures.ts';
+import { terseError } from '../output/failures.ts';
 import { checkLocalBroker, chooseOwner, chrootsAt, controllerOf, localOwners } from '../runner/zookeeper-option.ts';
 import { emptyClusterZnodes, readZnodes, SUPPORTED_PATH, type Znodes } from './znodes.ts';
 

@@ -5,14 +5,14 @@ import { type AclScope, changeAcls } from '../../../admin/operations/change-acls
 import { type Acl, keyOfAcl, operationOption } from '../../../client/admin/security/acls.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { resourceText } from '../../acls/acl-table.ts';
+import { aclJson } from '../../acls/acl-text.ts';
+import { aclWarnings } from '../../acls/acl-warnings.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { resourceText } from '../../kafka/acls/acl-table.ts';
-import { aclJson } from '../../kafka/acls/acl-text.ts';
-import { aclWarnings } from '../../kafka/acls/acl-warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 import {

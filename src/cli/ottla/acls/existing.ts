@@ -7,10 +7,10 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { resultOf } from '../../../client/results.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
+import { aclTable } from '../../acls/acl-table.ts';
+import { aclJson } from '../../acls/acl-text.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { aclTable } from '../../kafka/acls/acl-table.ts';
-import { aclJson } from '../../kafka/acls/acl-text.ts';
 import { plainTable } from '../../terminal/table-width.ts';
 
 const AUTHORIZER_HINT =

@@ -7,9 +7,9 @@ import type { AclScope } from '../../../admin/operations/change-acls.ts';
 import { type Acl, AclOperation, AclPattern, AclResource, aclName } from '../../../client/admin/security/acls.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { QUOTES_HINT, splitList } from '../../../common/base/text/lists.ts';
+import { hostWarning, principalWarning, resourceNameWarning } from '../../acls/acl-warnings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
-import { hostWarning, principalWarning, resourceNameWarning } from '../../kafka/acls/acl-warnings.ts';
 import type { AclOptions } from './options.ts';
 import { hasOperations, operationsOn, optionsByPermission, principalOf, resourcesOf } from './selection.ts';
 

@@ -1,6 +1,6 @@
+import { aclJson } from '../../acls/acl-text.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import { defineCommand } from '../../framework/declaration.ts';
-import { aclJson } from '../../kafka/acls/acl-text.ts';
 import { aclsView, existingAcls } from './existing.ts';
 import { hasPrincipalOrResource, scopeOf, selectAcls } from './filter.ts';
 import { type AclOptions, aclOptions } from './options.ts';

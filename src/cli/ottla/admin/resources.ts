@@ -7,7 +7,7 @@ import {
   resultWithPermissionHint,
 } from '../../../admin/operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { unknownCommand } from '../../framework/suggestions.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 import { type AdminOptions, exposeSubcommands } from './options.ts';
 
 /** For a command that lists without a subcommand. Its action passes its arguments to {@link rejectSubcommand}. */

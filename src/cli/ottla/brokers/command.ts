@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { hintFor } from '../../framework/suggestions.ts';
+import { hintFor } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
 import { rejectSubcommand, takeUnknownSubcommand } from '../admin/resources.ts';
 

@@ -17,7 +17,7 @@ import { integerInRange } from '../../framework/options/values.ts';
 import { printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
-import { startOptions } from '../start-options/start-options.ts';
+import { startOptions } from '../../instances/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
 import { interruptible } from './interruption.ts';
 import { superviseInForeground } from './live-status.ts';

@@ -3,9 +3,9 @@ import type { Command, Option } from 'commander';
 import { attempt } from '../../../common/base/errors.ts';
 import { COMMANDS, loadCommand, resolveCommandName, shortName } from '../../commands.ts';
 import { type CommandContext, createContext } from '../../framework/context.ts';
-import { CommandParser } from '../../framework/parser.ts';
-import { describeTool } from '../../kafka/runner/describe.ts';
-import { ROOT } from '../../root.ts';
+import { describeTool } from '../../runner/describe-tool.ts';
+import { CommandParser } from '../../runner/parser.ts';
+import { ROOT } from '../../runner/root.ts';
 import { completeValue } from './values.ts';
 
 /** A word that may come next on the command line. */

@@ -17,10 +17,10 @@ import { profileNames } from '../../../instances/profile-directory.ts';
 import { ClusterLayout } from '../../../local/cluster/layout.ts';
 import { adminTimeoutProperties, mayBeListening } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { type GroupKind, kindOf } from '../../kafka/group-tools/sibling-tools.ts';
+import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { addressesOf, localClusters } from '../../targeting/local-default.ts';
 import { clusterNamesOf } from '../../targeting/named-cluster.ts';
+import { type GroupKind, kindOf } from '../../targeting/sibling-tools.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 
 /** The command-line context of the value being completed. */

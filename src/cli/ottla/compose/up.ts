@@ -1,6 +1,6 @@
 import { option } from '../../framework/options/option.ts';
+import { startOptions } from '../../instances/start-options.ts';
 import type { ReadyJson } from '../cluster/print.ts';
-import { startOptions } from '../start-options/start-options.ts';
 import type { UpOptions } from './start-project.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
 

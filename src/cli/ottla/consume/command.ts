@@ -3,7 +3,7 @@ import { pastTimeParser } from '../../framework/options/duration.ts';
 import { option, optionGroup, withAliases } from '../../framework/options/option.ts';
 import { collect, integerInRange, notEmpty, partitionNumbers } from '../../framework/options/values.ts';
 import type { RecordJson } from '../../records/json-line.ts';
-import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../serde/options.ts';
+import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../../serde/options.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
 import { type ConsumeOptions, startOffset } from './options.ts';
 

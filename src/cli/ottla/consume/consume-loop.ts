@@ -1,9 +1,9 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { RecordOutput } from '../../records/record-output.ts';
+import type { DisplayRecord, DisplayRecordVisitor, RecordSource } from '../../records/record-source.ts';
 import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
-import type { DisplayRecord, DisplayRecordVisitor, RecordSource } from './sources.ts';
 
 /** The longest wait of one poll. The end of a source is noticed after this time at the latest. */
 const SHORT_POLL_MS = 100;

@@ -5,7 +5,6 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import type { DecodedRecord, RecordDecoder } from '../../../schema-registry/index.ts';
 import { type KeyOrValue, schemaHeaderIn, schemaPrefixLength } from '../../../schema-registry/serde/wire-format.ts';
 import type { FileSchema } from '../../../schema-registry/sources/source.ts';
-import type { SchemaFiles } from '../serde/schema-sources.ts';
 import {
   copyRecord,
   type DecodedPart,
@@ -13,7 +12,8 @@ import {
   type DisplayRecordVisitor,
   mayBeEncoded,
   type RecordSource,
-} from './sources.ts';
+} from '../../records/record-source.ts';
+import type { SchemaFiles } from '../../serde/schema-sources.ts';
 
 /** Arbitrary binary data can look like a different schema ID in every record. */
 const MAX_WARNINGS = 20;

@@ -1,6 +1,6 @@
 import { ByteSearch, keySpan, valueSpan } from '../../../client/consumer/fetched-record.ts';
+import type { DisplayRecord } from '../../records/record-source.ts';
 import type { ConsumeOptions } from './options.ts';
-import type { DisplayRecord } from './sources.ts';
 
 export type Filter = (record: DisplayRecord) => boolean;
 

@@ -3,9 +3,9 @@ import { InvalidArgumentError } from 'commander';
 import { keySpan, type Span, spanOf, valueSpan } from '../../../client/consumer/fetched-record.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
+import type { DisplayRecord } from '../../records/record-source.ts';
 import type { RecordPrinter } from './printers.ts';
 import { safeBytes } from './safe-text.ts';
-import type { DisplayRecord } from './sources.ts';
 
 const TOKENS = ['t', 'p', 'o', 'T', 'k', 's', 'v', 'h', 'K', 'S', 'V', 'R'] as const;
 type Token = (typeof TOKENS)[number];

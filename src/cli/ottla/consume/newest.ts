@@ -1,8 +1,13 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../client/index.ts';
+import {
+  copyRecord,
+  type DisplayRecord,
+  type DisplayRecordVisitor,
+  type RecordSource,
+} from '../../records/record-source.ts';
 import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
-import { copyRecord, type DisplayRecord, type DisplayRecordVisitor, type RecordSource } from './sources.ts';
 
 /** Each step reads this many times more offsets than the one before, so that rare records are found soon. */
 const GROWTH = 4;

@@ -3,7 +3,7 @@ import type { ParsedTimestamp } from '../../../common/base/text/timestamps.ts';
 import type { OutputFormat } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { StartPosition } from '../../records/offset-ranges.ts';
-import type { SchemaOptions } from '../serde/options.ts';
+import type { SchemaOptions } from '../../serde/options.ts';
 import type { Format } from './format.ts';
 
 /** The options of `ottla consume` as commander returns them. */

@@ -4,7 +4,7 @@ import { LINE_FEED } from '../../../common/base/text/lines/ascii.ts';
 import { schemaHeader } from '../../../schema-registry/serde/wire-format.ts';
 import { JsonLineWriter } from '../../records/json-line.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
-import type { DisplayRecord } from './sources.ts';
+import type { DisplayRecord } from '../../records/record-source.ts';
 
 /** Prints records in one of the formats of `ottla consume`. */
 export interface RecordPrinter {

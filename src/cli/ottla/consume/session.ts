@@ -2,14 +2,14 @@ import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import type { SchemaSources } from '../serde/schema-sources.ts';
+import type { RecordSource } from '../../records/record-source.ts';
+import type { SchemaSources } from '../../serde/schema-sources.ts';
 import type { ConsumeLoop } from './consume-loop.ts';
 import type { SchemaDecoder } from './decoding.ts';
 import type { RangeLookup } from './partitions/range-lookup.ts';
 import type { TopicSelection } from './partitions/topic-selection.ts';
 import type { TopicWatcher } from './partitions/topic-watcher.ts';
 import type { ConsumeConfig } from './settings.ts';
-import type { RecordSource } from './sources.ts';
 import type { WhereFilter } from './where.ts';
 
 /** The state of `ottla consume` before it connects. */

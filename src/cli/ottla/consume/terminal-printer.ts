@@ -6,6 +6,7 @@ import { safeLine, safeText } from '../../../common/base/text/escape.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { OutputBuffer } from '../../records/output-buffer.ts';
+import type { DisplayRecord } from '../../records/record-source.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { prettyJson } from '../../terminal/pretty-json.ts';
 import { truncateToLines } from '../../terminal/table-width.ts';
@@ -13,7 +14,6 @@ import { loadChalk } from '../../terminal/terminal.ts';
 import type { ConsumeOptions } from './options.ts';
 import type { RecordPrinter } from './printers.ts';
 import { binaryText } from './safe-text.ts';
-import type { DisplayRecord } from './sources.ts';
 
 /** A value is truncated after this many terminal lines. */
 const MAX_VALUE_LINES = 100;

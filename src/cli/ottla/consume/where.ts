@@ -6,8 +6,8 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { printNote } from '../../records/messages.ts';
+import type { DisplayRecord } from '../../records/record-source.ts';
 import { displayWidth } from '../../terminal/table-width.ts';
-import type { DisplayRecord } from './sources.ts';
 
 export interface WhereFilter {
   readonly matches: (record: DisplayRecord) => boolean;

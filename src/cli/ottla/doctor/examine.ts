@@ -25,8 +25,8 @@ import { principalOf } from '../../connection/security/missing-permissions.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
-import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { LOCAL_HOST } from '../../targeting/local-broker.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
 import {
   AdvertisedAddresses,

@@ -11,9 +11,9 @@ import { runningNodes } from '../../../instances/running-nodes.ts';
 import { detectPortProtocol } from '../../connection/port-protocol.ts';
 import { commandConfigExportLine } from '../../connection/security/local-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { isListening, LOCAL_HOST, securityOptionsHint, serveCommand } from '../../instances/local-broker.ts';
 import { offlineNodeAt } from '../../instances/offline-nodes.ts';
-import { javaMessageOf } from '../../kafka/java/errors.ts';
+import { javaMessageOf } from '../../java/errors.ts';
+import { isListening, LOCAL_HOST, securityOptionsHint, serveCommand } from '../../targeting/local-broker.ts';
 import { type ConnectionRule, connectionProblemOf } from './connection-problems.ts';
 
 /** The doctor's attempt to connect. */

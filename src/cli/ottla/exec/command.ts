@@ -1,7 +1,7 @@
 import type { StartFlags } from '../../../node/options/table.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
-import { startOptions } from '../start-options/start-options.ts';
+import { startOptions } from '../../instances/start-options.ts';
 import { ADDRESS_VARIABLES, REGISTRY_VARIABLES } from './variables.ts';
 
 export const command = defineCommand({

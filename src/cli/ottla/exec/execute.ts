@@ -2,7 +2,7 @@ import { startCommand } from '../../../common/base/system/processes/user-command
 import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, type ShutdownSignal, SIGNAL_EXIT_CODES } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { readStartValues } from '../start-options/start-values.ts';
+import { readStartValues } from '../../instances/start-values.ts';
 import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
 
 const NOT_FOUND = 127;

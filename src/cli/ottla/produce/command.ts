@@ -9,7 +9,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { type CommandError, usageError } from '../../framework/error.ts';
 import { option, optionGroup } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../serde/options.ts';
+import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../../serde/options.ts';
 import type { ProduceOptions } from './record-sender.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', 0: '\0', '\\': '\\' };

@@ -12,7 +12,7 @@ import { SchemaSourceError } from '../../../schema-registry/sources/source.ts';
 import type { SchemasTopicOptions } from '../../../schema-registry/store/schemas-topic.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printNote } from '../../records/messages.ts';
-import { openDecoder, type TargetWithSchemas } from '../serde/schema-sources.ts';
+import { openDecoder, type TargetWithSchemas } from '../../serde/schema-sources.ts';
 
 type RegistryAccess = 'readable' | 'none' | 'hidden';
 

@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { unknownCommand } from '../../framework/suggestions.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 
 export const command = defineCommand({
   name: 'profile',

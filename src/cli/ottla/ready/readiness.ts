@@ -15,12 +15,12 @@ import { tunnelTo } from '../../../common/network/tunnels.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
 import { isSeeding } from '../../../instances/seeding.ts';
 import { adminTimeoutProperties, endpointsOf, mayBeListening, openTarget } from '../../connection/ottla-session.ts';
-import { authenticationErrorText } from '../../connection/security/authentication-errors.ts';
+import { authenticationErrorText } from '../../framework/authentication-errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
-import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { explainNoBroker, offlineNodeAt } from '../../instances/offline-nodes.ts';
+import { LOCAL_HOST } from '../../targeting/local-broker.ts';
 import { findTarget } from '../../targeting/target.ts';
 import { ClusterNotRunningError } from '../../targeting/target-options.ts';
 

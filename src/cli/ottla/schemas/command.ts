@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { hintFor, unknownCommand } from '../../framework/suggestions.ts';
+import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
 import { type RegistryOptions, registryOptions } from './options.ts';
 

@@ -2,8 +2,8 @@ import { InvalidArgumentError, type Option } from 'commander';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange, notEmpty } from '../../framework/options/values.ts';
+import { collectNotEmpty } from '../../serde/options.ts';
 import { formatOption } from '../admin/options.ts';
-import { collectNotEmpty } from '../serde/options.ts';
 
 export interface RegistryOptions {
   readonly schemaRegistry?: string;

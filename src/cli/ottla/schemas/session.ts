@@ -15,10 +15,15 @@ import { classifyError } from '../../framework/classify-error.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { messageWithHint } from '../../framework/render.ts';
+import {
+  checkWritable,
+  openBrokerRegistry,
+  openTopicRegistry,
+  type RegistryUsage,
+} from '../../serde/broker-registry.ts';
+import { parseRegistryUrls, registryOf } from '../../serde/registry-access.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
-import { checkWritable, openBrokerRegistry, openTopicRegistry, type RegistryUsage } from '../serde/broker-registry.ts';
-import { parseRegistryUrls, registryOf } from '../serde/registry-access.ts';
 import type { RegistryOptions } from './options.ts';
 
 const REGISTRY_URL_HINT =

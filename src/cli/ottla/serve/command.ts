@@ -3,7 +3,7 @@ import type { ReadyEvent } from '../../../instances/startup-info.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
-import { startOptions } from '../start-options/start-options.ts';
+import { startOptions } from '../../instances/start-options.ts';
 
 export const command = defineCommand<ServeOptions, ReadyEvent>({
   name: 'serve',

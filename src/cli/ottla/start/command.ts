@@ -2,8 +2,8 @@ import type { ServeOptions } from '../../../instances/options/broker-options.ts'
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange, notEmpty } from '../../framework/options/values.ts';
+import { startOptions } from '../../instances/start-options.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
-import { startOptions } from '../start-options/start-options.ts';
 
 export const command = defineCommand<ServeOptions, StartedEvent>({
   name: 'start',

@@ -23,8 +23,8 @@ import { checkReachable, openTarget } from '../../connection/ottla-session.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
-import { isListening } from '../../instances/local-broker.ts';
 import { toCommandError } from '../../records/messages.ts';
+import { isListening } from '../../targeting/local-broker.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
 import { TargetError } from '../../targeting/target-options.ts';
 

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect, integerInRange, notEmpty } from '../../framework/options/values.ts';
-import { CLIENT_HINTS, registryOption } from '../serde/options.ts';
+import { CLIENT_HINTS, registryOption } from '../../serde/options.ts';
 import type { UiJson, UiOptions } from './ui.ts';
 
 export const command = defineCommand<UiOptions, UiJson>({

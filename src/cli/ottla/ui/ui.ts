@@ -13,8 +13,8 @@ import { CommandError, usageError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
 import { printNote } from '../../records/messages.ts';
+import { openTargetWithSchemas, usableRegistry } from '../../serde/schema-sources.ts';
 import { credentialOptionsOf } from '../../targeting/target.ts';
-import { openTargetWithSchemas, usableRegistry } from '../serde/schema-sources.ts';
 
 export interface UiOptions {
   readonly schemaRegistry?: string;

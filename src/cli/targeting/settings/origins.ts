@@ -5,7 +5,7 @@ import { NON_KAFKA_SETTINGS, type Setting } from '../../../common/security/clien
 import { mergeLayers } from '../../../common/security/client-settings/merging.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printOnce } from '../../framework/warnings.ts';
-import { logLine } from '../../kafka/java/log-line.ts';
+import { logLine } from '../../java/log-line.ts';
 import type { Target } from '../target.ts';
 
 function originOf({ layer, originalName }: Setting, { env }: CommandContext): string {

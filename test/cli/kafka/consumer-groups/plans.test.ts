@@ -1,13 +1,13 @@
 /** Goal: plans and times of --reset-offsets are read and written as Kafka's tool does it. */
 
 import { describe, expect, test } from 'vitest';
+import { JavaException } from '../../../../src/cli/java/errors.ts';
 import { parseTypes, STATES } from '../../../../src/cli/kafka/consumer-groups/list.ts';
 import { csvLine, parsePlan } from '../../../../src/cli/kafka/group-tools/csv.ts';
 import { assignmentText } from '../../../../src/cli/kafka/group-tools/describe.ts';
 import { parseStates } from '../../../../src/cli/kafka/group-tools/list.ts';
 import { parseTopicPartitions } from '../../../../src/cli/kafka/group-tools/reset.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError } from '../../../../src/cli/kafka/group-tools/times.ts';
-import { JavaException } from '../../../../src/cli/kafka/java/errors.ts';
 
 describe('CSV', () => {
   const planned = { group: 'g', topic: 't', partition: 1, offset: 20 };

@@ -1,9 +1,9 @@
 /** Goal: command lines are parsed as jopt-simple 5 parses them in Kafka's tools, with the same error messages. */
 import { describe, expect, test } from 'vitest';
+import { flag, integer, type OptionDeclarations, text } from '../../../../src/cli/framework/tool-options/jopt.ts';
 import { JoptError } from '../../../../src/cli/kafka/parsers/jopt-error.ts';
 import { tokenize } from '../../../../src/cli/kafka/parsers/jopt-tokens.ts';
 import { joptUsage } from '../../../../src/cli/kafka/parsers/jopt-usage.ts';
-import { flag, integer, type OptionDeclarations, text } from '../../../../src/cli/kafka/parsers/option-types.ts';
 import { checkOptions, ParsedOptions } from '../../../../src/cli/kafka/parsers/options.ts';
 
 function parseOptions<D extends OptionDeclarations>(declarations: D, argv: readonly string[]) {

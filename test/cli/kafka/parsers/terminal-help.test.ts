@@ -1,9 +1,9 @@
 /** Goal: help at a terminal starts with examples and shows every option with its argument and its default. */
 import { describe, expect, test } from 'vitest';
+import type { Tool } from '../../../../src/cli/framework/tool.ts';
 import { tool as acls } from '../../../../src/cli/kafka/acls/command.ts';
 import { tool as consoleConsumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as latency } from '../../../../src/cli/kafka/e2e-latency/command.ts';
-import type { Tool } from '../../../../src/cli/kafka/runner/tool.ts';
 import { tool as topics } from '../../../../src/cli/kafka/topics/command.ts';
 import { tool as transactions } from '../../../../src/cli/kafka/transactions/command.ts';
 import { loadTool, toolNames } from '../../../support/commands.ts';

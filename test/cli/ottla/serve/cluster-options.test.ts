@@ -3,9 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { parseVoters } from '../../../../src/cli/instances/start-options.ts';
 import { watchFaultFile } from '../../../../src/cli/ottla/serve/fault-file.ts';
 import { nodeOptions } from '../../../../src/cli/ottla/serve/node-options.ts';
-import { parseVoters } from '../../../../src/cli/ottla/start-options/start-options.ts';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import { nodeFileSystem } from '../../../../src/common/base/system/files/file-system.ts';

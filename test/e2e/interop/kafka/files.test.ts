@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { javaToString } from '../../../../src/cli/java/errors.ts';
 import { readOffsetFile } from '../../../../src/cli/kafka/delete-records/deletions.ts';
 import { csvLine, parsePlan } from '../../../../src/cli/kafka/group-tools/csv.ts';
-import { javaToString } from '../../../../src/cli/kafka/java/errors.ts';
 import { readPlan, readTopics } from '../../../../src/cli/kafka/reassign-partitions/plan-file.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { decodeProperties, parseProperties, propertiesText } from '../../../../src/common/configs/properties.ts';

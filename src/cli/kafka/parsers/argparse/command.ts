@@ -1,14 +1,19 @@
 import { closest } from '../../../../common/base/text/closest.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
-import { examplesText } from '../../../framework/options/examples.ts';
-import type { ParsingTool, ToolDeclaration } from '../../runner/tool.ts';
+import { examplesText } from '../../../framework/examples.ts';
+import type { ParsingTool, ToolDeclaration } from '../../../framework/tool.ts';
+import {
+  type ArgumentDeclaration,
+  type ArgumentParser,
+  OUTPUT_ARGUMENT,
+  VISIBLE_OUTPUT_ARGUMENT,
+} from '../../../framework/tool-options/argparse.ts';
 import { ArgReader } from '../added-options.ts';
 import type { OptionToken } from '../jopt-tokens.ts';
 import { type Action, exitCodeOf } from '../jopt-tool.ts';
 import { argparseHelp } from './help.ts';
 import { ArgumentError, ArgumentScan, argumentErrorText, MISSING_SUBCOMMAND, type ParsedArguments } from './parser.ts';
-import { type ArgumentDeclaration, type ArgumentParser, OUTPUT_ARGUMENT, VISIBLE_OUTPUT_ARGUMENT } from './types.ts';
 
 /** A tool with an argparse4j command line. */
 export interface ArgparseSpec extends ToolDeclaration {

@@ -1,4 +1,3 @@
-import { splitAtLineBreaks } from '../../java/line-breaks.ts';
 import {
   type ArgumentDeclaration,
   type ArgumentGroup,
@@ -6,7 +5,8 @@ import {
   membersOf,
   type ParserScope,
   type Subcommand,
-} from './types.ts';
+} from '../../../framework/tool-options/argparse.ts';
+import { splitAtLineBreaks } from '../../../java/line-breaks.ts';
 
 const WIDTH = 75;
 const HELP_COLUMN = 25;

@@ -1,7 +1,4 @@
 import { closest } from '../../../../common/base/text/closest.ts';
-import type { ArgReader } from '../added-options.ts';
-import type { OptionToken } from '../jopt-tokens.ts';
-import { argparseUsage, wrapJustified } from './help.ts';
 import {
   type ArgumentDeclaration,
   type ArgumentGroup,
@@ -12,7 +9,10 @@ import {
   type ParserScope,
   type Subcommand,
   textualName,
-} from './types.ts';
+} from '../../../framework/tool-options/argparse.ts';
+import type { ArgReader } from '../added-options.ts';
+import type { OptionToken } from '../jopt-tokens.ts';
+import { argparseUsage, wrapJustified } from './help.ts';
 
 /** An error for a command line that argparse4j would reject. */
 export class ArgumentError extends Error {

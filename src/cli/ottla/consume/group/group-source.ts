@@ -4,10 +4,10 @@ import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../../../client/index.ts';
 import { unwrapResults } from '../../../../client/results.ts';
+import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
 import type { RangeLookup } from '../partitions/range-lookup.ts';
 import { StallTimeout } from '../partitions/stall-timeout.ts';
 import type { TopicWatcher } from '../partitions/topic-watcher.ts';
-import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
 
 /** An unbounded source for the partitions that a group assigns to this member. */
 export function followGroup(consumer: GroupConsumer): RecordSource {

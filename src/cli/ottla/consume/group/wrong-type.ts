@@ -3,7 +3,7 @@ import { KafkaError } from '../../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { CommandError } from '../../../framework/error.ts';
-import { kindOf, siblingTool } from '../../../kafka/group-tools/sibling-tools.ts';
+import { kindOf, siblingTool } from '../../../targeting/sibling-tools.ts';
 import { suggestOnTarget } from '../../../targeting/suggested-command.ts';
 
 /** The errors for joining a group of another type, in the classic protocol and in the consumer protocol. */

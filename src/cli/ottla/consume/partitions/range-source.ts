@@ -3,7 +3,7 @@ import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { nameOfPartition, partitionName } from '../../../../client/index.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import type { OffsetRange } from '../../../records/offset-ranges.ts';
-import type { DisplayRecordVisitor, RecordSource } from '../sources.ts';
+import type { DisplayRecordVisitor, RecordSource } from '../../../records/record-source.ts';
 import { StallTimeout } from './stall-timeout.ts';
 
 /** An offset range tied to a topic ID. It is not valid for a re-created topic of the same name. */

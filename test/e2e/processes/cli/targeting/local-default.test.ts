@@ -5,8 +5,8 @@ import { chmodSync, closeSync, copyFileSync, mkdirSync, readdirSync, readFileSyn
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { TerminalFlags } from '../../../../../src/cli/framework/context.ts';
+import type { ParsingTool } from '../../../../../src/cli/framework/tool.ts';
 import { runKafkaTool } from '../../../../../src/cli/kafka/runner/run-tool.ts';
-import type { ParsingTool } from '../../../../../src/cli/kafka/runner/tool.ts';
 import { findTarget } from '../../../../../src/cli/targeting/target.ts';
 import { systemClock } from '../../../../../src/common/base/clock.ts';
 import { processScope } from '../../../../../src/common/base/system/files/runtime-directory.ts';

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { isListening } from '../../../../../../src/cli/instances/local-broker.ts';
 import { tool as start } from '../../../../../../src/cli/kafka/server-start/command.ts';
 import { tool as stop } from '../../../../../../src/cli/kafka/server-stop/command.ts';
+import { isListening } from '../../../../../../src/cli/targeting/local-broker.ts';
 import { runningNodes } from '../../../../../../src/instances/running-nodes.ts';
 import {
   BackgroundProcess,

@@ -1,0 +1,84 @@
+import { ByteSearch, FetchedRecord } from '../../client/consumer/fetched-record.ts';
+import type { ReadRecord } from '../../client/record-json.ts';
+import type { DecodedRecord } from '../../schema-registry/index.ts';
+import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_SUFFIX } from '../../schema-registry/serde/wire-format.ts';
+import type { ConsumeOptions } from '../ottla/consume/options.ts';
+
+const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_SUFFIX));
+
+/** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
+export interface DisplayRecord extends ReadRecord {
+  /** The parts that were decoded. */
+  readonly encoded?: { readonly key: EncodedPart | undefined; readonly value: EncodedPart | undefined };
+}
+
+/** A key or value as it is in the topic, and its schema. */
+interface EncodedPart {
+  readonly bytes: Buffer;
+  readonly schema: DecodedPart;
+}
+
+/** The schema of a file has no id and no GUID. */
+export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message' | 'withDefaults'> &
+  Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
+
+/** Receives a record, which is only valid during the call; see {@link copyRecord}. Returns false to stop the current poll. */
+export type DisplayRecordVisitor = (record: DisplayRecord) => boolean;
+
+/** The partitions that are being read, in a group or not. */
+export interface RecordSource {
+  /** Waits up to `timeoutMs` for records. */
+  poll(timeoutMs: number, visit: DisplayRecordVisitor): Promise<void>;
+  /** True when all requested records were read; never true for a source that waits for new records. */
+  isAtEnd(): boolean;
+}
+
+/** Like `mayHaveSchema`, but without allocating the key, value and headers of a plain record. */
+export function mayBeEncoded(record: DisplayRecord): boolean {
+  if (!(record instanceof FetchedRecord)) return mayHaveSchema(record);
+  const { buffer, keyStart, keyLength, valueStart, valueLength, headerCount, headersStart, end } = record.cursor;
+  if (hasSchemaAt(buffer, valueStart, valueLength) || hasSchemaAt(buffer, keyStart, keyLength)) return true;
+  return headerCount > 0 && schemaHeaders.isBetween(buffer, headersStart, end) && mayHaveSchema(record);
+}
+
+/** Copies a record, so that it can be kept. */
+export function copyRecord(record: DisplayRecord): DisplayRecord {
+  const { topic, partition, offset, timestampMs, timestampType, encoded } = record;
+  const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
+  const headers = record.headers.map(({ key, keyBytes, value }) => ({
+    key,
+    ...(keyBytes && { keyBytes: Buffer.from(keyBytes) }),
+    value: copy(value),
+  }));
+  const copyPart = (part: EncodedPart | undefined) => part && { bytes: Buffer.from(part.bytes), schema: part.schema };
+  const [key, value] = [copy(record.key), copy(record.value)];
+  return {
+    topic,
+    partition,
+    offset,
+    timestampMs,
+    timestampType,
+    headers,
+    key,
+    value,
+    ...(encoded && { encoded: { key: copyPart(encoded.key), value: copyPart(encoded.value) } }),
+  };
+}
+
+/**
+ * The records of a source that `--offset`, `--since` and `--until` select. A record without a timestamp matches no time
+ * range.
+ */
+export function withinBounds(source: RecordSource, { offset, since, until }: ConsumeOptions): RecordSource {
+  const [firstOffset, sinceMs, untilMs] = [offset?.kind === 'offset' ? offset.offset : 0, since?.timeMs, until?.timeMs];
+  const hasTimes = sinceMs !== undefined || untilMs !== undefined;
+  if (firstOffset <= 0 && !hasTimes) return source;
+  const isInTimeRange = (timestampMs: number | undefined): boolean =>
+    timestampMs !== undefined && timestampMs >= (sinceMs ?? 0) && timestampMs < (untilMs ?? Number.POSITIVE_INFINITY);
+  const isWithin = (record: DisplayRecord): boolean =>
+    record.offset >= firstOffset && (!hasTimes || isInTimeRange(record.timestampMs));
+  return {
+    isAtEnd: () => source.isAtEnd(),
+    poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),
+  };
+}

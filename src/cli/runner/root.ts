@@ -1,0 +1,92 @@
+/** The declaration and the help of `ottla` itself. */
+import { loadCommand, SECTIONS, shortName } from '../commands.ts';
+import { defineCommand } from '../framework/declaration.ts';
+import { examplesText } from '../framework/examples.ts';
+import { option } from '../framework/options/option.ts';
+import { wrappedLines } from '../terminal/table-width.ts';
+
+/** With the prompts before and after it, this fits a screen of 24 lines and 80 columns. */
+export const SHORT_HELP = `Examples:
+  ottla start                        # run a broker on 127.0.0.1:9092
+  ottla serve                        # the same in the foreground
+  ottla topics create orders -p 3    # create a topic with three partitions
+  ottla produce orders               # send each line that you type
+  ottla consume orders -g billing    # read its records in a consumer group
+  ottla topics                       # list topics with their consumer groups
+  ottla groups                       # list consumer groups with their lag
+  ottla stop                         # stop it; also restart, status and logs
+  ottla cluster up -d                # run three brokers instead of one
+  ottla cluster kill 2               # crash one of them, and see a failover
+  ottla doctor                       # diagnose problems
+  ottla ps                           # list the names for start, stop and purge
+
+Usage: ottla <command> [options]
+
+More commands: brokers, configs, acls, users, schemas.
+Commands use the local broker; -b or --profile selects another cluster.
+Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.
+
+  ottla help <command>               # the examples and options of one command
+  ottla help --all                   # all commands, also those for tests
+`;
+
+const didYouMean = (commandLine: string): string => `Did you mean ottla ${commandLine}?`;
+
+export const ROOT = defineCommand({
+  name: 'ottla',
+  summary: 'Run Kafka brokers and tools without a JVM',
+  arguments: { '[command...]': 'The command with its arguments' },
+  options: () => [option('-V, --version'), option('-v').implies({ version: true })],
+  examples: {
+    'ottla exec --topic orders:3 -- npm test': 'Run a test suite with a fresh broker',
+    'ottla compose up -d': 'Run the brokers of a compose file without Docker',
+    'ottla get-offsets --topic orders': "Run one of Kafka's tools on the local broker",
+  },
+  connects: true,
+  json: 'lines',
+  hints: {
+    'run server': didYouMean('serve'),
+    daemon: didYouMean('start'),
+    'consumer cat query read tail subscribe -C': didYouMean('consume'),
+    'producer send write publish -P': didYouMean('produce'),
+    'list ls metadata -L': didYouMean('topics'),
+    create: didYouMean('topics create NAME'),
+    delete: didYouMean('topics delete NAME'),
+    describe: didYouMean('topics describe NAME'),
+    'lag consumers -G': didYouMean('groups'),
+    'reset seek': didYouMean('groups reset NAME --to start'),
+    'offset offsets -Q': didYouMean('get-offsets --topic NAME'),
+    container: didYouMean('cluster up'),
+    running: didYouMean('ps'),
+    'rm remove wipe destroy': didYouMean('purge'),
+    'info node nodes': didYouMean('brokers'),
+    security: 'Use ottla acls and ottla users.',
+    'health check': didYouMean('doctor'),
+    'console web': didYouMean('ui'),
+    'context contexts use-context': didYouMean('profile'),
+    'registry schema-registry sr subject subjects':
+      'Use ottla schemas, with list, get SUBJECT, create SUBJECT FILE, check SUBJECT FILE or delete SUBJECT.',
+    up: 'For a broker, use ottla start. For a cluster, use ottla cluster up -d. For a compose file, use ottla compose up -d',
+    down: "For any instance, use ottla stop. Docker's form exists as ottla cluster down and ottla compose down",
+    '--all commands': didYouMean('help --all'),
+  },
+  configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
+});
+
+/** The text of `ottla help --all` for a terminal with `columns` columns. It loads every command. */
+export async function listOfCommands(columns: number): Promise<string> {
+  const width = Math.max(
+    ...Object.values(SECTIONS)
+      .flatMap(Object.keys)
+      .map((name) => shortName(name).length),
+  );
+  let text = `${examplesText(ROOT.examples)}\nUsage: ottla <command> [options]\n`;
+  for (const [title, loaders] of Object.entries(SECTIONS)) {
+    text += `\n${title}:\n`;
+    for (const name of Object.keys(loaders)) {
+      const lines = wrappedLines((await loadCommand(name))?.summary ?? '', columns - width - 5);
+      text += `  ${shortName(name).padEnd(width)}  ${lines.join(`\n${' '.repeat(width + 4)}`)}\n`;
+    }
+  }
+  return `${text}\nKafka's tools are also available as kafka-topics and kafka-topics.sh.\nottla help <command> explains one.\n`;
+}

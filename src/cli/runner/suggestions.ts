@@ -1,0 +1,36 @@
+/** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
+import { similarName } from '../../common/base/text/closest.ts';
+import { pastedCharacterIn } from '../../common/base/text/pasted.ts';
+import type { CommandDeclaration } from '../framework/declaration.ts';
+import { type CommandError, usageError } from '../framework/error.ts';
+
+/** Finds the name of which `word` is a prefix or a likely typo. */
+export function similarWord(word: string, names: readonly string[]): string | undefined {
+  const letters = (text: string): string => [...text].sort().join('');
+  const isClose = (name: string): boolean =>
+    name !== word && word.length > 2 && (name.startsWith(word) || letters(name) === letters(word));
+  return similarName(word, names) ?? names.find(isClose);
+}
+
+export function hintFor(hints: CommandDeclaration['hints'], word: string): string | undefined {
+  return Object.entries(hints ?? {}).find(([words]) => words.split(' ').includes(word))?.[1];
+}
+
+/** @param path the command before the word, such as `ottla cluster` */
+export function unknownCommand(word: string, path: string, names: readonly string[], hint?: string): CommandError {
+  const similar = similarWord(word, names);
+  const pasted = pastedCharacterIn(word);
+  const list = `Run ${path === 'ottla' ? 'ottla help --all' : `${path} --help`} for a list.`;
+  const suggestion = hint ?? (similar === undefined ? list : `Did you mean ${path} ${similar}?`);
+  return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);
+}
+
+/** @param flags the long options of the command */
+export function unknownOption(flag: string, path: string, flags: readonly string[], hint?: string): CommandError {
+  const similar = similarWord(
+    flag.replace(/^-+/, ''),
+    flags.map((long) => long.slice(2)),
+  );
+  const suggestion = similar === undefined ? `Run ${path} --help for a list.` : `Did you mean --${similar}?`;
+  return usageError(`unknown option ${flag}`, hint ?? suggestion);
+}
